@@ -1,4 +1,7 @@
-/** What the gateway has observed of an application: which addresses it has used, and how it has called `POST /catch-up`. */
+/**
+ * Detects mistakes in the tests that `kvctl exec` runs against a database, such as a test that never connects to the replica. The gateway
+ * counts the connections to each address and the calls of `POST /catch-up`, and this file reads those counts.
+ */
 import type { Ms } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -42,7 +45,11 @@ export async function findUnusedVariable(
   return null;
 }
 
-/** A test with several replicas or with an outage uses the nodes' own addresses instead, and a test of a promotion may use no replica. */
+/**
+ * Returns true if the test should have used REPLICA_DATABASE_URL: the cluster has one replica, no promotion has happened, and no node is
+ * stopped. A test with several replicas or with an outage uses the addresses of the nodes instead, and a test of a promotion may use no
+ * replica.
+ */
 async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
   const [leader, ...replicas] = state.nodes;
   if (leader === undefined || replicas.length !== 1) return false;

@@ -1,4 +1,7 @@
-/** The variables with which an application finds a running cluster. */
+/**
+ * Connects an application to a running cluster, for `kvctl exec` and `kvctl env`: the variables with its URLs, its user and database, and
+ * the hold, during which the followers apply writes only on request.
+ */
 import { delimiter, join } from 'node:path';
 import { APPLICATION, type ApplicationAccess, applicationPassword, type Endpoint } from '../../databases/application.ts';
 import { DATABASES } from '../../databases/databases.ts';
@@ -31,16 +34,18 @@ export function connectionVariables(state: ClusterState, leader: NodeAddress, { 
   const { name, spec, nodes, token } = state;
   const common = { KVCTL_NAME: name, KVCTL_URL: leader.url };
   const nodeVariables = (urlOfNode: (node: NodeState) => string): ConnectionVariables =>
-    Object.fromEntries(nodes.map((node) => [nodeVariableOf(node.id), urlOfNode(node)]));
+    Object.fromEntries(nodes.map((node) => [nodeVariableName(node.id), urlOfNode(node)]));
   const access = accessOf(spec.store);
   if (access === null) {
     const follower = nodes.find(({ id }) => id !== leader.id) ?? leader;
     return { DATABASE_URL: leader.url, REPLICA_DATABASE_URL: follower.url, ...common, ...nodeVariables(({ url }) => url) };
   }
-  const account = isAdmin ? { user: access.administrator, password: token } : { user: APPLICATION, password: applicationPassword(token) };
+  const credentials = isAdmin
+    ? { user: access.administrator, password: token }
+    : { user: APPLICATION, password: applicationPassword(token) };
   const ports = rolePortsOf(state);
-  const endpointOf = (port: number): Endpoint => ({ ...account, host: HOST, port });
-  const urlOf = (port: number): string => `${access.scheme}://${account.user}:${account.password}@${HOST}:${port}${access.path}`;
+  const endpointOf = (port: number): Endpoint => ({ ...credentials, host: HOST, port });
+  const urlOf = (port: number): string => `${access.scheme}://${credentials.user}:${credentials.password}@${HOST}:${port}${access.path}`;
   return {
     DATABASE_URL: urlOf(ports.leader),
     REPLICA_DATABASE_URL: urlOf(ports.replica),
@@ -60,11 +65,14 @@ export function isClusterAddress({ spec, nodes }: ClusterState, text: string): b
   return port >= firstPort && port < firstPort + portCount(spec);
 }
 
-function nodeVariableOf(id: string): string {
+function nodeVariableName(id: string): string {
   return `${id.toUpperCase()}_DATABASE_URL`;
 }
 
-/** Returns the changes to the environment of a command that keep the database's clients from other servers. Undefined removes a variable. */
+/**
+ * Returns the changes to the environment of a command that keep clients such as `psql` from connecting to another server than the cluster.
+ * The value undefined removes a variable.
+ */
 export async function guardVariables({ name, spec }: ClusterState): Promise<Readonly<Record<string, string | undefined>>> {
   const access = accessOf(spec.store);
   const removed = Object.fromEntries((access?.overriding ?? []).map((variable) => [variable, undefined]));
@@ -77,11 +85,12 @@ export async function guardVariables({ name, spec }: ClusterState): Promise<Read
 /** Call it after these nodes were stopped. Returns a sentence if the address of the replica now leads to the primary; otherwise null. */
 export async function fallbackNotice(state: ClusterState, stopped: readonly string[]): Promise<string | null> {
   if (accessOf(state.spec.store) === null) return null;
-  const [left, ...others] = (await observeNodes(state)).filter((item) => item.state !== 'stopped' && !stopped.includes(item.node.id));
-  if (left === undefined || others.length > 0) return null;
-  const status = await new KvClient({ timeoutMs: RESPONSE_MS }).status(left.node.url).catch(() => null);
+  const observed = await observeNodes(state);
+  const [survivor, ...others] = observed.filter((item) => item.state !== 'stopped' && !stopped.includes(item.node.id));
+  if (survivor === undefined || others.length > 0) return null;
+  const status = await new KvClient({ timeoutMs: RESPONSE_MS }).status(survivor.node.url).catch(() => null);
   if (status?.role !== 'leader') return null;
-  return `REPLICA_DATABASE_URL now leads to the primary, too; ${list(stopped.map(nodeVariableOf))} ${stopped.length === 1 ? 'has' : 'have'} no such fallback`;
+  return `REPLICA_DATABASE_URL now leads to the primary, too; ${list(stopped.map(nodeVariableName))} ${stopped.length === 1 ? 'has' : 'have'} no such fallback`;
 }
 
 /**

@@ -24,7 +24,10 @@ export type AtLeader = <T>(work: (target: ClusterWithLeader) => Promise<T>) => P
 const LEADER_CHANGE_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 
-/** If no node leads any more, the request goes to the last leader, whose error says what has happened to it. */
+/**
+ * Returns the function that runs work at the present leader. If no node leads any more, the work goes to the last leader, whose error says
+ * what has happened to that node.
+ */
 export function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
   let lastLeader: NodeAddress | null = null;
   return (work) =>
@@ -46,7 +49,7 @@ function reload(cluster: Cluster): Cluster {
   return state?.token === cluster.token ? state : cluster;
 }
 
-/** Waits for a node that is about to lead. */
+/** Returns the leader once it accepts writes, and waits for a node that is about to lead. Throws `not_ready` if there is none. */
 export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
   const hasCandidate = ({ leader }: Leadership): boolean => leader !== null;
   const found = await waitForOpenLeader(

@@ -1,5 +1,5 @@
 /**
- * Stores the user's settings while a benchmark has replaced them. The backup is a member of the state file. A cluster without a
+ * Stores the user's settings while a benchmark has replaced them. The backup is a field of the state file. A cluster without a
  * state file has it in a file that is named after its lineage, so only commands with the same state directory share it.
  *
  * Invariant: a command changes the settings of the nodes and the backup in one step, under `withSettingsLock`. If the state directory
@@ -27,8 +27,8 @@ const LOCK_TIMEOUT_MS: Ms = 120_000;
 /** Returns null if there is no backup, or if it cannot be read. */
 export function readBackup(cluster: Cluster): SettingsBackup | null {
   try {
-    const holder = holderOf(cluster);
-    if (holder.target === 'remote') return readFile(fileOf(holder));
+    const holder = backupHolder(cluster);
+    if (holder.target === 'remote') return readFile(backupPath(holder));
     const state = readState(clusterPaths(holder.name));
     return state?.token === holder.token ? (state.run ?? null) : null;
   } catch (error) {
@@ -38,14 +38,14 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
 
 /** Returns false if `readBackup` cannot tell whether a benchmark on this cluster was killed. */
 export function keepsBackupOfKilledRun(cluster: Cluster): boolean {
-  return holderOf(cluster).target !== 'remote';
+  return backupHolder(cluster).target !== 'remote';
 }
 
 /** Replaces the backup, or removes it for null. */
 export async function writeBackup(cluster: Cluster, backup: SettingsBackup | null): Promise<void> {
   try {
-    const holder = holderOf(cluster);
-    if (holder.target === 'remote') return writeFile(fileOf(holder), backup);
+    const holder = backupHolder(cluster);
+    if (holder.target === 'remote') return writeFile(backupPath(holder), backup);
     // Another token means that the cluster was purged, and a new one has its name.
     await changeState(holder, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
       state.token === holder.token ? { ...state, run: backup ?? undefined } : state,
@@ -82,7 +82,7 @@ export function describeSuspended({ pid }: Benchmark): string {
 export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   let hasBegun = false;
   try {
-    const path = join(stateHome(), 'locks', `${idOf(holderOf(cluster))}.settings.lock`);
+    const path = join(stateHome(), 'locks', `${fileNameFor(backupHolder(cluster))}.settings.lock`);
     return await withLock(path, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, signal }, () => {
       hasBegun = true;
       return work();
@@ -94,14 +94,17 @@ export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<
   }
 }
 
-/** The same for a change by the user. Without a benchmark, a command for a remote cluster creates no file. */
+/** Like `withSettingsLock`, for a change by the user. A remote cluster is not locked unless a benchmark uses it, so no file is created. */
 export function withLockForChange<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   if (cluster.target === 'remote' && readBackup(cluster) === null) return work();
   return withSettingsLock(cluster, work, signal);
 }
 
-/** `--leader` may name a cluster that has a state file here. */
-function holderOf(cluster: Cluster): Cluster {
+/**
+ * Returns the cluster under which the backup is stored. The URL of `--leader` may lead to a cluster that has a state file on this machine.
+ * That state is then returned, so that `-n` and `--leader` find the same backup.
+ */
+function backupHolder(cluster: Cluster): Cluster {
   if (cluster.target !== 'remote') return cluster;
   requirePrivateHome(stateHome());
   // The copy of a database has the token of its original, but other ports.
@@ -110,7 +113,7 @@ function holderOf(cluster: Cluster): Cluster {
 }
 
 /** A lineage comes from the network, so only its hash is safe as the name of a file. */
-function idOf(cluster: Cluster): string {
+function fileNameFor(cluster: Cluster): string {
   if (cluster.target !== 'remote') return cluster.name;
   return createHash('sha256')
     .update(cluster.lineage ?? cluster.name)
@@ -118,8 +121,8 @@ function idOf(cluster: Cluster): string {
     .slice(0, 16);
 }
 
-function fileOf(cluster: Cluster): string {
-  return join(stateHome(), 'backups', `${idOf(cluster)}.json`);
+function backupPath(cluster: Cluster): string {
+  return join(stateHome(), 'backups', `${fileNameFor(cluster)}.json`);
 }
 
 /** The backup of a killed benchmark is ignored, because other administrators may have changed a remote cluster since. */

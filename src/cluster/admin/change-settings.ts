@@ -11,7 +11,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { NetworkRequest, NetworkResponse, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
+import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
@@ -24,7 +24,7 @@ import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
 import { benchmarkOf, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
-import { forcedQuorumWarning, refuseReplacedLeader, withQuorum, withVerdictOfOlderNode } from './promotion-checks.ts';
+import { forcedQuorumWarning, refuseReplacedLeader, withVerdictOfOlderNode } from './promotion-checks.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -38,14 +38,43 @@ export interface ChangeTarget {
 /** Timeout for sending a follower a change that the leader has made already. */
 const FOLLOWER_TIMEOUT_MS = 2_000;
 
+interface ChangedQuorum {
+  readonly write_quorum: number;
+  readonly previous: number;
+}
+
+interface ConfirmedQuorum {
+  readonly quorum: number;
+  /** The quorum before the change, as the leader reported it. The state file lacks a change that was made over HTTP. */
+  readonly previous: number;
+  readonly isForced: boolean;
+}
+
+/**
+ * Returns the state after a leader has confirmed a quorum.
+ *
+ * A forced change does not wait until a majority has stored it. If quorum 3 is forced down to 1 on n1, the other nodes may still assume
+ * 3, and call a promotion safe that loses writes of quorum 1. So the field `forced` records the lowest such quorum, for the warning of
+ * promotion-checks.ts.
+ */
+export function stateAfterQuorumChange(state: ClusterState, leader: string, { quorum, previous, isForced }: ConfirmedQuorum): ClusterState {
+  const { forced: earlier, ...otherFields } = state;
+  const changed: ClusterState = { ...otherFields, spec: { ...state.spec, quorum } };
+  // After an unforced change, a majority has stored the earlier quorums, too, so the record is dropped.
+  if (!isForced) return changed;
+
+  if (quorum < previous) {
+    const lowest = earlier?.leader === leader ? Math.min(earlier.quorum, quorum) : quorum;
+    changed.forced = { leader, quorum: lowest };
+  } else if (earlier !== undefined) {
+    changed.forced = earlier;
+  }
+  return changed;
+}
+
 export interface Recorded {
   /** Null if the change was recorded in the state file; otherwise the consequence and the cause. */
   readonly warning: string | null;
-}
-
-interface QuorumChange {
-  readonly write_quorum: number;
-  readonly previous: number;
 }
 
 interface ChangedNetwork extends Recorded {
@@ -57,12 +86,14 @@ export async function changeQuorum(
   { cluster, client, node, signal }: ChangeTarget,
   quorum: number,
   isForced = false,
-): Promise<QuorumChange> {
-  const change = async (): Promise<QuorumChange> => {
+): Promise<ChangedQuorum> {
+  const change = async (): Promise<ChangedQuorum> => {
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
-    // The stored quorum takes precedence over this note, except after the end of a gateway that an earlier version has started.
-    await changeState(cluster, { signal }, (state) => withQuorum(state, node.id, { quorum, previous: answer.previous, isForced }));
+    // The quorum that the nodes store overrides the state file. Only the gateway of an earlier version needs it, after a restart.
+    await changeState(cluster, { signal }, (state) =>
+      stateAfterQuorumChange(state, node.id, { quorum, previous: answer.previous, isForced }),
+    );
     return answer;
   };
   return withLockForChange(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
@@ -76,7 +107,9 @@ export async function changeQuorum(
 export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number, isForced = false): Promise<number> {
   const { write_quorum: before } = await client.status(leaderUrl);
   const isLower = before !== null && quorum < before;
-  return (await client.setQuorum(leaderUrl, quorum, isLower && !isForced ? {} : { force: true })).previous;
+  const options = isLower && !isForced ? {} : { force: true };
+  const { previous } = await client.setQuorum(leaderUrl, quorum, options);
+  return previous;
 }
 
 /**
@@ -97,31 +130,55 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   await refuseReplacedLeader(cluster, before);
   const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
   const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
-    throw error instanceof KvctlError ? await (await import('../inspect/advice.ts')).withRefinedSteps(error, cluster) : error;
+    if (!(error instanceof KvctlError)) throw error;
+    const { withRefinedSteps } = await import('../inspect/advice.ts');
+    throw await withRefinedSteps(error, cluster);
   });
   const wasLeader = before.phase === 'open';
-  const response = wasLeader || isDatabase(before.store) ? received : withVerdictOfOlderNode(received, request);
-  const resultOf = (failure: string | null): Promoted => {
-    const warnings = [forcedQuorumWarning(cluster, response), warningOf('the new leader could not be recorded', failure)];
-    return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
-  };
-  if (request.dry_run) return resultOf(null);
-  const { quorum } = request;
-  if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
-  if (cluster.target === 'remote') return resultOf(null);
-  const failure = await changeState(cluster, { signal }, (state) => {
-    const isUnchanged = wasLeader && response.write_quorum === before.write_quorum;
-    const isForced = wasLeader && request.force === true;
-    const confirmed = { quorum: quorum ?? state.spec.quorum, previous: before.write_quorum ?? state.spec.quorum, isForced };
-    return withLeader(isUnchanged ? state : withQuorum(state, node.id, confirmed), response.node);
-  });
-  // The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends it its own links.
-  if (!isDatabase(cluster.spec.store)) {
-    await withLockForChange(cluster, async () => {
-      if (benchmarkOf(cluster) === null) await sendRecorded(loadState(cluster.name), [node.id], ['links']);
-    });
+  const isVerdictReliable = wasLeader || isDatabase(before.store);
+  const response = isVerdictReliable ? received : withVerdictOfOlderNode(received, request);
+
+  let recordingFailure: string | null = null;
+  if (!request.dry_run) {
+    const { quorum } = request;
+    if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
+    if (cluster.target !== 'remote') {
+      recordingFailure = await changeState(cluster, { signal }, (state) =>
+        stateAfterPromotion(state, { id: node.id, before, request, response }),
+      );
+      await sendLinksToNewLeader(cluster, node.id);
+    }
   }
-  return resultOf(failure);
+  const warnings = [forcedQuorumWarning(cluster, response), notRecordedWarning('the new leader could not be recorded', recordingFailure)];
+  return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
+}
+
+interface CompletedPromotion {
+  readonly id: string;
+  /** The status of the node before its promotion. */
+  readonly before: NodeStatus;
+  readonly request: PromoteRequest;
+  readonly response: PromoteResponse;
+}
+
+/** A promotion of the node that already leads can change only the quorum. */
+function stateAfterPromotion(state: ClusterState, { id, before, request, response }: CompletedPromotion): ClusterState {
+  const wasLeader = before.phase === 'open';
+  if (wasLeader && response.write_quorum === before.write_quorum) return withLeader(state, response.node);
+  const confirmed = {
+    quorum: request.quorum ?? state.spec.quorum,
+    previous: before.write_quorum ?? state.spec.quorum,
+    isForced: wasLeader && request.force === true,
+  };
+  return withLeader(stateAfterQuorumChange(state, id, confirmed), response.node);
+}
+
+/** The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends its links itself. */
+async function sendLinksToNewLeader(cluster: ClusterState, leader: string): Promise<void> {
+  if (isDatabase(cluster.spec.store)) return;
+  await withLockForChange(cluster, async () => {
+    if (benchmarkOf(cluster) === null) await sendRecorded(loadState(cluster.name), [leader], ['links']);
+  });
 }
 
 /** Changes the network between the leader and its followers. */
@@ -129,9 +186,9 @@ export function changeNetwork({ cluster, client, node: leader, signal }: ChangeT
   const change = async (): Promise<ChangedNetwork> => {
     const answer = await client.setNetwork(leader.url, request);
     await updateBackup(cluster, (backup) => networkAfter(backup, request));
-    const failure = await changeState(cluster, { signal }, (state) => withNetworkChange(state, request, answer));
+    const failure = await changeState(cluster, { signal }, (state) => stateAfterNetworkChange(state, request, answer));
     await sendToFollowers(cluster, leader, (id) => requestForFollower(id, request, answer));
-    return { answer, warning: warningOf('nodes that are started again will have the old network', failure) };
+    return { answer, warning: notRecordedWarning('nodes that are started again will have the old network', failure) };
   };
   return withLockForChange(cluster, change, signal);
 }
@@ -157,14 +214,14 @@ function networkAfter(backup: SettingsBackup, request: NetworkRequest): Partial<
  * Returns the state with a change of the network. The links come from three sources, of which the later overrides the earlier: the state
  * file, the links that the user had before the change, and the request.
  */
-function withNetworkChange(state: ClusterState, request: NetworkRequest, ofLeader: NetworkResponse): ClusterState {
+function stateAfterNetworkChange(state: ClusterState, request: NetworkRequest, ofLeader: NetworkResponse): ClusterState {
   // The leader may have links and a seed that it got over HTTP, and that the state file lacks. But during a benchmark it has those of
   // the benchmark, and a database reports a constant for each follower instead of a distribution.
   const userLinks = state.run?.links ?? (isDatabase(state.spec.store) ? {} : ofLeader.nodes);
   const userSeed = state.run?.seed ?? ofLeader.seed;
   const settings = withLinks(withLinks(recordedSettings(state), userLinks), request.nodes ?? {});
   const seed = request.seed ?? userSeed;
-  return withNetwork(state, settings, seed);
+  return stateWithNetwork(state, settings, seed);
 }
 
 /**
@@ -190,8 +247,10 @@ function isDatabase(store: StoreName): boolean {
 export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[]): Promise<void> {
   const { spec, loss, cut } = state;
   const isInEnvironment = spec.target === 'local' && loss === undefined && cut === undefined;
+  if (isInEnvironment) return;
   // A gateway that has started again has lost the links of all nodes.
-  if (!isInEnvironment) await sendRecorded(state, isDatabase(spec.store) ? state.nodes.map(({ id }) => id) : ids, ['links', 'cuts']);
+  const receivers = isDatabase(spec.store) ? state.nodes.map(({ id }) => id) : ids;
+  await sendRecorded(state, receivers, ['links', 'cuts']);
 }
 
 /** Sets the quorum of the spec, if another one is in force. */
@@ -240,24 +299,25 @@ export async function settingsInForce(
 /** Returns the settings of the state file, for nodes that are started again. */
 export function recordedSettings({ spec, nodes, loss = {}, cut = [] }: ClusterState): Settings {
   const ids = nodes.map(({ id }) => id);
-  const losses = Object.fromEntries(Object.entries(loss).map(([id, share]) => [id, { loss: share }]));
+  const losses = Object.fromEntries(Object.entries(loss).map(([id, fraction]) => [id, { loss: fraction }]));
   const settings = withLinks(settingsWith(spec.quorum, delaysByNode(specDelays(spec), ids)), losses);
   return { ...settings, cut: new Map(cut.map((direction) => [direction, true])) };
 }
 
-function withNetwork({ loss: _, ...state }: ClusterState, settings: Settings, seed: number): ClusterState {
+function stateWithNetwork({ loss: _, ...state }: ClusterState, settings: Settings, seed: number): ClusterState {
   const links = Object.entries(encodeLinks(settings.links));
   const delay = formatDelaysByNode(new Map(links.map(([id, link]) => [id, link.delay])));
-  const lossy = links.flatMap(([id, { loss }]) => (loss > 0 ? [[id, loss] as const] : []));
-  return {
+  const lossy = links.filter(([, link]) => link.loss > 0);
+  const changed: ClusterState = {
     ...state,
     // The first change saves the delay and the seed that `kvctl up` was given.
     asked: state.asked ?? { delay: state.spec.delay, seed: state.spec.seed },
     spec: { ...state.spec, delay, seed },
-    ...(lossy.length === 0 ? {} : { loss: Object.fromEntries(lossy) }),
   };
+  if (lossy.length > 0) changed.loss = Object.fromEntries(lossy.map(([id, link]) => [id, link.loss]));
+  return changed;
 }
 
-function warningOf(consequence: string, failure: string | null): string | null {
+function notRecordedWarning(consequence: string, failure: string | null): string | null {
   return failure === null ? null : `${consequence}; repeat this change later. The state file was not written: ${failure}`;
 }

@@ -59,13 +59,14 @@ export class DesiredSettings {
     this.record({ kind: 'network', change });
     const { leader } = this.#cluster;
     const selected = selectedBy(change, (selector) => idsOf(this.#cluster, selector));
+    // The leader has no link to itself.
     const { [leader.id]: _, ...nodes } = linkChanges(change, selected);
     await this.#client.setNetwork(leader.url, { nodes });
   }
 
   /** Records what the action changes, and sends nothing. */
   record(action: Action): void {
-    this.#settings = this.#after(action);
+    this.#settings = this.#settingsAfter(action);
   }
 
   /** Records that no link is cut, and that clocks and disks are normal. The caller sends that with `sendFaults`. */
@@ -95,7 +96,7 @@ export class DesiredSettings {
    * @param nodes the nodes that the action names
    */
   async isInForce(action: Action, nodes: readonly NodeAddress[]): Promise<boolean> {
-    const { quorum, links, faults } = this.#after(action);
+    const { quorum, links, faults } = this.#settingsAfter(action);
     const { leader } = this.#cluster;
     const compareFaults = () =>
       Promise.all(
@@ -131,7 +132,7 @@ export class DesiredSettings {
     }
   }
 
-  #after(action: Action): Settings {
+  #settingsAfter(action: Action): Settings {
     return applyAction(this.#settings, action, (selector) => idsOf(this.#cluster, selector));
   }
 }

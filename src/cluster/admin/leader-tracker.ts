@@ -33,7 +33,7 @@ export class LeaderTracker {
   readonly #parts: LeaderTrackerParts;
   /** The node that this process promoted last, until `watch` sees a new leader. */
   #promoted: string | null = null;
-  /** The node that `ensureLeader` has promoted, until a promotion is asked for. */
+  /** The node that `ensureLeader` has promoted on its own, because no node was leading. The next `expectPromotion` clears it. */
   #promotedUnasked: string | null = null;
 
   constructor(parts: LeaderTrackerParts) {

@@ -1,12 +1,14 @@
-/** What a command adds to the verdict of a node on its promotion, because the node cannot detect it. */
+/**
+ * The checks that `kvctl promote` makes in addition to those of the node. A node judges its own promotion, but it cannot detect that it was
+ * replaced while it was cut off, or that a lower quorum was forced on the old leader.
+ */
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import { type Cluster, commandsFor } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { isReplaced, newestOf } from '../inspect/leader-rules.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
 
-/** Throws `not_leader` for a leader that was cut off and replaced. It would report that it leads already. */
+/** Throws `not_leader` if the candidate is an old leader that was cut off and replaced. Such a node would respond that it leads already. */
 export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStatus): Promise<void> {
   if (candidate.phase !== 'open') return;
   const { answers } = await findLeader(cluster);
@@ -21,36 +23,29 @@ export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStat
   throw error.shownAt(commandsFor(cluster), [steps]);
 }
 
-interface ConfirmedQuorum {
-  readonly quorum: number;
-  /** As the leader reported it. The state lacks a change that was made over HTTP. */
-  readonly previous: number;
-  readonly isForced: boolean;
-}
-
-/** Returns the state after a leader has confirmed a quorum. After an unforced change, a majority has stored the earlier quorums, too. */
-export function withQuorum(
-  { forced, ...state }: ClusterState,
-  leader: string,
-  { quorum, previous, isForced }: ConfirmedQuorum,
-): ClusterState {
-  const changed = { ...state, spec: { ...state.spec, quorum } };
-  if (!isForced) return changed;
-  if (quorum >= previous) return { ...changed, ...(forced && { forced }) };
-  const lowest = forced?.leader === leader ? Math.min(forced.quorum, quorum) : quorum;
-  return { ...changed, forced: { leader, quorum: lowest } };
-}
-
-/** Returns a warning if a safe verdict does not cover the writes of a forced quorum; otherwise null. */
+/**
+ * Returns a warning if a promotion that the node calls safe may still lose writes; otherwise null.
+ *
+ * For example, `kvctl quorum 1 --force` has lowered the quorum from 3 while n1 was cut off from most nodes, and n1 is now down. The
+ * candidate never learned of quorum 1, so it has only checked that no write of quorum 3 is lost. The state file has the forced quorum.
+ */
 export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse): string | null {
   if (cluster.target === 'remote' || cluster.forced === undefined || response.forced) return null;
   const { leader, quorum } = cluster.forced;
-  if (!response.missing.includes(leader) || quorum >= response.lossless_for_quorum) return null;
+  const hasOldLeaderResponded = !response.missing.includes(leader);
+  const isQuorumCovered = quorum >= response.lossless_for_quorum;
+  if (hasOldLeaderResponded || isQuorumCovered) return null;
   return `quorum ${quorum} was forced on ${leader}: writes that ${leader} acknowledged with that quorum may be lost`;
 }
 
-/** A node of an older kvctl calls every forced dry run safe. The other members of its response show the verdict. */
-export function withVerdictOfOlderNode(response: PromoteResponse, { dry_run: isDryRun, force, gather }: PromoteRequest): PromoteResponse {
-  const isUnsafe = gather === 'none' || response.lossless_for_quorum > (response.k_min ?? Number.POSITIVE_INFINITY);
-  return isDryRun && force && isUnsafe ? { ...response, forced: true } : response;
+/**
+ * Corrects the response to a dry run with --force. A node of an older kvctl always reports `forced: false` there, which means safe. The
+ * promotion is unsafe if it collects no data from the other nodes, or if it keeps only the writes of a higher quorum
+ * (`lossless_for_quorum`) than the lowest one that was in use (`k_min`).
+ */
+export function withVerdictOfOlderNode(response: PromoteResponse, request: PromoteRequest): PromoteResponse {
+  if (!request.dry_run || !request.force) return response;
+  const lowestQuorumInUse = response.k_min ?? Number.POSITIVE_INFINITY;
+  const isUnsafe = request.gather === 'none' || response.lossless_for_quorum > lowestQuorumInUse;
+  return isUnsafe ? { ...response, forced: true } : response;
 }

@@ -1,4 +1,7 @@
-/** Reports the settings that a killed benchmark has left. */
+/**
+ * Reports the settings that a killed `kvctl bench` has left in a running cluster. A benchmark changes the quorum and the delays, and
+ * restores them from a backup at its end (backup-store.ts). If it is killed, the backup remains, and differs from the settings in force.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { sameProcess } from '../../io/process.ts';
@@ -34,10 +37,9 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
     return link !== undefined && now.links.has(id) && !isDeepStrictEqual(link, now.links.get(id));
   };
   const nodes = cluster.nodes.filter(isChanged).map(({ id }) => id);
-  const left = [
-    ...(now.quorum === before.quorum ? [] : [`quorum ${now.quorum} instead of ${before.quorum}`]),
-    ...(nodes.length === 0 ? [] : [`other delays to ${nodes.join(', ')}`]),
-  ];
+  const left: string[] = [];
+  if (now.quorum !== before.quorum) left.push(`quorum ${now.quorum} instead of ${before.quorum}`);
+  if (nodes.length > 0) left.push(`other delays to ${nodes.join(', ')}`);
   if (left.length === 0) return null;
   return {
     finding: `an earlier \`kvctl bench\` left ${left.join(' and ')}`,
@@ -48,7 +50,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
 async function currentSettings(cluster: Cluster): Promise<Settings | null> {
   const { leader } = await findLeader(cluster, { timeoutMs: ANSWER_MS });
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
-  return node === undefined
-    ? null
-    : settingsInForce({ ...cluster, leader: node }, new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS }));
+  if (node === undefined) return null;
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
+  return settingsInForce({ ...cluster, leader: node }, client);
 }

@@ -1,8 +1,10 @@
 /**
- * Lends the quorum and the network of a running cluster to one benchmark at a time.
+ * Lends the quorum and the network of a running cluster to one benchmark at a time, and restores the user's settings afterwards.
  *
- * The backup (backup-store.ts) has the user's settings meanwhile, and `kvctl quorum` and `kvctl network` change them there. A change
- * over HTTP is detected because the leader has another value than the benchmark has set.
+ * Meanwhile, the user's settings are in a backup (backup-store.ts). A change that the user makes during the benchmark must outlast it. For
+ * example, the user has quorum 3, the benchmark sets 1, and the user then sets 2: at the end the quorum is 2, and not 3. `kvctl quorum` and
+ * `kvctl network` write such a change into the backup. A change over HTTP is detected because the leader reports another value than the
+ * benchmark has set.
  */
 import { thisProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
@@ -56,17 +58,19 @@ export class SettingsLease {
   /** Used only if the backup could not be stored. */
   #fallback: SettingsBackup;
   readonly #initialQuorum: number;
-  /** Every quorum that the benchmark has found or sent; null for one that was killed. */
-  readonly #ownQuorums: Set<number> | null;
-  /** The last of them, if the leader of that epoch has confirmed it. */
+  /** Every quorum that the benchmark has found or sent. Null if this lease only restores the settings of a benchmark that was killed. */
+  readonly #benchmarkQuorums: Set<number> | null;
+  /** The quorum that the benchmark has set last, with the epoch of the leader that confirmed it. Null while that is uncertain. */
   #confirmed: { readonly quorum: number; readonly epoch: number } | null = null;
-  #typedBefore = 0;
+  /** The length of the backup's `typed_quorums` at the last `setQuorum`. */
+  #typedQuorumCount = 0;
 
   /** Returns null if another benchmark has the lease. A backup that was not restored stays, because it has the user's settings. */
   static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
     return withSettingsLock(cluster, async () => {
       if (otherBenchmark(cluster) !== null) return null;
       const found = await atLeader(readSettings);
+      // The settings in an existing backup take precedence, because the present ones may be those of a killed benchmark.
       const backup = { ...found, ...readBackup(cluster), ...thisProcess(), leader: found.leader, network_changes: undefined };
       await writeBackup(cluster, backup);
       return new SettingsLease(cluster, atLeader, backup, new Set([found.quorum]));
@@ -81,12 +85,12 @@ export class SettingsLease {
     });
   }
 
-  private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, ownQuorums: Set<number> | null) {
+  private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, benchmarkQuorums: Set<number> | null) {
     this.#cluster = cluster;
     this.#atLeader = atLeader;
     this.#fallback = backup;
     this.#initialQuorum = backup.quorum;
-    this.#ownQuorums = ownQuorums;
+    this.#benchmarkQuorums = benchmarkQuorums;
   }
 
   get backup(): SettingsBackup {
@@ -100,7 +104,7 @@ export class SettingsLease {
 
   /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */
   get quorumsTypedSince(): readonly number[] {
-    return this.backup.typed_quorums?.slice(this.#typedBefore) ?? [];
+    return this.backup.typed_quorums?.slice(this.#typedQuorumCount) ?? [];
   }
 
   /** Records the network that the benchmark has set, so that a change by another client can be detected. */
@@ -117,11 +121,11 @@ export class SettingsLease {
   setQuorum(quorum: number): Promise<number> {
     const set = async (target: ClusterWithLeader): Promise<number> => {
       const { epoch } = await this.#backUpForeignQuorum(target);
-      this.#ownQuorums?.add(quorum);
+      this.#benchmarkQuorums?.add(quorum);
       this.#confirmed = null;
       const previous = await setMeasuredQuorum(target.client, target.leader.url, quorum);
       this.#confirmed = { quorum, epoch };
-      this.#typedBefore = this.backup.typed_quorums?.length ?? 0;
+      this.#typedQuorumCount = this.backup.typed_quorums?.length ?? 0;
       return previous;
     };
     return withSettingsLock(this.#cluster, () => this.#atLeader(set));
@@ -157,10 +161,10 @@ export class SettingsLease {
     return quorum === this.#initialQuorum ? [] : [`another client set quorum ${quorum} during the run, so it stays`];
   }
 
-  /** Returns the leader's status. */
+  /** If another client has set the quorum that is in force, writes it into the backup. Returns the leader's status. */
   async #backUpForeignQuorum({ client, leader }: ClusterWithLeader): Promise<NodeStatus> {
     const status = await client.status(leader.url);
-    if (status.phase === 'open' && !this.#hasOwnQuorum(status)) {
+    if (status.phase === 'open' && !this.#hasBenchmarkQuorum(status)) {
       this.#fallback = { ...this.backup, quorum: status.write_quorum };
       await writeBackup(this.#cluster, this.#fallback);
     }
@@ -168,9 +172,9 @@ export class SettingsLease {
   }
 
   /** After a failed request or a change of the leader, any quorum of the benchmark may be in force. */
-  #hasOwnQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
+  #hasBenchmarkQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
     if (this.#confirmed?.epoch === epoch) return this.#confirmed.quorum === quorum;
-    return this.#ownQuorums?.has(quorum) ?? true;
+    return this.#benchmarkQuorums?.has(quorum) ?? true;
   }
 
   async #restoreNetwork({ cluster, client, leader }: ClusterWithLeader): Promise<string[]> {
@@ -178,22 +182,26 @@ export class SettingsLease {
     const current = await client.network(leader.url);
     // A new leader may have other links without any change by a client.
     const isSameLeader = leader.id === backup.leader;
-    const own = (isSameLeader ? this.#network : null) ?? current;
-    const links = Object.entries(backup.links).map(([id, link]) => [id, usersLink(link, own.nodes[id], current.nodes[id])] as const);
-    const seed = current.seed === own.seed ? backup.seed : current.seed;
+    const ofBenchmark = isSameLeader && this.#network !== null ? this.#network : current;
+    const links = Object.entries(backup.links).map(([id, saved]) => {
+      return [id, linkToRestore(saved, ofBenchmark.nodes[id], current.nodes[id])] as const;
+    });
+    const seed = current.seed === ofBenchmark.seed ? backup.seed : current.seed;
     const requestFor = (node: string): NetworkRequest => ({ seed, nodes: Object.fromEntries(links.filter(([id]) => id !== node)) });
     await client.setNetwork(leader.url, requestFor(leader.id));
     // A follower has the links of the benchmark if it has led meanwhile, or if `kvctl network` has passed them on.
     await sendToFollowers(cluster, leader, requestFor);
-    const isChanged = backup.network_changes !== undefined || !haveSameLinks(own, current);
+    const isChanged = backup.network_changes !== undefined || !haveSameLinks(ofBenchmark, current);
     return isChanged && this.#network !== null ? ['another client changed delays during the run, so they stay'] : [];
   }
 }
 
-/** Returns the saved link, with the members that another client has changed since the benchmark set its own. */
-function usersLink(saved: EncodedLink, own: EncodedLink | undefined, current: EncodedLink | undefined): EncodedLink {
-  if (own === undefined || current === undefined) return saved;
-  return { delay: current.delay === own.delay ? saved.delay : current.delay, loss: current.loss === own.loss ? saved.loss : current.loss };
+/** Returns the saved link, except that a delay or loss stays as it is if another client has changed it during the benchmark. */
+function linkToRestore(saved: EncodedLink, ofBenchmark: EncodedLink | undefined, current: EncodedLink | undefined): EncodedLink {
+  if (ofBenchmark === undefined || current === undefined) return saved;
+  const delay = current.delay === ofBenchmark.delay ? saved.delay : current.delay;
+  const loss = current.loss === ofBenchmark.loss ? saved.loss : current.loss;
+  return { delay, loss };
 }
 
 /** Compares the delays and losses of the followers that both responses have. */

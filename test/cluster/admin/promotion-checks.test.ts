@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { withQuorum, withVerdictOfOlderNode } from '../../../src/cluster/admin/promotion-checks.ts';
+import { stateAfterQuorumChange } from '../../../src/cluster/admin/change-settings.ts';
+import { withVerdictOfOlderNode } from '../../../src/cluster/admin/promotion-checks.ts';
 import type { PromoteResponse } from '../../../src/store/api/api.ts';
 import { stateOf } from '../sandbox.ts';
 
@@ -13,12 +14,12 @@ test.for([
 });
 
 test('only a forced lowering is recorded, until the next unforced change', () => {
-  const state = withQuorum(stateOf('default', '/unused'), 'n1', { previous: 3, quorum: 1, isForced: false });
-  expect(withQuorum(state, 'n1', { previous: 1, quorum: 2, isForced: true }).forced).toBeUndefined();
+  const state = stateAfterQuorumChange(stateOf('default', '/unused'), 'n1', { previous: 3, quorum: 1, isForced: false });
+  expect(stateAfterQuorumChange(state, 'n1', { previous: 1, quorum: 2, isForced: true }).forced).toBeUndefined();
   // The quorum was raised over HTTP.
-  expect(withQuorum(state, 'n1', { previous: 2, quorum: 1, isForced: true }).forced).toEqual({ leader: 'n1', quorum: 1 });
-  const lowered = withQuorum(state, 'n1', { previous: 1, quorum: 0, isForced: true });
-  const raised = withQuorum(lowered, 'n1', { previous: 0, quorum: 2, isForced: true });
+  expect(stateAfterQuorumChange(state, 'n1', { previous: 2, quorum: 1, isForced: true }).forced).toEqual({ leader: 'n1', quorum: 1 });
+  const lowered = stateAfterQuorumChange(state, 'n1', { previous: 1, quorum: 0, isForced: true });
+  const raised = stateAfterQuorumChange(lowered, 'n1', { previous: 0, quorum: 2, isForced: true });
   expect(raised.forced).toEqual({ leader: 'n1', quorum: 0 });
-  expect(withQuorum(raised, 'n1', { previous: 2, quorum: 2, isForced: false }).forced).toBeUndefined();
+  expect(stateAfterQuorumChange(raised, 'n1', { previous: 2, quorum: 2, isForced: false }).forced).toBeUndefined();
 });
