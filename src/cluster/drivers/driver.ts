@@ -1,11 +1,15 @@
 /**
- * The interface between starting and stopping a cluster and the place where its nodes run: processes of this machine
- * (drivers/process/driver.ts), containers (drivers/compose/driver.ts), or a real database, in processes (drivers/database/process-driver.ts) or containers
- * (drivers/database/container-driver.ts). select-driver.ts chooses between them. HTTP requests to the nodes are not part of it, because they are the same
- * everywhere.
+ * The interface between the commands that start and stop a cluster, and the place where its nodes run. select-driver.ts chooses one of four
+ * drivers:
+ * - process/driver.ts: kvctl's own nodes as processes of this machine
+ * - compose/driver.ts: kvctl's own nodes in containers
+ * - database/process-driver.ts: a real database as processes
+ * - database/container-driver.ts: a real database in containers
  *
- * Invariant: a driver touches only what belongs to the cluster whose state it is given. Callers that change something hold the
- * cluster's lock. Every method may throw KvctlError.
+ * HTTP requests to the nodes are not part of the interface, because they are the same everywhere.
+ *
+ * Invariant: a driver touches only what belongs to the cluster whose state it is given. Callers that change something hold the cluster's
+ * lock. Every method may throw KvctlError.
  */
 
 import type { ProcessIdentity } from '../../io/host/types.ts';
@@ -97,7 +101,7 @@ export interface Driver {
   /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
   findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[], timeoutMs?: number): Promise<readonly string[]>;
 
-  /** Moves the copies that these nodes have made themselves to the cluster's directory. */
+  /** Moves the copies of old data, which these nodes have made in their Docker volumes, to the cluster's directory. */
   exportCopies?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
 
   /** Like `removeData`, and keeps the data of each node as a copy. */

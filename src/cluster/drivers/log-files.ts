@@ -47,17 +47,18 @@ export interface Failure {
   readonly damage: DamageReport | null;
 }
 
-/** Returns why a node could not start, the last line of its log; null if it was stopped, or its log is not here. */
+/** Returns why a node could not start, from the last line of its log; null if it was stopped, or its log is not here. */
 export function refusalIn(source: LogSource): Failure | null {
   return refusalInLines(tailLog(source, 2).lines);
 }
 
-/** The same for the last two lines of a log. */
+/** Like `refusalIn`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damaged data, as JSON. */
 export function refusalInLines(lines: readonly LogLine[]): Failure | null {
   const [last = '', before = ''] = lines.map(({ text }) => text).toReversed();
   const message = /^kvctl node: (.+)$/.exec(last)?.[1];
   if (message === undefined) return null;
-  const reported = (parseJson(before) as { readonly damage?: unknown } | null | undefined)?.damage;
+  const fields = parseJson(before) as { readonly damage?: unknown } | null | undefined;
+  const reported = fields?.damage;
   return { message, damage: damageReport.safeParse(reported).data ?? damageInOldMessage(message) };
 }
 

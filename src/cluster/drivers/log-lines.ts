@@ -12,10 +12,10 @@ export interface LogLine {
   readonly timeMs: number | null;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+type LogFields = Readonly<Record<string, unknown>>;
 
 const LEVELS: Readonly<Record<number, string>> = { 10: 'trace', 20: 'debug', 30: 'info', 40: 'warn', 50: 'error', 60: 'fatal' };
-/** Fields that are already in the prefix of a line, or are the same in every line. `damage` is followed by a line that has it in words. */
+/** LogFields that are already in the prefix of a line, or are the same in every line. `damage` is followed by a line that has it in words. */
 const HIDDEN = new Set(['level', 'time', 'pid', 'hostname', 'node', 'node_id', 'name', 'msg', 'damage']);
 
 export function parseLogLine(node: string, text: string): LogLine {
@@ -59,7 +59,7 @@ export function mergeLogLines(byNode: readonly (readonly LogLine[])[]): LogLine[
   const dated = byNode.flatMap((lines) => {
     let last = 0;
     return lines.map((line, index) => {
-      last = Math.max(last, (line.timeMs ?? 0) + fractionOf(line));
+      last = Math.max(last, (line.timeMs ?? 0) + stepOffsetMs(line));
       return { line, at: last, index };
     });
   });
@@ -68,29 +68,32 @@ export function mergeLogLines(byNode: readonly (readonly LogLine[])[]): LogLine[
 }
 
 /** Returns a fraction of a millisecond that puts the steps of a write in their order, because several can have the same time. */
-function fractionOf({ text }: LogLine): number {
+function stepOffsetMs({ text }: LogLine): number {
   const steps: readonly unknown[] = WRITE_STEPS;
   return Math.max(0, steps.indexOf(parseFields(text)?.['msg'])) / steps.length;
 }
 
-function parseFields(text: string): Fields | null {
-  return text.startsWith('{') ? ((parseJson(text) as Fields | undefined) ?? null) : null;
+function parseFields(text: string): LogFields | null {
+  if (!text.startsWith('{')) return null;
+  const fields = parseJson(text) as LogFields | undefined;
+  return fields ?? null;
 }
 
 function renderValue(value: unknown): string {
   if (typeof value === 'object' && value !== null && 'stack' in value && typeof value.stack === 'string') return `\n${value.stack}`;
-  return typeof value === 'string' && !/[\s"=]/.test(value) && value !== '' ? value : JSON.stringify(value);
+  const needsNoQuotes = typeof value === 'string' && value !== '' && !/[\s"=]/.test(value);
+  return needsNoQuotes ? value : JSON.stringify(value);
 }
 
-function part(value: number, digits: number): string {
+function pad(value: number, digits: number): string {
   return `${value}`.padStart(digits, '0');
 }
 
 /** Returns the local date, like `2025-01-31`. */
 export function dayOf(date: Date): string {
-  return `${date.getFullYear()}-${part(date.getMonth() + 1, 2)}-${part(date.getDate(), 2)}`;
+  return `${date.getFullYear()}-${pad(date.getMonth() + 1, 2)}-${pad(date.getDate(), 2)}`;
 }
 
 export function timeOfDay(date: Date): string {
-  return `${part(date.getHours(), 2)}:${part(date.getMinutes(), 2)}:${part(date.getSeconds(), 2)}.${part(date.getMilliseconds(), 3)}`;
+  return `${pad(date.getHours(), 2)}:${pad(date.getMinutes(), 2)}:${pad(date.getSeconds(), 2)}.${pad(date.getMilliseconds(), 3)}`;
 }

@@ -8,6 +8,7 @@ const HOLD_MS = 250;
 /** Passes on every new line until aborted. A line that arrives later than the hold is passed on out of order. */
 export async function followInOrder(view: LogView, onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void> {
   let held: LogLine[] = [];
+  // The lines that were already held at the last release. The next release passes them on, with all lines that sort before them.
   let due = new Set<LogLine>();
   const sorted = (): LogLine[] => {
     const byNode = Map.groupBy(held, ({ node }) => node);

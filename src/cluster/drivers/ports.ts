@@ -73,15 +73,18 @@ export async function choosePorts(options: PortOptions): Promise<number> {
 /**
  * Returns the error for a port in use, naming its owner as far as this user can know it.
  * @param alternative what the user can do instead of freeing the port, such as `choose other ports with --port`; null if nothing
- * @param ours describes the node of kvctl that was given this port
+ * @param reservedBy describes the node of kvctl that was given this port
  */
-export function portTaken(port: number, alternative: string | null, ours?: string): KvctlError {
+export function portTaken(port: number, alternative: string | null, reservedBy?: string): KvctlError {
   const owner = host.portOwner(port);
-  const owners = [ours, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined);
-  const cause =
-    owners.length > 0
-      ? `${owners.join(', ')} has it: stop that${alternative === null ? '' : `, or ${alternative}`}`
-      : `${host.hiddenPortOwner}: ${alternative ?? 'try again later'}${ephemeralPortHint(port)}`;
+  const owners = [reservedBy, owner === null ? undefined : `${owner.command} (pid ${owner.pid})`].filter((part) => part !== undefined);
+  let cause: string;
+  if (owners.length > 0) {
+    const otherChoice = alternative === null ? '' : `, or ${alternative}`;
+    cause = `${owners.join(', ')} has it: stop that${otherChoice}`;
+  } else {
+    cause = `${host.hiddenPortOwner}: ${alternative ?? 'try again later'}${ephemeralPortHint(port)}`;
+  }
   return new KvctlError('port_taken', `expected port ${port} to be free, but ${cause}`, { port, pid: owner?.pid ?? null });
 }
 

@@ -20,11 +20,20 @@ export function requireDriver({ target, store }: Pick<ClusterSpec, 'target' | 's
 export async function driverOf(cluster: ClusterSpec | ClusterState): Promise<Driver> {
   const { target, store } = 'spec' in cluster ? cluster.spec : cluster;
   const { engine } = traitsOf(store);
-  if (engine !== null) {
-    if (target === 'compose') return (await import('./database/container-driver.ts')).containerDriver(engine);
-    return (await import('./database/process-driver.ts')).engineDriver(engine);
+  if (engine !== null && target === 'compose') {
+    const { containerDriver } = await import('./database/container-driver.ts');
+    return containerDriver(engine);
   }
-  return target === 'compose' ? (await import('./compose/driver.ts')).composeDriver : (await import('./process/driver.ts')).localDriver;
+  if (engine !== null) {
+    const { engineDriver } = await import('./database/process-driver.ts');
+    return engineDriver(engine);
+  }
+  if (target === 'compose') {
+    const { composeDriver } = await import('./compose/driver.ts');
+    return composeDriver;
+  }
+  const { localDriver } = await import('./process/driver.ts');
+  return localDriver;
 }
 
 export async function observeNodes(state: ClusterState): Promise<ObservedNode[]> {

@@ -13,12 +13,14 @@ export class DroppedMessages {
   }
 
   /**
-   * Call it before the links are changed. Returns how many messages were dropped by the links that are opened now. `present` are
-   * the nodes that can be asked.
+   * Call it before the links between the pairs are changed. For a cut, it saves the counters of the links, and returns 0. For a heal
+   * (`open`), it returns how many messages these links have dropped since their cut.
+   * @param present the nodes that can be asked
    */
   async count(change: CutChange, pairs: readonly Pair[], present: readonly NodeAddress[]): Promise<number> {
     const answers = await Promise.all(present.map(async ({ id, url }) => [id, await this.#client.network(url).catch(() => null)] as const));
-    const countAt = (id: string, other: string) => new Map(answers).get(id)?.nodes[other]?.blocked ?? 0;
+    const networks = new Map(answers);
+    const countAt = (id: string, other: string): number => networks.get(id)?.nodes[other]?.blocked ?? 0;
     let dropped = 0;
     for (const [a, b] of pairs) {
       const link = [a, b].sort().join(' ');

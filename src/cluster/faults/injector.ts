@@ -153,10 +153,12 @@ export class FaultInjector {
       case 'promote': {
         const [node] = this.#addresses(nodes);
         const previous = this.#cluster.leader.id;
-        const { sentence, ...refused } = node === undefined ? {} : await this.#promote(node, action);
-        if (sentence === undefined) return { ...result(`${action.nodes} was refused, or led already`, false), ...refused };
-        if (!(await this.#wasStoppedByPromotion(previous))) return { ...result(sentence, true), ...refused };
-        return { ...result(`${sentence}; ${previous} was stopped`, true), ...refused, stoppedPrimary: previous };
+        const { sentence, refusal }: PromotionOutcome = node === undefined ? {} : await this.#promote(node, action);
+        let outcome = result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== undefined);
+        if (refusal !== undefined) outcome = { ...outcome, refusal };
+        const hasStoppedPrimary = sentence !== undefined && (await this.#wasStoppedByPromotion(previous));
+        if (!hasStoppedPrimary) return outcome;
+        return { ...outcome, detail: `${sentence}; ${previous} was stopped`, stoppedPrimary: previous };
       }
       case 'disk': {
         const reports = await Promise.all(this.#addresses(nodes).map((node) => this.#failDisk(node, action.failure)));
@@ -213,11 +215,15 @@ export class FaultInjector {
     const { name } = this.#cluster;
     const signal = this.#signal;
     // The nodes count as unresponsive before the signal is sent, so that no concurrent action waits for them.
-    if (kind !== 'resume') for (const id of ids) if (!this.#unresponsive.has(id)) this.#unresponsive.set(id, 'signalled');
+    if (kind !== 'resume') {
+      const responsiveIds = ids.filter((id) => !this.#unresponsive.has(id));
+      for (const id of responsiveIds) this.#unresponsive.set(id, 'signalled');
+    }
     let outcomes: readonly FaultOutcome[];
     if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
     else if (kind === 'pause') outcomes = await pause(name, ids, { signal, leavesStopped: true });
     else outcomes = await resume(name, ids, { signal, leavesStopped: true });
+    // A node that was already stopped, although no action has killed it, has ended by itself.
     const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unresponsive.get(node) !== 'killed');
     if (crashed !== undefined) throw crashError(crashed.node);
     if (kind === 'kill') for (const id of ids) this.#unresponsive.set(id, 'killed');
@@ -295,18 +301,11 @@ export class FaultInjector {
   }
 
   async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<PromotionOutcome> {
-    const { nodes, store, waitTimeoutMs } = this.#cluster;
+    const { nodes, store } = this.#cluster;
     const previous = this.#cluster.leader.id;
-    const isReached = ({ id }: NodeAddress): boolean =>
-      !this.cannotFollow(id) && !this.#settings.isCut(node.id, id) && !this.#settings.isCut(id, node.id);
-    // A promotion that needs a majority would use up a long timeout whenever the faults leave none.
-    const underFaultsMs = traitsOf(store).successor === 'any' ? (waitTimeoutMs ?? 0) : 0;
-    const longerMs = Math.min(nodes.every(isReached) ? (waitTimeoutMs ?? DEFAULT_WAIT_MS) : underFaultsMs, MAX_PROMOTION_MS);
-    const request: PromoteRequest = {
-      timeout_ms: Math.max(PROMOTION_TIMEOUT_MS, longerMs),
-      ...(isForced && { force: true }),
-      ...(isAlone && { force: true, gather: 'none' }),
-    };
+    let request: PromoteRequest = { timeout_ms: this.#promotionTimeoutMs(node) };
+    if (isAlone) request = { ...request, force: true, gather: 'none' };
+    else if (isForced) request = { ...request, force: true };
     // `copiesOldLeader`: the old primary can follow the new one only after a new base backup.
     const mayDiverge = traitsOf(store).copiesOldLeader && node.id !== previous;
     this.#leadership.expectPromotion(node.id);
@@ -331,6 +330,21 @@ export class FaultInjector {
     } finally {
       this.#diverged.delete(this.#cluster.leader.id);
     }
+  }
+
+  /**
+   * A promotion gets the long timeout if the candidate reaches all nodes, because a follower may need that time to catch up. Under faults
+   * it gets the short one: if the faults leave no majority, it would only use up its time. A database that can promote any node needs no
+   * majority, so an explicit timeout applies there in any case.
+   */
+  #promotionTimeoutMs(candidate: NodeAddress): Ms {
+    const { nodes, store, waitTimeoutMs } = this.#cluster;
+    const isReached = ({ id }: NodeAddress): boolean =>
+      !this.cannotFollow(id) && !this.#settings.isCut(candidate.id, id) && !this.#settings.isCut(id, candidate.id);
+    let wantedMs = 0;
+    if (nodes.every(isReached)) wantedMs = waitTimeoutMs ?? DEFAULT_WAIT_MS;
+    else if (traitsOf(store).successor === 'any') wantedMs = waitTimeoutMs ?? 0;
+    return Math.max(PROMOTION_TIMEOUT_MS, Math.min(wantedMs, MAX_PROMOTION_MS));
   }
 
   async #wasStoppedByPromotion(oldLeader: string): Promise<boolean> {

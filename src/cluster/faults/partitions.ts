@@ -92,10 +92,12 @@ export async function readCuts(cluster: Cluster): Promise<ReadonlySet<string>> {
   const reports = cluster.nodes.map(async ({ id, url }): Promise<string[]> => {
     const network = away.includes(id) ? null : await client.network(url).catch(() => null);
     if (network === null) return isRemote ? [] : (cluster.cut ?? []).filter((direction) => direction.split(' ').includes(id));
-    return Object.entries(network.nodes).flatMap(([other, { is_partitioned: isCut, one_way: oneWay }]) => [
-      ...(isCut || oneWay === 'out' ? [`${id} ${other}`] : []),
-      ...(isCut || oneWay === 'in' ? [`${other} ${id}`] : []),
-    ]);
+    const directions: string[] = [];
+    for (const [other, { is_partitioned: isCut, one_way: oneWay }] of Object.entries(network.nodes)) {
+      if (isCut || oneWay === 'out') directions.push(`${id} ${other}`);
+      if (isCut || oneWay === 'in') directions.push(`${other} ${id}`);
+    }
+    return directions;
   });
   return new Set((await Promise.all(reports)).flat());
 }
@@ -113,6 +115,7 @@ function connectionOf({ container }: ObservedNode): NetworkConnection {
   return container?.isConnected === false ? 'disconnected' : 'connected';
 }
 
+/** Returns true if the node cannot receive a request: it is stopped, paused or off its network. */
 function isAway(item: ObservedNode): boolean {
   return item.state !== 'running' || connectionOf(item) === 'disconnected';
 }
@@ -128,36 +131,36 @@ async function setLinks(
   const affected = ids.filter((id) => pairs.some((pair) => pair.includes(id)));
   const links = withCuts({ cut: new Map() }, change, pairs);
   if (cluster.target === 'remote') {
-    const unreached = await unreachedOf(cluster, affected, pairs, change);
-    await tell(cluster, without(affected, unreached), links, REMOTE_RESPONSE_TIMEOUT_MS);
+    const unreached = await findUnreachedNodes(cluster, affected, pairs, change);
+    await sendCuts(cluster, without(affected, unreached), links, REMOTE_RESPONSE_TIMEOUT_MS);
     return { pairs, unreached, reconnected: [] };
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
   return onNodes(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
-    const absent = awayFrom(state, observed, groups.flat());
+    const absent = findAwayNodes(state, observed, groups.flat());
     // The gateway of a database has the links of all nodes, also of those that are down.
-    const away = state.gateway !== undefined && !lacksGateway(state) ? [] : absent;
-    await tell(state, without(affected, away), links, CALL_MS);
-    noteCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
+    const hasRunningGateway = state.gateway !== undefined && !lacksGateway(state);
+    const away = hasRunningGateway ? [] : absent;
+    await sendCuts(state, without(affected, away), links, CALL_MS);
+    recordCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
     // A node that is started again is told which of its links are cut, but one that was paused still has its old ones.
     const stopped = stoppedOf(observed).map(({ node }) => node.id);
     return { pairs, unreached: away.filter((id) => affected.includes(id) && !stopped.includes(id)), reconnected: [] };
   });
 }
 
-/**
- * Notes which links are cut, for nodes that are started again. On a full disk
- * they begin without cuts, but for those that their partners keep.
- */
-function noteCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly Pair[], change: CutChange): void {
-  const { cut: _, ...others } = state;
+/** Records the cut links in the state file, for nodes that are started again. */
+function recordCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly Pair[], change: CutChange): void {
+  const { cut: _, ...otherFields } = state;
   // `kvctl partition` replaces what was cut between these nodes before.
-  const cut = [...withCuts(withCuts(recordedSettings(state), 'open', pairs), change, pairs).cut].flatMap(([way, isCut]) =>
-    isCut ? [way] : [],
-  );
+  const healed = withCuts(recordedSettings(state), 'open', pairs);
+  const changed = withCuts(healed, change, pairs);
+  const cut = [...changed.cut].filter(([, isCut]) => isCut).map(([direction]) => direction);
   try {
-    writeState(paths, cut.length === 0 ? others : { ...others, cut });
-  } catch {}
+    writeState(paths, cut.length === 0 ? otherFields : { ...otherFields, cut });
+  } catch {
+    // On a full disk, a restarted node begins without its cuts. The nodes at the other ends still enforce them.
+  }
 }
 
 function without(ids: readonly string[], away: readonly string[]): string[] {
@@ -165,24 +168,24 @@ function without(ids: readonly string[], away: readonly string[]): string[] {
 }
 
 /** Tells the nodes with these ids which of their links are cut. */
-async function tell(cluster: Cluster, ids: readonly string[], links: Pick<Settings, 'cut'>, timeoutMs: number): Promise<void> {
+async function sendCuts(cluster: Cluster, ids: readonly string[], links: Pick<Settings, 'cut'>, timeoutMs: number): Promise<void> {
   const client = new KvClient({ ...accessTo(cluster), timeoutMs });
   const told = cluster.nodes.filter(({ id }) => ids.includes(id));
   await Promise.all(told.map(({ id, url }) => client.setNetwork(url, { nodes: cutsAt(links, id) })));
 }
 
 /** Returns the nodes of this machine that cannot receive a request. Throws `node_failed` if one of the named is among them. */
-function awayFrom({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
+function findAwayNodes({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
   const wanted = observed.filter(({ node }) => named.includes(node.id));
   requireRunning(name, wanted, observed);
   const away = observed.filter(isAway).map(({ node }) => node.id);
   const disconnected = named.filter((id) => away.includes(id));
-  if (disconnected.length > 0) throw offNetwork(name, disconnected);
+  if (disconnected.length > 0) throw offNetworkError(name, disconnected);
   return away;
 }
 
 /** Returns the nodes elsewhere that do not respond. Throws `unreachable` if both nodes of a pair are among them. */
-async function unreachedOf(
+async function findUnreachedNodes(
   cluster: RemoteCluster,
   affected: readonly string[],
   pairs: readonly Pair[],
@@ -208,7 +211,7 @@ async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
   }
 }
 
-function offNetwork(name: string, ids: readonly string[]): KvctlError {
+function offNetworkError(name: string, ids: readonly string[]): KvctlError {
   const what = `cannot change the connections of ${ids.join(', ')}, which ${ids.length === 1 ? 'is' : 'are'} off the network`;
   const remedy = `reconnect with ${suggest(`heal ${ids.join(',')}`, nameOption(name))}`;
   return new KvctlError('node_failed', `${what}: ${remedy}`, { nodes: ids });

@@ -63,8 +63,8 @@ function setPaused(name: string, ids: readonly string[], isPaused: boolean, opti
     if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
-      const missed = living.flatMap(({ node, state }) => (state === 'paused' ? [node.id] : []));
-      await sendMissedNetwork(cluster, missed);
+      const resumed = living.filter(({ state }) => state === 'paused').map(({ node }) => node.id);
+      await sendMissedNetwork(cluster, resumed);
     }
     const after = isPaused ? 'paused' : 'running';
     return observed.map(({ node, state }) => ({ node: node.id, before: state, after: state === 'stopped' ? state : after }));
@@ -81,7 +81,7 @@ interface AffectedNodes {
 
 /**
  * Runs the work on the selected nodes while holding the cluster's lock, because a `restart` at the same time would undo half of it.
- * `doing` is what another command says of the lock.
+ * `doing` names this command for other commands that wait for the lock.
  */
 export function onNodes<T>(
   name: string,
@@ -89,6 +89,7 @@ export function onNodes<T>(
   options: LifecycleOptions & { readonly doing: string },
   work: (nodes: AffectedNodes) => Promise<T>,
 ): Promise<T> {
+  // Throws for an unknown cluster, before a lock file is created for it.
   loadState(name, options.home);
   const { lock } = clusterPaths(name, options.home);
   return withLock(lock, options, async () => {

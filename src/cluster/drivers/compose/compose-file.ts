@@ -34,16 +34,20 @@ export function renderClusterFile(
   }));
 }
 
-/** It must hold no secret: Compose passes on from its environment what is null in that of a service, as CLUSTER_TOKEN is. */
+/**
+ * Returns a Compose file with one service for each node. The file must contain no secret. So a service gives a variable such as
+ * CLUSTER_TOKEN the value null, and Compose fills it in from its own environment.
+ */
 export function renderFile({ name, nodes }: ClusterPlan, serviceOf: (node: NodePlan) => object): string {
   const shared = {
     // A killed node stays down, so that its absence can be observed.
     restart: 'no',
     logging: { driver: 'json-file', options: { 'max-size': '10m', 'max-file': '2' } },
   };
+  const nodesWithData = nodes.filter((node) => node.data_dir !== null);
   const file = {
     services: Object.fromEntries(nodes.map((node) => [node.id, { ...shared, ...serviceOf(node) }])),
-    volumes: Object.fromEntries(nodes.flatMap(({ id, data_dir }) => (data_dir === null ? [] : [[id, {}]]))),
+    volumes: Object.fromEntries(nodesWithData.map(({ id }) => [id, {}])),
   };
   // Compose replaces variables, too, and takes $$ for a dollar sign.
   const text = JSON.stringify(file, null, 2).replaceAll('$', '$$$$');

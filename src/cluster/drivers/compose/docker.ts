@@ -134,15 +134,15 @@ async function searchCompose(): Promise<ComposeFound> {
   const program = requireProgram();
   const candidates = [[program, 'compose'], [`${program}-compose`]];
   for (const command of candidates) {
-    const { stdout, exitCode, words } = await execute([...command, 'version', '--short'], { timeoutMs: QUERY_TIMEOUT_MS });
+    const { stdout, exitCode, output } = await execute([...command, 'version', '--short'], { timeoutMs: QUERY_TIMEOUT_MS });
     if (exitCode === 0) return { command, version: stdout.replace(/^v/, '') };
-    if (DESKTOP_STOPPED.test(words)) throw dockerError(words);
+    if (DESKTOP_STOPPED.test(output)) throw dockerError(output);
   }
   const missing = program === 'podman' ? 'podman-compose 1.6 or newer' : 'the Compose plugin of Docker';
   throw new KvctlError(
     'no_engine',
     `expected Docker Compose, but neither \`${program} compose\` nor \`${program}-compose\` works: install ${missing}`,
-    { looked_for: candidates.map((words) => words.join(' ')) },
+    { looked_for: candidates.map((candidate) => candidate.join(' ')) },
   );
 }
 
@@ -193,10 +193,10 @@ export async function engineResources(): Promise<EngineResources> {
 }
 
 async function run(command: readonly string[], options: CommandOptions): Promise<string> {
-  const { exitCode, isMissing, isCanceled, timedOut, stdout, words } = await execute(command, options);
+  const { exitCode, isMissing, isCanceled, timedOut, stdout, output } = await execute(command, options);
   if (exitCode === 0) return stdout;
   if (exitCode !== null && options.acceptsPartial?.(stdout)) return stdout;
-  const shown = nameOf(command);
+  const shown = commandName(command);
   if (isMissing) throw new KvctlError('no_engine', `expected ${command[0]} on the PATH, it is gone`);
   if (isCanceled) throw new KvctlError('interrupted', `interrupted while running \`${shown}\``);
   if (timedOut) {
@@ -207,10 +207,10 @@ async function run(command: readonly string[], options: CommandOptions): Promise
     );
   }
   throw (
-    dockerError(words) ??
-    new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(words)}`, {
+    dockerError(output) ??
+    new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(output)}`, {
       exit_code: exitCode,
-      output: lastLines(words),
+      output: lastLines(output),
     })
   );
 }
@@ -222,17 +222,18 @@ interface DockerOutcome {
   readonly timedOut: boolean;
   readonly stdout: string;
   /** The whole output, stdout and stderr. */
-  readonly words: string;
+  readonly output: string;
 }
 
 async function execute([file = '', ...args]: readonly string[], options: CommandOptions): Promise<DockerOutcome> {
   const { timeoutMs, signal, graceMs, environment = {}, inherits = 'all', onLine, input, into } = options;
+  // With a grace period, the command is not ended by `signal`, but by `graceOver`, which aborts `graceMs` later.
   const hasGrace = graceMs !== undefined && signal?.aborted === false;
-  const late = new AbortController();
+  const graceOver = new AbortController();
   // execa's types accept only literal numbers as file descriptors.
-  const output = into === undefined ? 'pipe' : (into as 3);
+  const destination = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {
-    stdio: [input === undefined ? 'ignore' : 'pipe', output, output],
+    stdio: [input === undefined ? 'ignore' : 'pipe', destination, destination],
     // With its file on stdin, Compose would load `.env` from the current directory, so it runs in `/`.
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
@@ -244,7 +245,7 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     buffer: timeoutMs > 0,
     env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,
-    ...(signal === undefined ? {} : { cancelSignal: hasGrace ? late.signal : signal }),
+    ...(signal === undefined ? {} : { cancelSignal: hasGrace ? graceOver.signal : signal }),
   });
   let timedOut = false;
   const expire = (): void => {
@@ -252,9 +253,12 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     child.kill();
   };
   // The timeout of execa would expire while the machine sleeps.
-  if (timeoutMs > 0) void child.then(afterAwake(timeoutMs, expire));
+  if (timeoutMs > 0) {
+    const cancelTimeout = afterAwake(timeoutMs, expire);
+    void child.then(cancelTimeout);
+  }
   if (hasGrace) {
-    const endLater = (): void => void setTimeout(() => late.abort(), graceMs).unref();
+    const endLater = (): void => void setTimeout(() => graceOver.abort(), graceMs).unref();
     const end = (): void => void child.kill();
     signal.addEventListener('abort', endLater);
     // execa does not end a detached command with this process.
@@ -273,7 +277,7 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     isCanceled: isCanceled || (hasGrace && signal.aborted),
     timedOut,
     stdout: `${stdout ?? ''}`,
-    words: `${all ?? ''}`,
+    output: `${all ?? ''}`,
   };
 }
 
@@ -286,11 +290,14 @@ const PLAIN_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 function inheritedVariables(environment: NodeJS.ProcessEnv, which: 'all' | 'docker' | 'none'): Record<string, string> {
   if (which === 'none') return { PATH: PLAIN_PATH };
   const isKept = (name: string) => (which === 'docker' ? DOCKER_VARIABLES.test(name) : !name.startsWith('COMPOSE_'));
-  const kept = Object.entries(environment).filter(([name]) => isKept(name));
-  return Object.fromEntries(kept.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])));
+  const inherited: Record<string, string> = {};
+  for (const [name, value] of Object.entries(environment)) {
+    if (value !== undefined && isKept(name)) inherited[name] = value;
+  }
+  return inherited;
 }
 
-/** Rethrows the error, with the alternative that only a command has that is about to start a cluster. */
+/** Rethrows the error. If Docker is missing, adds the advice to use --target local, which helps only before a cluster is started. */
 export function adviseLocalTarget(error: unknown): never {
   if (!(error instanceof KvctlError) || error.code !== 'no_engine') throw error;
   const { code, finding, detail, cause } = error;
@@ -305,19 +312,19 @@ function noDocker(): KvctlError {
 }
 
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
-export function dockerError(words: string): KvctlError | null {
+export function dockerError(output: string): KvctlError | null {
   const expected = 'expected the Docker engine to answer, but';
-  const refusal = (text: string) => new KvctlError('no_engine', text, {}, words);
-  const [refused] = VERSION_MISMATCH.exec(words) ?? [];
+  const refusal = (text: string) => new KvctlError('no_engine', text, {}, output);
+  const [refused] = VERSION_MISMATCH.exec(output) ?? [];
   if (refused !== undefined)
     return refusal(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
-  if (PERMISSION_DENIED.test(words))
+  if (PERMISSION_DENIED.test(output))
     return refusal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`);
-  if (DESKTOP_STOPPED.test(words))
+  if (DESKTOP_STOPPED.test(output))
     return refusal(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`);
-  if (PODMAN_UNREACHABLE.test(words))
+  if (PODMAN_UNREACHABLE.test(output))
     return refusal(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`);
-  if (DAEMON_UNREACHABLE.test(words))
+  if (DAEMON_UNREACHABLE.test(output))
     return refusal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`);
   return null;
 }
@@ -329,11 +336,11 @@ export function isEngineDown({ cause }: KvctlError): boolean {
 }
 
 /** Returns the command's name for messages, for example `docker network connect`: without options, ids and names. */
-function nameOf([program = '', ...args]: readonly string[]): string {
+function commandName([program = '', ...args]: readonly string[]): string {
   const isOption = (word: string | undefined) => word !== undefined && /^-./.test(word);
-  const words = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
-  const isGroup = COMMAND_GROUPS.has(words[0] ?? '');
-  return [basename(program), ...words.slice(0, isGroup ? 2 : 1)].join(' ');
+  const names = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
+  const isGroup = COMMAND_GROUPS.has(names[0] ?? '');
+  return [basename(program), ...names.slice(0, isGroup ? 2 : 1)].join(' ');
 }
 
 function lastLines(text: string): string {

@@ -136,7 +136,8 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
 /** Copies the volumes for a copied cluster directory, which does not contain them. Throws `node_failed` while the original runs. */
 async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original: ClusterState): Promise<void> {
   const existing = await volumesOf(original);
-  const running = (await observeContainers(original)).flatMap(({ node, state }) => (state === 'stopped' ? [] : node.id));
+  const alive = (await observeContainers(original)).filter(({ state }) => state !== 'stopped');
+  const running = alive.map(({ node }) => node.id);
   if (existing.length > 0 && running.length > 0) {
     const message =
       `cannot copy the volumes of ${projectOf(original)} while ${running.join(', ')} of the original cluster run: ` +
@@ -144,10 +145,11 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
     throw new KvctlError('node_failed', message, { nodes: running });
   }
   const image = await ensureImage({});
-  const copies = nodes.flatMap(({ id, data_dir: target }) => {
+  const copies: { id: string; source: string; target: string }[] = [];
+  for (const { id, data_dir: target } of nodes) {
     const source = `${projectOf(original)}_${id}`;
-    return target !== null && existing.includes(source) ? [{ id, source, target }] : [];
-  });
+    if (target !== null && existing.includes(source)) copies.push({ id, source, target });
+  }
   try {
     for (const { id, source, target } of copies) {
       await docker(['volume', 'create', '--label', `${PROJECT_LABEL}=${project}`, '--label', `${VOLUME_LABEL}=${id}`, target], {
@@ -170,7 +172,7 @@ async function removeData(state: ClusterState, ids: readonly string[]): Promise<
   await saveLogs(observed);
   const containers = containerIds(observed);
   if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_MS });
-  const volumes = observed.flatMap(({ node }) => node.data_dir ?? []);
+  const volumes = observed.map(({ node }) => node.data_dir).filter((volume) => volume !== null);
   if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_MS });
 }
 
@@ -215,5 +217,5 @@ function composeFilePath({ directory }: ClusterPaths): string {
 }
 
 function containerIds(observed: readonly ObservedNode[]): string[] {
-  return observed.flatMap(({ container }) => container?.id ?? []);
+  return observed.map(({ container }) => container?.id).filter((id) => id !== undefined);
 }

@@ -15,9 +15,10 @@ import type { DriverOptions } from '../driver.ts';
 import { IMAGE } from './compose-file.ts';
 import { docker } from './docker.ts';
 
-/** What the image of a checkout is made of, and that of an installed package, which has no sources of a node. */
-const PARTS = ['Dockerfile', 'package.json', 'docker', 'bin/programs.mjs', 'scripts/build.mjs', 'scripts/licences.mjs'];
-const CHECKOUT = [
+/** The files that every image is built from. */
+const COMMON_FILES = ['Dockerfile', 'package.json', 'docker', 'bin/programs.mjs', 'scripts/build.mjs', 'scripts/licences.mjs'];
+/** The further files in a checkout of the repository: the sources of a node. */
+const SOURCE_FILES = [
   'package-lock.json',
   'src/store/api',
   'src/store/core',
@@ -33,7 +34,8 @@ const CHECKOUT = [
   'src/lib',
   'src/store/node',
 ];
-const PROGRAMS = ['node-main.js', 'sqlite-worker.js', 'LICENSES.txt'];
+/** The further files in an installed package, which has bundles instead of the sources. */
+const BUNDLE_FILES = ['node-main.js', 'sqlite-worker.js', 'LICENSES.txt'];
 const ASK_MS = 15_000;
 /** Time limit of a build, in ms, enough to download the base image and some 80 packages over a slow line. */
 const BUILD_MS = 15 * 60_000;
@@ -61,13 +63,13 @@ export async function ensureImage({ signal, onStep }: DriverOptions, root: strin
   // With the short name, the user's own Compose files find the newest image. The name with only the version belongs to the image for
   // deploy/, which also has the command line.
   const args = ['build', '--target', 'node-only', '--tag', name, '--tag', IMAGE, ...(await registryArgument()), '-'];
-  const input = await archiveOf(root);
+  const input = await createArchive(root);
   await docker(args, { timeoutMs: BUILD_MS, signal, input, onLine: (line) => onStep?.(`building the image: ${line.trim()}`) });
   return name;
 }
 
 /** Returns the files of the image as a tar archive, because Docker may see other files than this process. */
-async function archiveOf(root: string): Promise<Uint8Array> {
+async function createArchive(root: string): Promise<Uint8Array> {
   // On macOS, tar would store extended attributes in a file and a header of their own. Docker then takes the archive for a Dockerfile.
   const env = { COPYFILE_DISABLE: '1' };
   const { stdout } = await execa('tar', [...host.plainTarOptions, '-cf', '-', '-C', root, ...filesOf(root)], {
@@ -110,9 +112,13 @@ async function registryArgument(): Promise<string[]> {
 
 /** Returns all files of which the image is made, relative to the root. */
 export function filesOf(root: string): string[] {
-  if (existsSync(join(root, 'src', 'store', 'node'))) return [...PARTS, ...CHECKOUT].flatMap((part) => filesIn(root, part));
+  if (existsSync(join(root, 'src', 'store', 'node'))) return [...COMMON_FILES, ...SOURCE_FILES].flatMap((part) => filesIn(root, part));
   const { directory } = JSON.parse(readFileSync(join(root, 'dist', 'build.json'), 'utf8')) as { directory: string };
-  return [...PARTS.flatMap((part) => filesIn(root, part)), 'dist/build.json', ...PROGRAMS.map((file) => `dist/${directory}/${file}`)];
+  return [
+    ...COMMON_FILES.flatMap((part) => filesIn(root, part)),
+    'dist/build.json',
+    ...BUNDLE_FILES.map((file) => `dist/${directory}/${file}`),
+  ];
 }
 
 /** Returns every file below a directory, sorted, or the file itself. */

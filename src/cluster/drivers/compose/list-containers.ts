@@ -24,7 +24,7 @@ const KILLED = 137;
 
 export type Labels = Readonly<Record<string, string>>;
 /** The published addresses of each port, such as `8000/tcp`. */
-type Ports = Readonly<Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>>;
+type PublishedPorts = Readonly<Record<string, readonly { readonly HostIp: string; readonly HostPort: string }[] | null>>;
 
 export interface ServiceContainer {
   /** As short as `ps` and `stats` print it. */
@@ -46,17 +46,17 @@ export interface ServiceContainer {
   readonly hostname: string;
   readonly labels: Labels;
   readonly environment: ReadonlyMap<string, string>;
-  readonly ports: Ports;
+  readonly ports: PublishedPorts;
 }
 
-/** The members of `inspect` that are read. */
-interface Inspected {
+/** The fields of `docker inspect` that are read. */
+interface InspectedContainer {
   readonly Id: string;
   readonly Name: string;
   readonly State: { readonly Status: string; readonly ExitCode: number; readonly OOMKilled: boolean; readonly StartedAt: string };
   readonly Config: { readonly Hostname: string; readonly Env: readonly string[] | null; readonly Labels: Labels };
   readonly HostConfig?: { readonly Memory: number };
-  readonly NetworkSettings: { readonly Ports: Ports | null; readonly Networks?: object | null };
+  readonly NetworkSettings: { readonly Ports: PublishedPorts | null; readonly Networks?: object | null };
 }
 
 interface ContainerQuery {
@@ -78,8 +78,8 @@ export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQ
   let ids = await listIds();
   while (ids.length > 0) {
     try {
-      const inspected: readonly Inspected[] = JSON.parse(await docker(['inspect', ...ids], { timeoutMs, acceptsPartial }));
-      return inspected.filter((each) => !isOfComposeRun(each)).map(containerOf);
+      const inspected: readonly InspectedContainer[] = JSON.parse(await docker(['inspect', ...ids], { timeoutMs, acceptsPartial }));
+      return inspected.filter((container) => !isOfComposeRun(container)).map(toServiceContainer);
     } catch (error) {
       const present = await listIds();
       const remaining = ids.filter((id) => present.includes(id));
@@ -92,12 +92,12 @@ export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQ
 }
 
 /** podman-compose marks such a container only by its default name. */
-function isOfComposeRun({ Name, Config: { Labels } }: Inspected): boolean {
+function isOfComposeRun({ Name, Config: { Labels } }: InspectedContainer): boolean {
   if (Labels[ONE_OFF_LABEL] === 'True') return true;
   return PODMAN_COMPOSE_LABEL in Labels && /[_-]tmp\d{1,5}$/.test(Name);
 }
 
-function containerOf({ Id, State, Config, HostConfig, NetworkSettings }: Inspected): ServiceContainer {
+function toServiceContainer({ Id, State, Config, HostConfig, NetworkSettings }: InspectedContainer): ServiceContainer {
   const hasExited = State.Status === 'exited';
   const lackedMemory = hasExited && State.OOMKilled && State.ExitCode === KILLED;
   return {

@@ -16,7 +16,7 @@ import { observeContainers } from './containers.ts';
 import { docker } from './docker.ts';
 import { findContainerId, type UserProject } from './user-project.ts';
 
-interface Dated {
+interface DatedLine {
   /** RFC 3339 in UTC with nine digits for the fraction of a second, so that the texts sort by time. */
   readonly at: string;
   readonly line: LogLine;
@@ -34,7 +34,7 @@ interface ContainerLog {
 
 const LOGS_MS = 30_000;
 /** How often to look for the new container of a node that is started again, in ms. */
-const AGAIN_MS = 1_000;
+const FIND_AGAIN_MS = 1_000;
 
 export async function viewLogs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView> {
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
@@ -44,10 +44,10 @@ export async function viewLogs(state: ClusterState, ids: readonly string[], coun
     containerId: container?.id,
     findContainerId: async () => (await observeContainers(state)).find((item) => item.node.id === node.id)?.container?.id,
   }));
-  return viewOf(logs, count);
+  return createView(logs, count);
 }
 
-/** The same for the containers of `docker compose up`. */
+/** Like `viewLogs`, for the containers that a user has started with `docker compose up`. */
 export function viewProjectLogs({ name, containers }: UserProject, ids: readonly string[], count: number): Promise<LogView> {
   const selected = containers.filter(({ id }) => ids.includes(id));
   const logs = selected.map(({ id, containerId }) => ({
@@ -56,7 +56,7 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
     containerId,
     findContainerId: () => findContainerId(name, id),
   }));
-  return viewOf(logs, count);
+  return createView(logs, count);
 }
 
 export interface FailedContainer {
@@ -70,15 +70,15 @@ export async function lastErrorOf(node: string, { containerId, exceededMemoryByt
   if (exceededMemoryBytes === 0) return 'the machine ran out of memory';
   if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
   // Docker cannot read the logs of every logging driver.
-  const tail = await tailOf({ node, kept: [], containerId }, 2).catch(() => null);
+  const tail = await readTail({ node, kept: [], containerId }, 2).catch(() => null);
   const refusal = refusalInLines(tail?.lines ?? []);
   // The node advises deleting damaged data without knowing whether other nodes have them.
   return refusal === null ? null : visible(refusal.damage?.finding ?? refusal.message);
 }
 
-async function viewOf(logs: readonly ContainerLog[], count: number): Promise<LogView> {
+async function createView(logs: readonly ContainerLog[], count: number): Promise<LogView> {
   const now = new Date().toISOString();
-  const tails = await Promise.all(logs.map((log) => tailOf(log, count)));
+  const tails = await Promise.all(logs.map((log) => readTail(log, count)));
   return {
     tails: tails.map(({ lines }) => lines),
     follow: async (onLines, signal) => {
@@ -87,14 +87,15 @@ async function viewOf(logs: readonly ContainerLog[], count: number): Promise<Log
   };
 }
 
-async function tailOf(
+/** Returns the last `count` lines, and as `last` the time of the newest line in the container; null if it has none. */
+async function readTail(
   { node, kept, containerId }: Omit<ContainerLog, 'findContainerId'>,
   count: number,
 ): Promise<{ lines: readonly LogLine[]; last: string | null }> {
   if (containerId === undefined) return { lines: kept, last: null };
   // At least one line is needed to know its time.
   const tail = Number.isFinite(count) ? ['--tail', `${Math.max(1, count)}`] : [];
-  const dated: Dated[] = [];
+  const dated: DatedLine[] = [];
   const onLine = (text: string) => dated.push(...parseDated(node, text));
   await docker(['logs', '--timestamps', ...tail, containerId], { timeoutMs: LOGS_MS, onLine });
   dated.sort((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
@@ -102,7 +103,7 @@ async function tailOf(
   return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };
 }
 
-/** Passes on the lines after this time (as in `Dated`) until aborted. */
+/** Passes on the lines after this time (as in `DatedLine`) until aborted. */
 async function follow(log: ContainerLog, after: string, onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void> {
   let last = after;
   while (!signal.aborted) {
@@ -121,13 +122,14 @@ async function follow(log: ContainerLog, after: string, onLines: (lines: LogLine
       // The container was removed meanwhile; there may soon be another one.
       if (!signal.aborted && !(error instanceof KvctlError && error.code === 'node_failed')) throw error;
     }
-    await sleep(AGAIN_MS, signal);
+    await sleep(FIND_AGAIN_MS, signal);
   }
 }
 
 /** Returns nothing for a line that Docker itself printed. Podman prints local time, and may omit trailing zeros. */
-function parseDated(node: string, text: string): Dated[] {
-  const [, time, fraction = '', zone, line] = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.](\d{1,9}))?(Z|[+-]\d\d:\d\d) (.*)$/s.exec(text) ?? [];
+function parseDated(node: string, text: string): DatedLine[] {
+  const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:[.](\d{1,9}))?(Z|[+-]\d\d:\d\d) (.*)$/s.exec(text);
+  const [, time, fraction = '', zone, line] = match ?? [];
   if (line === undefined) return [];
   const at = new Date(`${time}${zone}`).toISOString().replace('.000Z', `.${fraction.padEnd(9, '0')}Z`);
   return [{ at, line: parseLogLine(node, line) }];

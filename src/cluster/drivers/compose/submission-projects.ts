@@ -17,6 +17,7 @@ import { realPath, stateHome } from '../../state/paths.ts';
 import { docker } from './docker.ts';
 import { listContainers, PROJECT_LABEL } from './list-containers.ts';
 
+/** kvctl-check-IMAGE-OWNER-PID-START, as `projectNameOf` writes it. The groups are the last three parts. */
 const NAME = /^kvctl-check-[0-9a-f]{8}-([0-9a-f]{8})-(\d+)-([0-9a-f]{8})$/;
 const LIST_MS = 60_000;
 const REMOVE_MS = 5 * 60_000;
@@ -32,12 +33,12 @@ const KINDS = [
  * what changed. Without the secret, a submission could compute the name of another one's image, and be graded with its program.
  */
 export function imageNameOf(root: string, home = stateHome()): string {
-  return `kvctl-check-${digest(secretOf(home), realPath(root))}`;
+  return `kvctl-check-${digest(ensureSecret(home), realPath(root))}`;
 }
 
 /** Returns the name of the project in which this process grades the submission that has these images. */
 export function projectNameOf(imageName: string, home = stateHome()): string {
-  return [imageName, ownerDigest(secretOf(home)), process.pid, startDigest(process.pid)].join('-');
+  return [imageName, ownerDigest(ensureSecret(home)), process.pid, startDigest(process.pid)].join('-');
 }
 
 /** Returns the projects whose `kvctl check` was killed. Throws the errors of `docker`. */
@@ -68,7 +69,7 @@ export async function removeProject(project: string): Promise<boolean> {
 }
 
 /** Returns the secret of this state directory, and makes it if there is none. */
-function secretOf(home: string): string {
+function ensureSecret(home: string): string {
   const known = readText(secretFile(home));
   if (known !== '') return known;
   const secret = randomBytes(16).toString('hex');

@@ -54,10 +54,10 @@ export async function projectsOf(file: string, timeoutMs?: number): Promise<User
   const all = await listContainers({ timeoutMs });
   const nodes = all.filter(({ service, environment, labels }) => environment.get('NODE_ID') === service && isOfFile(labels, file));
   nodes.sort((a, b) => compareNodeIds(a.service, b.service));
-  return [...Map.groupBy(nodes, ({ project }) => project)].map(([name, members]) => {
-    const labels = members[0]?.labels ?? {};
+  return [...Map.groupBy(nodes, ({ project }) => project)].map(([name, containers]) => {
+    const labels = containers[0]?.labels ?? {};
     const podmanComposeVersion = labels[PODMAN_COMPOSE_LABEL] ?? null;
-    return { name, command: commandOf(name, labels), podmanComposeVersion, containers: members.map(nodeOf) };
+    return { name, command: composeCommand(name, labels), podmanComposeVersion, containers: containers.map(toNodeContainer) };
   });
 }
 
@@ -67,7 +67,7 @@ export async function findProjectWithPort(port: number): Promise<{ readonly name
     Object.values(ports).some((all) => all?.some(({ HostPort }) => Number(HostPort) === port));
   const container = (await listContainers()).find(hasPort);
   if (container === undefined) return null;
-  return { name: container.project, command: `${composeOf(container.labels)} -p ${host.quoteForShell(container.project)}` };
+  return { name: container.project, command: `${composeProgram(container.labels)} -p ${host.quoteForShell(container.project)}` };
 }
 
 function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = '' }: Labels, file: string): boolean {
@@ -77,7 +77,7 @@ function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = ''
   return paths.some((path) => existsSync(path) && realpathSync.native(path) === realpathSync.native(file));
 }
 
-function nodeOf(container: ServiceContainer): NodeContainer {
+function toNodeContainer(container: ServiceContainer): NodeContainer {
   const { id, service, state, exitCode, hasFailed, exceededMemoryBytes, startedAt, hostname, environment, ports } = container;
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
@@ -98,14 +98,15 @@ function nodeOf(container: ServiceContainer): NodeContainer {
   };
 }
 
-function commandOf(project: string, labels: Labels): string {
-  const program = composeOf(labels);
+/** Returns the command that selects the project. Compose names a project after its directory, so only another name needs `-p`. */
+function composeCommand(project: string, labels: Labels): string {
+  const program = composeProgram(labels);
   const directory = basename(labels[DIRECTORY_LABEL] ?? '').toLowerCase();
   return project === directory.replace(/[^\w-]/g, '') ? program : `${program} -p ${host.quoteForShell(project)}`;
 }
 
 /** Returns the Compose that has created a container, because another one may not recognise it. */
-function composeOf(labels: Labels): string {
+function composeProgram(labels: Labels): string {
   if (PODMAN_COMPOSE_LABEL in labels) return 'podman-compose';
   return labels['com.docker.compose.version']?.startsWith('1.') ? 'docker-compose' : `${containerProgram()} compose`;
 }

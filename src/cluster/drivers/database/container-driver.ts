@@ -37,7 +37,7 @@ export function containerDriver(engine: EngineName): Driver {
       await requireHostNetwork().catch(adviseLocalTarget);
       await composeDriver.prepare(spec, options);
     },
-    // A cluster without data is created again, which would delete its copies.
+    // The copies of data that were set aside count as data, because `up` would delete them with a cluster that it creates again.
     hasData: async (state, paths) =>
       state.nodes.some(({ id }) => listCopies(join(paths.dataRoot, id)).length > 0) || composeDriver.hasData(state, paths),
     requireStartable: requireTerm,
@@ -95,30 +95,36 @@ async function explainNotReady(state: ClusterState): Promise<string | null> {
 
 async function start(options: StartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, onStarted } = options;
-  // The gateway notes there who leads.
+  // The gateway records the primary in this directory.
   makePrivateDirectory(paths.dataRoot);
   const volumes = await volumesOf(state);
-  const filled = state.nodes.flatMap(({ id, data_dir }) => (volumes.includes(data_dir as string) ? id : []));
-  if (filled.length === 0) await endGateway(state);
-  await untilListening(await startGateway(state, planOf(state, paths).nodes, paths, onStarted), state, paths);
-  return startRefilled(options, filled, startContainers);
+  const idsWithData = state.nodes.filter(({ data_dir: volume }) => volume !== null && volumes.includes(volume)).map(({ id }) => id);
+  // A running gateway remembers the tables and passwords of the deleted data.
+  if (idsWithData.length === 0) await endGateway(state);
+  const gateway = await startGateway(state, planOf(state, paths).nodes, paths, onStarted);
+  await untilListening(gateway, state, paths);
+  return startRefilled(options, idsWithData, startContainers);
 }
 
+/** Starts all containers at once. Only for PostgreSQL (`copiesOldLeader`), the primary starts before its standbys. */
 async function startContainers(options: StartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, nodes } = options;
   if (nodes.length === 0) return [];
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
   if (!traitsOf(state.spec.store).copiesOldLeader) return composeDriver.start(options);
   const others = nodes.filter((node) => node !== primary);
-  // A container that an earlier version has created would overwrite its copy.
-  const existing = (await observeContainers(state)).flatMap(({ node, container }) => (container === null ? [] : node.id));
-  const reused = others.flatMap(({ id }) => (existing.includes(id) ? id : []));
+  // A standby keeps its old data as a copy in its volume. The container of an earlier kvctl would overwrite that copy at its start.
+  const existing = (await observeContainers(state)).filter(({ container }) => container !== null).map(({ node }) => node.id);
+  const reused = others.map(({ id }) => id).filter((id) => existing.includes(id));
   await exportCopies(state, paths, reused);
   if (primary === undefined) return composeDriver.start(options);
   // A standby begins with a copy of the primary, which must run.
   const [first] = await composeDriver.start({ ...options, nodes: [primary] });
-  await untilOpen(primary.url, first as StartedNode);
-  return [first as StartedNode, ...(others.length === 0 ? [] : await composeDriver.start({ ...options, nodes: others }))];
+  const startedPrimary = first as StartedNode;
+  await untilOpen(primary.url, startedPrimary);
+  if (others.length === 0) return [startedPrimary];
+  const startedStandbys = await composeDriver.start({ ...options, nodes: others });
+  return [startedPrimary, ...startedStandbys];
 }
 
 /** Returns when the primary takes writes, or has ended, or is late. */

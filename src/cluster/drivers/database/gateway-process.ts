@@ -1,3 +1,7 @@
+/**
+ * Starts and ends the gateway of a database cluster: the one process of kvctl that serves kvctl's HTTP API for all nodes, in front of the
+ * database's servers (src/databases/gateway).
+ */
 import { resolveEntry } from '#entry';
 import { isListening } from '../../../io/listening.ts';
 import { sameProcess } from '../../../io/process.ts';
@@ -66,14 +70,18 @@ export async function untilListening(
   if (gateway === null) return;
   const log = `${logRoot}/${GATEWAY}.log`;
   const areListening = async () => (await Promise.all(nodes.map(({ port }) => isListening(port)))).every(Boolean);
-  const seen = await until(async () => (await gateway.exit()) ?? ((await areListening()) && 'listening'), {
-    withinMs: GATEWAY_MS,
-    everyMs: POLL_MS,
+  const checkGateway = async () => {
+    const exit = await gateway.exit();
+    if (exit !== null) return exit;
+    return (await areListening()) ? 'listening' : null;
+  };
+  const outcome = await until(checkGateway, { withinMs: GATEWAY_MS, everyMs: POLL_MS });
+  if (outcome === 'listening') return;
+  const lastLines = tailLog({ id: GATEWAY, log }, LAST_LINES).lines.map(({ text }) => text);
+  const code = outcome?.exitCode === NODE_EXIT_PORT_TAKEN ? 'port_taken' : 'not_ready';
+  throw new KvctlError(code, `expected the gateway of the cluster to listen; the end of its log, ${log}:\n${lastLines.join('\n')}`, {
+    log,
   });
-  if (seen === 'listening') return;
-  const words = tailLog({ id: GATEWAY, log }, LAST_LINES).lines.map(({ text }) => text);
-  const code = seen?.exitCode === NODE_EXIT_PORT_TAKEN ? 'port_taken' : 'not_ready';
-  throw new KvctlError(code, `expected the gateway of the cluster to listen; the end of its log, ${log}:\n${words.join('\n')}`, { log });
 }
 
 export async function endGateway({ gateway }: ClusterState): Promise<void> {

@@ -46,16 +46,16 @@ export function engineDriver(engine: EngineName): Driver {
     stop: async (living, graceMs, isPurged = false) => {
       const { end, shutdown } = DATABASES[engine].server;
       const children = identitiesOf(childrenOf(living));
-      // A frozen one cannot do what its parent tells it.
+      // A paused child cannot act on the shutdown of its parent.
       for (const identity of children) signalProcess(identity, 'SIGCONT');
       if (shutdown !== undefined && !isPurged) await Promise.all(living.map((node) => shutDown(node, shutdown, graceMs)));
       await endProcesses(identitiesOf(living), Math.min(graceMs, end.graceMs), end.signal);
-      // They end with their parent, unless that had to be killed.
+      // The children end with their parent, unless the parent had to be killed.
       await endProcesses(await untilGone(children, CHILDREN_MS), 0);
     },
     kill: (living, signal) => localDriver.kill(signal === 'SIGKILL' ? [...living, ...childrenOf(living)] : living, signal),
     setPaused: async (living, isPaused) => {
-      // The parents first: a frozen one starts no more children. Some of these may end meanwhile, which is not an error.
+      // The parents come first, because a paused parent starts no more children. A child may end meanwhile, which is not an error.
       await localDriver.setPaused(living, isPaused);
       for (const identity of identitiesOf(childrenOf(living))) signalProcess(identity, isPaused ? 'SIGSTOP' : 'SIGCONT');
     },
@@ -83,7 +83,7 @@ export function engineDriver(engine: EngineName): Driver {
   };
 }
 
-/** See `Server.shutdown`. */
+/** Repeats the signal for a clean shutdown until the server has ended or completed it, for at most `graceMs`. */
 async function shutDown({ node, identity }: ObservedNode, shutdown: NonNullable<Server['shutdown']>, graceMs: number): Promise<void> {
   if (identity === null) return;
   signalProcess(identity, 'SIGCONT');
@@ -104,16 +104,17 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
   findProgram(engine);
   const { prepare, commandOf, dataIn } = DATABASES[engine].server;
   const all = planOf(state, paths).nodes;
-  const filled = all.filter(({ data_dir }) => existsSync(join(data_dir as string, dataIn))).map(({ id }) => id);
-  // What a gateway knows of a database, as its tables and passwords, went with the data.
-  if (filled.length === 0) await endGateway(state);
+  const idsWithData = all.filter(({ data_dir }) => existsSync(join(data_dir as string, dataIn))).map(({ id }) => id);
+  // A running gateway remembers the tables and passwords of the deleted data.
+  if (idsWithData.length === 0) await endGateway(state);
   const gateway = await startGateway(state, all, paths, onStarted);
-  return startRefilled(options, filled, async ({ state, nodes }) => {
+  return startRefilled(options, idsWithData, async ({ state, nodes }) => {
     const primary = primaryOf(state, paths);
-    const owns = ownersIn(paths.stateFile);
+    const ownsPort = ownersIn(paths.stateFile);
     const index = all.findIndex(({ id }) => id === primary.id);
-    const isManagedServer = (): boolean => owns(index, Number(primary.environment['PORT']));
-    const diverged = openDiverged(paths.dataRoot).value.flatMap((node) => all[node]?.id ?? []);
+    const isManagedServer = (): boolean => ownsPort(index, Number(primary.environment['PORT']));
+    const divergedIndexes = openDiverged(paths.dataRoot).value;
+    const diverged = divergedIndexes.map((node) => all[node]?.id).filter((id) => id !== undefined);
     await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined, diverged }).catch((cause: unknown) => {
       // Ctrl-C also ends programs like initdb.
       throw options.signal?.aborted ? new KvctlError('interrupted', 'interrupted while preparing the data of the nodes', {}, cause) : cause;

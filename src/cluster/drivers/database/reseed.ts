@@ -1,8 +1,9 @@
 /**
- * Starts nodes of a database that have no data although their cluster has some, because it was purged or lost. A replica of
- * PostgreSQL or Redis gets a copy from the primary. A member of etcd first has to be taken in as a new one by a majority of all
- * members. A primary without data cannot be filled: the replicas of Redis would give up what they have, and those of PostgreSQL
- * never follow the new database.
+ * Starts the nodes of a database that have no data although their cluster has some, after `restart --purge` or a lost directory. To refill
+ * such a node is to give it the data of the others:
+ * - A replica of PostgreSQL or Redis gets a copy from the primary.
+ * - A member of etcd must first be removed and added again, by a majority of all members.
+ * - A primary cannot be refilled. The replicas of Redis would discard their data, and those of PostgreSQL never follow a new database.
  */
 
 import { join } from 'node:path';
@@ -39,7 +40,7 @@ export function termFileOf({ dataRoot }: ClusterPaths): string {
   return join(dataRoot, 'term.json');
 }
 
-/** Throws `io` if the term is not known any more. */
+/** Returns the gateway's record of the primary. Throws `io` if the record is lost, and a promotion has happened. */
 export function requireTerm(state: ClusterState, paths: ClusterPaths): Term {
   return readTerm(termFileOf(paths), state.nodes.length, () => findPromotion(state));
 }
@@ -73,32 +74,51 @@ export async function requireRefill(state: ClusterState, paths: ClusterPaths, id
   }
 }
 
-/** See `Driver.findStuck`. */
+/** Returns the restarted replicas that will never catch up by themselves, and that a new copy of the primary's data repairs. */
 export async function findStuck(
   state: ClusterState,
   paths: ClusterPaths,
   restarted: readonly ObservedNode[],
   timeoutMs?: number,
 ): Promise<string[]> {
-  const [primary, client] = [primaryOf(state, paths), new KvClient({ timeoutMs: ANSWER_MS })];
+  const primary = primaryOf(state, paths);
+  const client = new KvClient({ timeoutMs: ANSWER_MS });
   const isRestarted = (id: string): boolean => restarted.some(({ node }) => node.id === id);
-  const replicas = restarted.filter((each) => each.state === 'running' && each.node.id !== primary.id);
+  const replicas = restarted.filter((item) => item.state === 'running' && item.node.id !== primary.id);
   const statuses = await Promise.all(replicas.map(({ node }) => client.status(node.url).catch(() => null)));
-  const ids = statuses.flatMap((status) =>
-    status?.stuck?.next.flat().some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted)) ? status.node : [],
-  );
-  if (ids.length === 0 || (await client.status(primary.url).catch(() => null))?.phase !== 'open') return [];
+
+  const ids: string[] = [];
+  for (const status of statuses) {
+    if (!status?.stuck) continue;
+    const repairSteps = status.stuck.next.flat();
+    const isRepairedByRestart = repairSteps.some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted));
+    if (isRepairedByRestart) ids.push(status.node);
+  }
+  if (ids.length === 0) return [];
+
+  const primaryStatus = await client.status(primary.url).catch(() => null);
+  if (primaryStatus?.phase !== 'open') return [];
   if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids, timeoutMs);
   return ids;
 }
 
-/** Accepts an unknown result only from a primary that is not open, because only a forced purge gets here without a leader. */
+/**
+ * Some databases refill a replica by replaying the primary's log from its beginning. Throws `node_failed` if a part of that log is gone, or
+ * if the check fails although the primary accepts writes. If the primary does not accept writes, an unknown result passes, because only a
+ * forced purge gets here without a leader.
+ */
 async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs = READ_LOG_MS): Promise<void> {
-  const engine = new (await DATABASES[state.spec.store as EngineName].engine())(engineOptions(state, paths));
-  const asked = engine.control?.canRefill?.(requireTerm(state, paths).primary).catch(() => null);
+  const Engine = await DATABASES[state.spec.store as EngineName].engine();
+  const engine = new Engine(engineOptions(state, paths));
+  const logCheck = engine.control?.canRefill?.(requireTerm(state, paths).primary).catch(() => null);
   const { id, url } = primaryOf(state, paths);
-  const isOpen = asked !== undefined && (await new KvClient().status(url).catch(() => null))?.phase === 'open';
-  const canRefill = asked && (await tryWithin(isOpen ? timeoutMs : ANSWER_MS, asked));
+  // This database does not refill a replica from its log.
+  if (logCheck === undefined) return void engine.close();
+
+  const primaryStatus = await new KvClient().status(url).catch(() => null);
+  const isOpen = primaryStatus?.phase === 'open';
+  // Null if the check has failed or timed out.
+  const canRefill = await tryWithin(isOpen ? timeoutMs : ANSWER_MS, logCheck);
   engine.close();
   if (canRefill === null && isOpen)
     throw new KvctlError(
@@ -123,8 +143,14 @@ async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: re
 function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions {
   const { nodes } = planOf(state, paths);
   const portsOf = (name: string): number[] => nodes.map(({ environment }) => Number(environment[name]));
-  const [ports, owns] = [portsOf('PORT'), ownersIn(paths.stateFile)];
-  return { ports, linkPorts: portsOf('LINK_PORT'), password: state.token, isManagedServer: (node) => owns(node, ports[node] as number) };
+  const ports = portsOf('PORT');
+  const ownsPort = ownersIn(paths.stateFile);
+  return {
+    ports,
+    linkPorts: portsOf('LINK_PORT'),
+    password: state.token,
+    isManagedServer: (node) => ownsPort(node, ports[node] as number),
+  };
 }
 
 /**
@@ -148,16 +174,21 @@ export async function startRefilled(
   }
   const others = nodes.filter((node) => !emptied.includes(node));
   const started = others.length === 0 ? [] : await start({ ...options, nodes: others });
-  const { etcd, asked } = await findMajority(state, paths, ids, timeoutMs);
-  await renew(state, ids, timeoutMs, () => etcd.readdMembers(indexesOf(state, ids), asked));
+  const { etcd, memberIndex } = await findMajority(state, paths, ids, timeoutMs);
+  await retryMemberChange(state, ids, timeoutMs, () => etcd.readdMembers(indexesOf(state, ids), memberIndex));
   return [...started, ...(await start({ ...options, nodes: emptied }))];
 }
 
 /**
- * Members may refuse changes while they elect a leader. Those that an older kvctl has started refuse until all have been
- * connected for 5 s.
+ * Repeats the work that adds members of etcd again. Members may refuse the change while they elect a leader. Members that an older kvctl
+ * has started refuse it until all have been connected for 5 s.
  */
-async function renew({ name }: ClusterState, ids: readonly string[], timeoutMs: number, work: () => Promise<void>): Promise<void> {
+async function retryMemberChange(
+  { name }: ClusterState,
+  ids: readonly string[],
+  timeoutMs: number,
+  work: () => Promise<void>,
+): Promise<void> {
   await retryUntilSuccess(work, { withinMs: timeoutMs, everyMs: POLL_MS }).catch((cause: Error) => {
     const message =
       `expected the members of etcd to take ${ids.join(', ')} in again, but they answer: ` +
@@ -169,7 +200,7 @@ async function renew({ name }: ClusterState, ids: readonly string[], timeoutMs: 
 function requireOtherPrimary(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): void {
   const { id } = primaryOf(state, paths);
   if (!ids.includes(id)) return;
-  const others = state.nodes.flatMap((node) => (ids.includes(node.id) ? [] : node.id));
+  const others = state.nodes.map((node) => node.id).filter((other) => !ids.includes(other));
   const option = nameOption(state.name);
   const start = `if that does not run, ${suggest(`restart ${others.join(',')}`, option)} starts it`;
   const message =
@@ -179,43 +210,49 @@ function requireOtherPrimary(state: ClusterState, paths: ClusterPaths, ids: read
 }
 
 /**
- * Returns one of the members besides these that a majority answers. They have to be a majority of all members by themselves, because etcd
- * decides together whom it forgets and takes in.
+ * Returns the index of a member of etcd that reaches a majority, and so can add the members `ids` again. The other members must be a
+ * majority of all by themselves: of 5 members, at most 2 can be refilled at a time. Throws `node_failed` otherwise.
  */
 async function findMajority(
   state: ClusterState,
   paths: ClusterPaths,
   ids: readonly string[],
   timeoutMs: number,
-): Promise<{ readonly etcd: EtcdEngine; readonly asked: number }> {
+): Promise<{ readonly etcd: EtcdEngine; readonly memberIndex: number }> {
   const { EtcdEngine } = await import('../../../databases/etcd/engine.ts');
   const etcd = new EtcdEngine(engineOptions(state, paths));
   const majority = majorityOf(state.nodes.length);
-  const others = state.nodes.flatMap(({ id }, index) => (ids.includes(id) ? [] : index));
+  const emptied = indexesOf(state, ids);
+  const others = [...state.nodes.keys()].filter((index) => !emptied.includes(index));
   let silent: readonly number[] = others;
   const findOne = async () => {
     const answers = await Promise.all(others.map((node) => etcd.hasMajority(node, ANSWER_MS)));
     silent = others.filter((_, index) => !answers[index]);
-    return others.length - silent.length >= majority && (others.find((_, index) => answers[index]) ?? null);
+    const responding = others.filter((_, index) => answers[index]);
+    return responding.length >= majority ? (responding[0] ?? null) : null;
   };
-  const asked = await until(findOne, { withinMs: timeoutMs, everyMs: POLL_MS });
-  if (asked === null) throw tooFew(state, ids, majority, silent);
-  return { etcd, asked };
+  const memberIndex = await until(findOne, { withinMs: timeoutMs, everyMs: POLL_MS });
+  if (memberIndex === null) throw tooFewMembersError(state, ids, majority, silent);
+  return { etcd, memberIndex };
 }
 
-function tooFew({ name, nodes }: ClusterState, ids: readonly string[], majority: number, silent: readonly number[]): KvctlError {
+function tooFewMembersError(
+  { name, nodes }: ClusterState,
+  ids: readonly string[],
+  majority: number,
+  silent: readonly number[],
+): KvctlError {
   const away = silent.map((node) => nodes[node]?.id).join(',');
   const option = nameOption(name);
   const others = nodes.length - ids.length;
-  const [why, advice] =
-    others >= majority
-      ? [`${away} does not answer`, `start it first, with ${suggest(`restart ${away}`, option)}`]
-      : [
-          `this leaves only ${others}`,
-          others === 1 && nodes.length === 2
-            ? `recreate a cluster of two with ${suggest('down --purge', option)} and ${suggest('up', option)}`
-            : 'name fewer nodes at a time',
-        ];
+  let why = `this leaves only ${others}`;
+  let advice = 'name fewer nodes at a time';
+  if (others >= majority) {
+    why = `${away} does not answer`;
+    advice = `start it first, with ${suggest(`restart ${away}`, option)}`;
+  } else if (others === 1 && nodes.length === 2) {
+    advice = `recreate a cluster of two with ${suggest('down --purge', option)} and ${suggest('up', option)}`;
+  }
   const message =
     `etcd needs ${majority} of its ${nodes.length} members to add ${ids.join(', ')} again without data, ` + `but ${why}: ${advice}`;
   return new KvctlError('node_failed', message, { nodes: ids });

@@ -1,4 +1,7 @@
-/** Takes the data that a database's containers give up out of their volumes, to the copies in the cluster's directory. */
+/**
+ * Saves the old data of a database's node that runs in a container. A node that gets a new copy of the primary's data may have writes that
+ * the primary lacks. So its old data are copied out of its Docker volume into the cluster's directory, where the user can inspect them.
+ */
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +18,7 @@ import { ASK_MS } from '../compose/list-containers.ts';
 
 const COPY_MS = 10 * 60_000;
 
-/** See `Driver.setDataAside`. */
+/** Copies the data of these stopped nodes to the cluster's directory, and then removes their containers and volumes. */
 export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
   for (const { node, container } of await observeContainers(state)) {
     if (!ids.includes(node.id) || container === null) continue;
@@ -32,7 +35,10 @@ export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPat
   }
 }
 
-/** See `Driver.exportCopies`. It uses containers of its own, because those of the nodes may be stopped or removed. */
+/**
+ * Moves the copies that nodes have made within their volumes to the cluster's directory. It reads the volumes through temporary containers,
+ * called readers, because those of the nodes may be stopped or removed.
+ */
 export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
   await removeReaders(state);
@@ -45,9 +51,8 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
   const names = (await run('--entrypoint=ls', image, ...nodes.map(({ id }) => `/volumes/${id}`))).split('\n');
   for (const { id } of nodes) {
     for (const name of selectCopies(id, names)) {
-      const reader = (
-        await docker(['create', ...options, `--label=${readerLabel(state)}`, image, 'true'], { timeoutMs: CHANGE_MS })
-      ).trim();
+      const created = await docker(['create', ...options, `--label=${readerLabel(state)}`, image, 'true'], { timeoutMs: CHANGE_MS });
+      const reader = created.trim();
       await addCopy(join(dataRoot, id), async (temporary) => {
         await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
         return temporary;

@@ -39,11 +39,13 @@ export const localDriver: Driver = {
   },
   changedData: async ({ nodes }, ids) => {
     const { hasChanges } = await import('../../../store/node/store/check.ts');
-    return nodes.flatMap(({ id, data_dir }) => (ids.includes(id) && data_dir !== null && hasChanges(data_dir) ? [id] : []));
+    const changed = nodes.filter(({ id, data_dir }) => ids.includes(id) && data_dir !== null && hasChanges(data_dir));
+    return changed.map(({ id }) => id);
   },
   acceptData: async ({ nodes }, wanted) => {
     const { acceptChanges } = await import('../../../store/node/store/check.ts');
-    return nodes.flatMap(({ id, data_dir }) => (id === wanted && data_dir !== null ? acceptChanges(data_dir) : []));
+    const directory = nodes.find(({ id }) => id === wanted)?.data_dir ?? null;
+    return directory === null ? [] : acceptChanges(directory);
   },
   removeData: async ({ nodes }, ids) => {
     for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) removePath(data_dir);
@@ -71,13 +73,14 @@ async function start({ nodes, paths, entry, signal, onStarted }: StartOptions): 
   return started;
 }
 
-/** Each node keeps the addresses of all nodes with its promises. */
+/** Writes the new addresses of all nodes into each node's hard state, the file in which a node stores its epoch and the members. */
 async function changeMembers({ nodes }: ClusterPlan): Promise<void> {
   const members = nodes.map(({ id, url }) => ({ id, url }));
   for (const { data_dir } of nodes) {
-    const file = data_dir === null ? null : new HardStateFile(data_dir);
-    const state = (await file?.load()) ?? null;
-    if (state !== null) await file?.save({ ...state, members });
+    if (data_dir === null) continue;
+    const file = new HardStateFile(data_dir);
+    const state = await file.load();
+    if (state !== null) await file.save({ ...state, members });
   }
 }
 
@@ -97,7 +100,7 @@ async function kill(observed: readonly ObservedNode[], signal: NodeJS.Signals): 
 async function setPaused(living: readonly ObservedNode[], isPaused: boolean): Promise<void> {
   for (const identity of identitiesOf(living)) signalProcess(identity, isPaused ? 'SIGSTOP' : 'SIGCONT');
   for (const { node, identity } of living) {
-    if (identity === null || (await becomes(identity, isPaused))) continue;
+    if (identity === null || (await waitForPauseState(identity, isPaused))) continue;
     throw new KvctlError(
       'node_failed',
       `expected ${node.id} (pid ${identity.pid}) to be ${isPaused ? 'paused' : 'running'}, but it is not: look at it with \`ps\``,
@@ -106,7 +109,8 @@ async function setPaused(living: readonly ObservedNode[], isPaused: boolean): Pr
   }
 }
 
-async function becomes(identity: ProcessIdentity, isPaused: boolean): Promise<boolean> {
+/** Waits until the process is paused, or runs again. Returns false if it has ended, or did not change in time. */
+async function waitForPauseState(identity: ProcessIdentity, isPaused: boolean): Promise<boolean> {
   const progress = (): 'reached' | 'pending' | 'gone' => {
     const found = findProcess(identity.pid);
     if (found?.start_time !== identity.start_time) return 'gone';
@@ -117,5 +121,5 @@ async function becomes(identity: ProcessIdentity, isPaused: boolean): Promise<bo
 }
 
 export function identitiesOf(observed: readonly ObservedNode[]): ProcessIdentity[] {
-  return observed.flatMap(({ identity }) => identity ?? []);
+  return observed.map(({ identity }) => identity).filter((identity) => identity !== null);
 }

@@ -12,8 +12,9 @@ import { host } from '../../../io/host/host.ts';
 const PIPE = 3;
 
 host.register();
-const isNoted = readSync(PIPE, Buffer.alloc(1)) === 1;
+const isRecorded = readSync(PIPE, Buffer.alloc(1)) === 1;
 closeSync(PIPE);
-// kvctl names the files that it has passed on. Others belong to V8 or a library, which would write into the next file with their number.
+// Close the files that this process has inherited from kvctl, whose descriptors are the FILE arguments. Other descriptors must stay open:
+// they belong to V8 or a library, which would otherwise write into the next file that gets the same number.
 for (const descriptor of process.argv.splice(3).map(Number)) closeSync(descriptor);
-if (isNoted) await import(pathToFileURL(process.argv[2] as string).href);
+if (isRecorded) await import(pathToFileURL(process.argv[2] as string).href);

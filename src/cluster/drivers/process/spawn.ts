@@ -37,17 +37,20 @@ const POLL_MS = 10;
 const REGISTER_MS = 60_000;
 
 /**
- * Starts one node, and lets it begin once `note` has recorded its process; if `note` fails, the process ends by itself (launcher.ts).
- * Throws `io`, `node_failed`, and whatever `note` throws.
+ * Starts one node, and lets it begin once `record` has recorded its process; if `record` fails, the process ends by itself (launcher.ts).
+ * Throws `io`, `node_failed`, and whatever `record` throws.
  */
-export async function spawnNode(command: NodeCommand, note: (identity: ProcessIdentity) => void): Promise<StartedNode> {
+export async function spawnNode(command: NodeCommand, record: (identity: ProcessIdentity) => void): Promise<StartedNode> {
   if (command.data_dir !== null) makePrivateDirectory(command.data_dir);
   const log = openForAppending(command.log);
   let end: NodeExit | null = null;
   try {
     const program = command.entry ?? resolveEntry('node/main');
     // Descriptor 3 becomes the pipe.
-    const inherited = host.inheritedFiles().flatMap((descriptor) => (descriptor > 3 ? `${descriptor}` : []));
+    const inherited = host
+      .inheritedFiles()
+      .filter((descriptor) => descriptor > 3)
+      .map(String);
     const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program, ...inherited], {
       detached: true,
       windowsHide: true,
@@ -77,7 +80,7 @@ export async function spawnNode(command: NodeCommand, note: (identity: ProcessId
       const start_time = await until(startTime, { withinMs: REGISTER_MS, everyMs: POLL_MS });
       if (start_time === null)
         throw new KvctlError('node_failed', `${command.id} did not start within ${REGISTER_MS / 1000} s: see ${command.log}`);
-      note({ pid, start_time });
+      record({ pid, start_time });
       pipe.write('.');
     } finally {
       pipe.end(() => pipe.destroy());
@@ -132,8 +135,13 @@ export async function untilGone(identities: readonly ProcessIdentity[], timeoutM
 }
 
 /** Returns the environment of a node: its own variables, the few that are inherited, and the compile cache if kvctl uses one. */
-function nodeEnvironment(own: Readonly<Record<string, string>>, parent: NodeJS.ProcessEnv = process.env): Record<string, string> {
-  const inherited = INHERITED.flatMap((name) => (parent[name] === undefined ? [] : [[name, parent[name]] as const]));
+function nodeEnvironment(nodeVariables: Readonly<Record<string, string>>, parent: NodeJS.ProcessEnv = process.env): Record<string, string> {
+  const inherited: Record<string, string> = {};
+  for (const name of INHERITED) {
+    const value = parent[name];
+    if (value !== undefined) inherited[name] = value;
+  }
   const cache = compileCache(parent);
-  return { ...Object.fromEntries(inherited), ...(cache === null ? {} : { NODE_COMPILE_CACHE: cache }), ...own };
+  if (cache !== null) inherited['NODE_COMPILE_CACHE'] = cache;
+  return { ...inherited, ...nodeVariables };
 }
