@@ -1,6 +1,6 @@
 /**
- * Checks whether this machine can run a cluster, and measure one. Each check says what it found and what to do about it. Nothing is
- * changed; the file written to test the disk is removed.
+ * The checks of `kvctl doctor`: whether this machine can run a cluster and measure it. Each check returns what it found, and a next step.
+ * Nothing is changed; the file written to test the disk is removed.
  */
 
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
@@ -216,14 +216,14 @@ function checkFeatures(): DoctorCheck[] {
 /** The databases that `--engine` can use. It is not a fault to have none. */
 function checkEngines(): DoctorCheck {
   const missing: string[] = [];
-  const found = ENGINES.flatMap((engine) => {
+  const found: string[] = [];
+  for (const engine of ENGINES) {
     try {
-      return versionOf(engine);
+      found.push(versionOf(engine));
     } catch (error) {
       missing.push(error instanceof Error ? error.message : String(error));
-      return [];
     }
-  });
+  }
   const advice = missing.length === 0 ? null : `nothing, unless you want to measure them: ${missing.join('; ')}`;
   return check('engines', 'ok', found.length === 0 ? 'no databases for --engine' : found.join(', '), advice, found.length);
 }
@@ -231,43 +231,41 @@ function checkEngines(): DoctorCheck {
 /** Finds clusters whose processes ended without `down`, and the temporary clusters and changed settings of runs that were killed. */
 async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const leftOver = leftOverNames(home);
-  const clusterChecks = listNames(home).map(async (name): Promise<DoctorCheck[]> => {
-    if (leftOver.includes(name))
-      return [
-        check(
-          'leftovers',
-          'warn',
-          `cluster "${name}" was made for a run that was killed`,
-          `${suggest('down --purge', ` -n ${name}`)} removes it`,
-        ),
-      ];
-    try {
-      const state = readState(clusterPaths(name, home));
-      if (state === null) return [];
-      const stopped = (await observeNodes(state)).filter((item) => item.state === 'stopped');
-      const dead = stopped.filter(({ node, container }) => node.pid !== null || container !== null).map(({ node }) => node.id);
-      if (dead.length === 0) {
-        const left = await killedRunLeftovers(state);
-        return left === null ? [] : [check('leftovers', 'warn', `cluster "${name}": ${left.finding}`, left.advice)];
-      }
-      const advice =
-        `${suggest(`restart ${dead.join(',')}`, nameOption(name))} starts them again, ` +
-        `${suggest('down', nameOption(name))} ends the cluster (--purge removes its data)`;
-      return [check('leftovers', 'warn', `cluster "${name}": ${dead.join(', ')} ended without \`kvctl down\``, advice, dead.length)];
-    } catch (error) {
-      const code = error instanceof KvctlError ? error.code : null;
-      // The message about a copy names the original, and says itself what to do.
-      if (code === 'cluster_differs') return [check('leftovers', 'warn', (error as KvctlError).message, null)];
-      const advice = code === 'no_engine' ? 'start Docker to inspect its containers' : null;
-      return [check('leftovers', 'warn', error instanceof Error ? error.message : String(error), advice)];
-    }
+  const clusterChecks = listNames(home).map(async (name) => {
+    if (!leftOver.includes(name)) return checkLeftoversIn(name, home).catch(reportUninspectable);
+    const advice = `${suggest('down --purge', ` -n ${name}`)} removes it`;
+    return check('leftovers', 'warn', `cluster "${name}" was made for a run that was killed`, advice);
   });
-  const found = (await Promise.all(clusterChecks)).flat();
+  const found = (await Promise.all(clusterChecks)).filter((result) => result !== null);
   const orphans = await findOrphans(home);
   for (const { finding, advice } of orphans.found) found.push(check('leftovers', 'warn', finding, advice));
   const doubts = orphans.doubts.join(', and ');
   const nothing = doubts === '' ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${doubts}`;
   return found.length > 0 ? found : [check('leftovers', 'ok', nothing, null, 0)];
+}
+
+/** Returns a warning if nodes of the cluster have ended by themselves, or a killed benchmark has left its settings; otherwise null. */
+async function checkLeftoversIn(name: string, home: string): Promise<DoctorCheck | null> {
+  const state = readState(clusterPaths(name, home));
+  if (state === null) return null;
+  const stopped = (await observeNodes(state)).filter((item) => item.state === 'stopped');
+  // `kvctl down` clears the pid and removes the container.
+  const dead = stopped.filter(({ node, container }) => node.pid !== null || container !== null).map(({ node }) => node.id);
+  if (dead.length === 0) {
+    const left = await killedRunLeftovers(state);
+    return left === null ? null : check('leftovers', 'warn', `cluster "${name}": ${left.finding}`, left.advice);
+  }
+  const advice =
+    `${suggest(`restart ${dead.join(',')}`, nameOption(name))} starts them again, ` +
+    `${suggest('down', nameOption(name))} ends the cluster (--purge removes its data)`;
+  return check('leftovers', 'warn', `cluster "${name}": ${dead.join(', ')} ended without \`kvctl down\``, advice, dead.length);
+}
+
+function reportUninspectable(error: unknown): DoctorCheck {
+  const message = error instanceof Error ? error.message : String(error);
+  // The other errors have their next step in the message.
+  const lacksDocker = error instanceof KvctlError && error.code === 'no_engine';
+  return check('leftovers', 'warn', message, lacksDocker ? 'start Docker to inspect its containers' : null);
 }
 
 /** Finds clusters that run and can take no write. */

@@ -1,5 +1,9 @@
 /**
- * Finds out what helps if a cluster has no leader, or too few nodes are there for a write. model/diagnosis.ts decides that, from what is seen here.
+ * Finds the cause and the next steps if a cluster has no leader, or too few followers for a write. This file collects the facts about the
+ * nodes (a `SeenCluster`), and model/diagnosis.ts decides from them. Without a leader, the facts include a dry run of a promotion at each
+ * node.
+ *
+ * In the results, a finding is the sentence that names the cause, and a plan is a list of next steps that is enough to remove it.
  */
 
 import { adviceWhenFull, FULL } from '../../databases/full.ts';
@@ -12,6 +16,7 @@ import { formatPlans } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { parseVersion } from '../../store/core/version.ts';
+import type { SeenNode } from '../model/diagnosis.ts';
 import {
   type Availability,
   bringBack,
@@ -34,15 +39,16 @@ import {
   withPartitions,
 } from '../model/diagnosis.ts';
 import { driftWarnings } from '../model/drift-text.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import { lacksGateway } from '../state/observe.ts';
 import { accessTo, areProcessesKnown, type Cluster, commandsFor, notedLeaderOf, storeOf } from './cluster-ref.ts';
 import { type DryRun, dryRunAt } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
-/** How long a node may ask the others before it says whether it could lead, in ms. Those that are silent until then count as missing. */
-const LOOK_MS = 3_000;
-/** The same if a node is expected to stay silent, so that the whole time passes. */
-const SHORT_LOOK_MS = 700;
+/** The timeout of a dry run of a promotion, in ms. Nodes that have not responded to the candidate by then count as missing. */
+const DRY_RUN_MS = 3_000;
+/** The timeout of a dry run if a node is expected to stay silent, because the dry run then takes all of its time. */
+const SHORT_DRY_RUN_MS = 700;
 /** Time that the client waits longer than the node, in ms, so that the node's own answer arrives. */
 const GRACE_MS = 1_000;
 /** Longer than the pause between two attempts to connect a follower. */
@@ -51,19 +57,19 @@ const POLL_MS = 100;
 /** For this long after `docker compose up`, a silent container counts as slow and not as hung. */
 const SLOW_START_MS = 5 * 60_000;
 
-/** Returns why no write can succeed now, and what helps; null if writes can. `ownQuorum` is the option `--quorum` of a write. */
-export async function diagnoseNodes(cluster: Cluster, ownQuorum?: number): Promise<DiagnosisText | null> {
-  return diagnoseStatus(cluster, await clusterStatus(cluster), ownQuorum);
+/** Returns why no write can succeed now, and what helps; null if writes can. `requestedQuorum` is the option `--quorum` of a write. */
+export async function diagnoseNodes(cluster: Cluster, requestedQuorum?: number): Promise<DiagnosisText | null> {
+  return diagnoseStatus(cluster, await clusterStatus(cluster), requestedQuorum);
 }
 
-/** The same for a status that was just asked for. */
-export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, ownQuorum?: number): Promise<DiagnosisText | null> {
+/** Like `diagnoseNodes`, with a status that the caller has just fetched. */
+export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, requestedQuorum?: number): Promise<DiagnosisText | null> {
   // Only `kvctl up` helps here.
   if (status.nodes.every(({ state }) => state === 'stopped')) return null;
-  return diagnoseSeen(cluster, status, () => seenCluster(cluster, status), { ownQuorum });
+  return diagnoseFromFacts(cluster, status, () => inspectCluster(cluster, status), { requestedQuorum });
 }
 
-/** What a command has done to the writes. At most one member is set. */
+/** What a command has done to the writes. At most one field is set. */
 export interface EffectOfChange {
   readonly trouble?: DiagnosisText;
   /** The time within which automatic failover replaces the leader, so that writes succeed again. */
@@ -71,24 +77,28 @@ export interface EffectOfChange {
 }
 
 /**
- * The same directly after a command has changed the cluster. It is no trouble if followers only have to connect, or nodes to elect a
- * leader. It waits for a paused node only if no advice is possible without a dry run of a promotion.
+ * Like `diagnoseNodes`, directly after a command such as `kill` has changed the cluster. It reports no trouble if followers only have to
+ * connect, or nodes to elect a leader. A dry run would wait for a paused node, so it is made then only if no advice is possible without it.
  * @param undo the step that reverses the command, if that has caused a fault
  */
 export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise<EffectOfChange> {
-  const look = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
-  const status = await pollFor(look, (each) => !isOpening(cluster, each), { withinMs: RETRY_MS, everyMs: POLL_MS });
-  const see = async (skipsDryRuns: boolean): Promise<SeenCluster> => {
-    const seen = await seenCluster(cluster, status, { skipsDryRuns });
+  const fetchStatus = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
+  const status = await pollFor(fetchStatus, (current) => !isOpening(cluster, current), { withinMs: RETRY_MS, everyMs: POLL_MS });
+  const collectFacts = async (skipsDryRuns: boolean): Promise<SeenCluster> => {
+    const facts = await inspectCluster(cluster, status, { skipsDryRuns });
     // The reasons that the nodes report for a missing failover are older than the change.
-    return { ...seen, hasSuccessor: status.failover !== null && canElect(seen) };
+    return { ...facts, hasSuccessor: status.failover !== null && canElect(facts) };
   };
-  const quick = await diagnoseSeen(cluster, status, () => see(status.nodes.some(mayStaySilent)), { undo });
-  const needsDryRuns = quick?.next[0]?.some(({ kind }) => kind === 'ask') ?? false;
-  const trouble = needsDryRuns ? await diagnoseSeen(cluster, status, () => see(false), { undo }) : quick;
-  const step = trouble?.next[0]?.[0]?.kind;
-  if (step === 'wait' && status.failover !== null) return { failoverWithinMs: 2 * status.failover.timeout_ms };
-  return trouble === null || step === 'wait' || step === 'status' ? {} : { trouble };
+  const hasSilentNode = status.nodes.some(mayStaySilent);
+  let trouble = await diagnoseFromFacts(cluster, status, () => collectFacts(hasSilentNode), { undo });
+  // The step `ask` would tell the user to make a dry run.
+  const needsDryRuns = trouble?.next[0]?.some(({ kind }) => kind === 'ask') ?? false;
+  if (needsDryRuns) trouble = await diagnoseFromFacts(cluster, status, () => collectFacts(false), { undo });
+  if (trouble === null) return {};
+
+  const firstStep = trouble.next[0]?.[0]?.kind;
+  if (firstStep === 'wait' && status.failover !== null) return { failoverWithinMs: 2 * status.failover.timeout_ms };
+  return firstStep === 'wait' || firstStep === 'status' ? {} : { trouble };
 }
 
 /** Returns true if a node tries to lead, and reaches the majority that it needs. */
@@ -98,21 +108,21 @@ function isOpening(cluster: Cluster, status: ClusterStatus): boolean {
 }
 
 /** Adds why no failover ends the outage. While nodes start or elect a leader, that is not known yet. */
-function withFailoverObstacle(text: DiagnosisText, seen: SeenCluster): DiagnosisText {
-  const obstacle = hasRemedy(text) ? whyNoFailover(seen) : null;
+function withFailoverObstacle(text: DiagnosisText, facts: SeenCluster): DiagnosisText {
+  const obstacle = hasRemedy(text) ? whyNoFailover(facts) : null;
   return obstacle === null ? text : { ...text, finding: `${text.finding}, and ${obstacle}`, explainsFailover: true };
 }
 
-interface Question {
-  readonly ownQuorum?: number | undefined;
+interface DiagnosisQuery {
+  readonly requestedQuorum?: number | undefined;
   readonly undo?: Recovery | undefined;
 }
 
-async function diagnoseSeen(
+async function diagnoseFromFacts(
   cluster: Cluster,
   status: ClusterStatus,
-  see: () => Promise<SeenCluster>,
-  { ownQuorum, undo }: Question,
+  collectFacts: () => Promise<SeenCluster>,
+  { requestedQuorum, undo }: DiagnosisQuery,
 ): Promise<DiagnosisText | null> {
   const { nodes } = status;
   // Only kvctl on another machine helps here.
@@ -124,32 +134,36 @@ async function diagnoseSeen(
   }
   // Only the leader could report whether enough followers respond.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
-  const seen = await see();
-  const asked = await confirmOverdue(cluster, { ...seen, quorum: ownQuorum ?? seen.quorum });
-  const trouble = (undo === undefined ? diagnose(asked) : diagnoseAfterFault(asked, undo)) ?? diagnoseConnecting(asked);
-  const format = ownQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
-  if (trouble !== null) return withFailoverObstacle(format(asked, trouble, commandsFor(cluster)), seen);
+  const facts = await collectFacts();
+  const confirmed = await confirmOverdue(cluster, { ...facts, quorum: requestedQuorum ?? facts.quorum });
+  let trouble = undo === undefined ? diagnose(confirmed) : diagnoseAfterFault(confirmed, undo);
+  trouble ??= diagnoseConnecting(confirmed);
+  const format = requestedQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
+  if (trouble !== null) return withFailoverObstacle(format(confirmed, trouble, commandsFor(cluster)), facts);
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
-    const finding = `${unreplicatedFinding(seen.store)}: the quorum in force is ${status.effective_quorum}, and not ${seen.quorum}`;
+    const finding = `${unreplicatedFinding(facts.store)}: the quorum in force is ${status.effective_quorum}, and not ${facts.quorum}`;
     return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
   }
   return status.is_full ? { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) } : null;
 }
 
-/** A follower also seems overdue between the end of a long partition and the next attempt to connect it, so this looks again. */
-async function confirmOverdue(cluster: Cluster, seen: SeenCluster): Promise<SeenCluster> {
-  if (!seen.nodes.some(isOverdue) || diagnose(seen) === null) return seen;
+/**
+ * A follower is overdue if it has been connecting for so long that it counts as unreachable. It also seems so between the end of a long
+ * partition and the leader's next attempt to connect it. So this function fetches the status again before the follower is blamed.
+ */
+async function confirmOverdue(cluster: Cluster, facts: SeenCluster): Promise<SeenCluster> {
+  if (!facts.nodes.some(isOverdue) || diagnose(facts) === null) return facts;
   const lookAgain = async (): Promise<SeenCluster> => {
     const later = await clusterStatus(cluster);
-    return { ...seen, nodes: seen.nodes.map((node, index) => ({ ...node, connectingMs: later.nodes[index]?.connecting_ms })) };
+    return { ...facts, nodes: facts.nodes.map((node, index) => ({ ...node, connectingMs: later.nodes[index]?.connecting_ms })) };
   };
   return pollFor(lookAgain, ({ nodes }) => !nodes.some(isOverdue), { withinMs: RETRY_MS, everyMs: POLL_MS });
 }
 
 /** Returns what helps if no node leads. */
 export async function plansForLeader(cluster: Cluster): Promise<Plans> {
-  const seen = await seenCluster(cluster, await clusterStatus(cluster));
-  return diagnose({ ...seen, leader: null })?.plans ?? [];
+  const facts = await inspectCluster(cluster, await clusterStatus(cluster));
+  return diagnose({ ...facts, leader: null })?.plans ?? [];
 }
 
 /** Returns the error for a cluster without a leader, with what helps. */
@@ -162,14 +176,18 @@ export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: 
  * write.
  */
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
-  const seen = await seenCluster(cluster, await clusterStatus(cluster), { changed });
+  const facts = await inspectCluster(cluster, await clusterStatus(cluster), { changed });
   const purge = { kind: 'purge', nodes: changed, isForced: false } as const;
-  const ways = seen.leader === null ? (diagnose(seen)?.plans ?? []) : [[purge]];
-  return ways.flat().some(({ kind }) => kind === 'accept') ? null : formatPlans(ways, commandsFor(cluster));
+  const plans = facts.leader === null ? (diagnose(facts)?.plans ?? []) : [[purge]];
+  const acceptsDamage = plans.flat().some(({ kind }) => kind === 'accept');
+  return acceptsDamage ? null : formatPlans(plans, commandsFor(cluster));
 }
 
-/** @param isChanged true if its rows are known to be changed, although it may not have tried to start */
-async function damageOf({ damage, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
+/**
+ * Returns null if the node's data are not known to be damaged.
+ * @param isChanged true if its data are known to be changed on disk, although it may not have tried to start
+ */
+async function readDamage({ damage, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
   if (damage === undefined && !isChanged) return null;
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
   const hard = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
@@ -191,8 +209,8 @@ export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next
 
 /** Returns false if the present faults keep every node from being elected without force. An unreachable node may still vote. */
 export async function mayElectLeader(cluster: Cluster): Promise<boolean> {
-  const seen = await seenCluster(cluster, await clusterStatus(cluster, { isBrief: true }), { skipsDryRuns: true });
-  return seen.nodes.some(({ condition }) => condition === 'unreachable') || canElect({ ...seen, leader: null });
+  const facts = await inspectCluster(cluster, await clusterStatus(cluster, { isBrief: true }), { skipsDryRuns: true });
+  return facts.nodes.some(({ condition }) => condition === 'unreachable') || canElect({ ...facts, leader: null });
 }
 
 /** Returns the steps that make all nodes available. */
@@ -200,35 +218,53 @@ export function recoveryOf(cluster: Cluster, status: ClusterStatus): Recovery[] 
   return bringBack(conditionsOf(cluster, status).filter((node) => !isAvailable(node)));
 }
 
-/** Returns the condition of each node, with the partitions that nodes report, and for the others the state file. */
-export function conditionsOf(cluster: Cluster, { leader, nodes }: ClusterStatus): Availability[] {
-  const reported = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => `${node} ${other}`) ?? []);
-  const isSilent = (id: string): boolean => nodes.some(({ node, cut_from: others }) => node === id && others === null);
-  const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []).filter((link) => link.split(' ').some(isSilent));
-  const seen = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
-  const disconnected = nodes.filter((row) => row.is_disconnected && row.state !== 'stopped');
-  const unplugged = disconnected.flatMap(({ node }) => seen.flatMap(({ id }) => (id === node ? [] : `${node} ${id}`)));
-  const cuts = new Set([...reported, ...recorded, ...unplugged]);
-  return withPartitions(seen, leader, cuts).map((node, index) => ({ ...node, needsCopy: nodes[index]?.needs_copy ?? false }));
+/** Returns the condition of each node. The partitions come from the nodes, and from the state file for nodes that do not respond. */
+export function conditionsOf(cluster: Cluster, status: ClusterStatus): Availability[] {
+  const { leader, nodes } = status;
+  const conditions = nodes.map((row) => ({ id: row.node, condition: conditionOfRow(row), isBlank: row.is_blank ?? false }));
+  const partitioned = withPartitions(conditions, leader, cutDirections(cluster, status));
+  return partitioned.map((node, index) => ({ ...node, needsCopy: nodes[index]?.needs_copy ?? false }));
 }
 
-interface SeeOptions {
+/** Returns the directions in which messages are dropped, like `n1 n2`. */
+function cutDirections(cluster: Cluster, { nodes }: ClusterStatus): Set<string> {
+  const isSilent = (id: string): boolean => nodes.some((row) => row.node === id && row.cut_from === null);
+  const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []);
+  const cuts = new Set(recorded.filter((direction) => direction.split(' ').some(isSilent)));
+  for (const row of nodes) {
+    for (const other of row.cut_from ?? []) cuts.add(`${row.node} ${other}`);
+    if (!row.is_disconnected || row.state === 'stopped') continue;
+    // A container that is off its network reaches no other node.
+    for (const other of nodes) {
+      if (other.node !== row.node) cuts.add(`${row.node} ${other.node}`);
+    }
+  }
+  return cuts;
+}
+
+interface InspectOptions {
   /** Stopped nodes whose rows are known to be changed. */
   readonly changed?: readonly string[];
   readonly skipsDryRuns?: boolean;
 }
 
-async function seenCluster(cluster: Cluster, status: ClusterStatus, { changed = [], skipsDryRuns }: SeeOptions = {}): Promise<SeenCluster> {
+async function inspectCluster(
+  cluster: Cluster,
+  status: ClusterStatus,
+  { changed = [], skipsDryRuns }: InspectOptions = {},
+): Promise<SeenCluster> {
   const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
-  const damages = await Promise.all(nodes.map((row) => damageOf(row, epoch ?? 0, changed.includes(row.node))));
+  const damages = await Promise.all(nodes.map((row) => readDamage(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
   const dryRuns = leading === null && !skipsDryRuns ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
   const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
-  const conditions = conditionsOf(cluster, status);
-  return {
-    nodes: nodes.map((row, index) => ({
-      ...conditions[index]!,
-      ...(row.state === 'unreachable' && responders.includes(row.node) && { condition: 'running' as const }),
+  const seenNodes = conditionsOf(cluster, status).map((availability, index) => {
+    const row = nodes[index] as NodeRow;
+    // kvctl may fail to reach a remote node that the other nodes reach.
+    const isReachedByOthers = row.state === 'unreachable' && responders.includes(row.node);
+    return omitUndefined<SeenNode>({
+      ...availability,
+      condition: isReachedByOthers ? 'running' : availability.condition,
       candidacy: dryRuns.get(row.node)?.candidacy ?? null,
       isBlank: row.is_blank ?? false,
       isOutdated: row.is_outdated ?? false,
@@ -237,20 +273,23 @@ async function seenCluster(cluster: Cluster, status: ClusterStatus, { changed = 
       isNotedLeader: row.node === notedLeaderOf(cluster),
       logPosition: row.log_position,
       connectingMs: row.connecting_ms,
-      ...(row.stuck && { repair: decodePlans(row.stuck.next) }),
-      ...(damages[index] && { damage: damages[index] }),
-    })),
+      repair: row.stuck ? decodePlans(row.stuck.next) : undefined,
+      damage: damages[index] ?? undefined,
+    });
+  });
+  return omitUndefined<SeenCluster>({
+    nodes: seenNodes,
     leader: leading?.node ?? null,
     lastLeader: last_leader ?? notedLeaderOf(cluster),
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
-    ...(kMin !== null && { kMin }),
+    kMin: kMin ?? undefined,
     store: storeOf(cluster),
     isUnreplicated: status.is_unreplicated ?? false,
     isFirstStart: isFirstStart(cluster, status),
     isStarting: isStarting(cluster, status),
     failoverMs: failover?.timeout_ms ?? 0,
     hasSuccessor: failover !== null && failover.waiting_for === null,
-  };
+  });
 }
 
 /** Without a state file, a first start is assumed while no node that responds has joined an epoch. */
@@ -269,10 +308,11 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
 }
 
 async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, DryRun>> {
-  const lookMs = nodes.some(mayStaySilent) ? SHORT_LOOK_MS : LOOK_MS;
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: lookMs + GRACE_MS });
+  const dryRunMs = nodes.some(mayStaySilent) ? SHORT_DRY_RUN_MS : DRY_RUN_MS;
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: dryRunMs + GRACE_MS });
   const running = nodes.filter(({ state, reported_by }) => state === 'running' && reported_by === undefined);
-  return new Map(await Promise.all(running.map(async ({ node, url }) => [node, await dryRunAt(client, url, lookMs)] as const)));
+  const dryRuns = running.map(async ({ node, url }) => [node, await dryRunAt(client, url, dryRunMs)] as const);
+  return new Map(await Promise.all(dryRuns));
 }
 
 /** Returns true if a request of another node may get neither a response nor an error. A stopped node and a cut link cause an error. */

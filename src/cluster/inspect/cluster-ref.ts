@@ -1,11 +1,13 @@
 /**
- * A cluster that kvctl did not start, known by the address of one node and by what that node says about the others. kvctl can send
- * requests to such nodes, but has no access to their processes, files and logs.
+ * Defines `Cluster`, the cluster that a command works on: one that kvctl has started, which has a state file, or a remote one. A remote
+ * cluster is known only by the address of one node (--leader), and by what that node reports about the others. kvctl can send requests to
+ * its nodes, but has no access to their processes, files and logs.
  *
- * The addresses that nodes use among themselves (names of containers or pods) may not work from here. So the node that
- * was named by the user keeps the address it was reached at, unless that name stands for several nodes.
- * Another one is asked at the address that the user gave for it (`nodeUrls`),
- * else at the one that the nodes know for clients (PUBLIC_URLS), else at the one that they use. An error names any that cannot be reached.
+ * The addresses that remote nodes use among themselves, such as the names of containers, may not work from here. So the node that the user
+ * named keeps that address, unless the name stands for several nodes. Each other node is asked at the first of these:
+ * 1. the address that the user gave with --node-url (`nodeUrls`),
+ * 2. the address that the nodes publish for clients (PUBLIC_URLS),
+ * 3. the address that the nodes use among themselves.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -48,9 +50,9 @@ export interface RemoteCluster {
   readonly entry: string;
   /** Identifies the cluster; null before its first start is complete. */
   readonly lineage: string | null;
-  /** See `failoverMsOf`. */
+  /** How long a leader may be silent before another node takes over; 0 without automatic failover. */
   readonly failoverMs: number;
-  /** See `optionOf`. */
+  /** The options that select this cluster in a suggested command, like ` --leader http://…`. */
   readonly option: string;
   /** Set if the configuration names other nodes than `nodes`. */
   readonly memberChange?: MemberChange | undefined;
@@ -93,7 +95,7 @@ export async function discover(
   { url, token, nodeUrls, option = ` --leader ${url}` }: RemoteAddress,
   timeoutMs?: number,
 ): Promise<RemoteCluster> {
-  const answer = await ask(url, timeoutMs).catch((error: unknown) => {
+  const answer = await fetchStatus(url, timeoutMs).catch((error: unknown) => {
     throw unreachable(
       error,
       (reason) =>
@@ -106,7 +108,11 @@ export async function discover(
     throw new KvctlError('usage', `--node-url: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
   const urlOf = (member: NodeStatus['members'][number]) => nodeUrls.get(member.id) ?? member.public_url ?? member.url;
   const entry = answer.members.find(({ id }) => id === answer.node);
-  const entryUrl = entry !== undefined && (await hasSeveralAddresses(url)) && (await isAt(urlOf(entry), answer)) ? urlOf(entry) : url;
+  let entryUrl = url;
+  if (entry !== undefined && (await hasSeveralAddresses(url))) {
+    // The next request to that name could reach another node, so use the node's own address if it works from here.
+    if (await respondsAt(urlOf(entry), answer)) entryUrl = urlOf(entry);
+  }
   return {
     name: url,
     target: 'remote',
@@ -125,11 +131,13 @@ export async function discover(
 async function hasSeveralAddresses(url: string): Promise<boolean> {
   const { lookup } = await import('node:dns/promises');
   const addresses = await lookup(new URL(url).hostname, { all: true }).catch(() => []);
-  return addresses.length > new Set(addresses.map(({ family }) => family)).size;
+  // One address for IPv4 and one for IPv6 still mean one node.
+  const families = new Set(addresses.map(({ family }) => family));
+  return addresses.length > families.size;
 }
 
-async function isAt(url: string, { lineage, node }: NodeStatus): Promise<boolean> {
-  const answer = await ask(url).catch(() => null);
+async function respondsAt(url: string, { lineage, node }: NodeStatus): Promise<boolean> {
+  const answer = await fetchStatus(url).catch(() => null);
   return answer !== null && isNodeOf(lineage, node, answer);
 }
 
@@ -141,7 +149,7 @@ export async function reach(cluster: RemoteCluster, id: string, timeoutMs = resp
       [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: [id] }],
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
-  const answer = await ask(url, timeoutMs).catch((error: unknown) => {
+  const answer = await fetchStatus(url, timeoutMs).catch((error: unknown) => {
     throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
   });
   if (isNodeOf(cluster.lineage, id, answer)) return answer;
@@ -155,8 +163,7 @@ export function adviceFor(ids: readonly string[]): string {
 }
 
 /**
- * Returns the option that selects the cluster, for commands shown in messages: ` -n lab`, `
- * --leader http://…`, or nothing for the default cluster.
+ * Returns the option that selects the cluster in a suggested command: ` -n lab`, ` --leader http://…`, or nothing for the default cluster.
  */
 export function optionOf(cluster: Cluster): string {
   return cluster.target === 'remote' ? cluster.option : nameOption(cluster.name);
@@ -207,12 +214,12 @@ export function failoverMsOf(cluster: Cluster): number {
   return cluster.target === 'remote' ? cluster.failoverMs : specFailoverMs(cluster.spec);
 }
 
-/** Returns who led after the last command that changed the state file. */
+/** Returns the leader that the state file records. A failover does not update it. */
 export function notedLeaderOf(cluster: Cluster): string | null {
   return cluster.target === 'remote' ? null : (cluster.nodes.find(({ role }) => role === 'leader')?.id ?? null);
 }
 
-function ask(url: string, timeoutMs = REMOTE_RESPONSE_TIMEOUT_MS): Promise<NodeStatus> {
+function fetchStatus(url: string, timeoutMs = REMOTE_RESPONSE_TIMEOUT_MS): Promise<NodeStatus> {
   return new KvClient({ timeoutMs }).status(url);
 }
 

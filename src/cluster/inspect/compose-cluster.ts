@@ -1,8 +1,9 @@
 /**
- * The cluster that a user has started with `docker compose up` and kvctl's Compose file.
+ * Finds the cluster that a user has started with `docker compose up` and kvctl's Compose file. Commands that run in the directory of that
+ * file use this cluster, although it has no state file.
  *
- * Invariant: ports and token come from Docker's records of this file's containers. The port of a container that does not run gets no
- * write and no token, and neither is sent before a node has identified itself as its container.
+ * Invariant: ports and token come from Docker's records of this file's containers. The port of a container that does not run gets no write
+ * and no token, and neither is sent before a node has identified itself as its container.
  */
 
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -27,7 +28,7 @@ import { askNodes, newestOf } from './leader-rules.ts';
 const FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 /** How long after the start of its container a node may still be starting: the start period of the image's health check. */
 const START_MS = 120_000;
-/** The same for a leader that may wait in vain, because a container does not run. */
+/** The shorter start period if a container does not run, because the leader may then wait for it in vain. */
 const PARTIAL_START_MS = 20_000;
 /** Each poll starts two processes of Docker. */
 const POLLING = { everyMs: 200, slowingToMs: 1_000 };
@@ -93,7 +94,8 @@ export function fitting(projects: readonly UserProject[], fits: boolean | ((shap
 /** Returns true if a container has published a port that the cluster needs. */
 export function usesPortOf({ containers }: UserProject, { nodes, spec }: ClusterState): boolean {
   const firstPort = nodes[0]?.port ?? 0;
-  const published = containers.flatMap(({ url }) => (url === null ? [] : Number(new URL(url).port)));
+  const urls = containers.map(({ url }) => url).filter((url) => url !== null);
+  const published = urls.map((url) => Number(new URL(url).port));
   return published.some((port) => port >= firstPort && port < firstPort + portCount(spec));
 }
 
@@ -119,7 +121,7 @@ export interface ComposeQuery {
   readonly onWait?: (progress: string) => void;
 }
 
-interface Observation {
+interface ProjectResponses {
   readonly project: UserProject;
   readonly answers: readonly NodeStatus[];
 }
@@ -130,14 +132,15 @@ function projectLister(directory: string | null, { projects: chosen, onRefusal }
   return async () => {
     const projects = listed ?? (await findComposeProjects(directory, { onRefusal }));
     listed = undefined;
-    return projects.filter(({ name }) => chosen?.some((each) => each.name === name) ?? true);
+    if (chosen === undefined) return projects;
+    return projects.filter(({ name }) => chosen.some((project) => project.name === name));
   };
 }
 
-async function observeProject(projects: readonly UserProject[], query: ComposeQuery): Promise<Observation | null> {
+async function observeProject(projects: readonly UserProject[], query: ComposeQuery): Promise<ProjectResponses | null> {
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = query;
   if (projects.length > 1) {
-    const choices = projects.map((each) => `--leader ${runningIn(each)[0]?.url} for ${each.name}`);
+    const choices = projects.map((project) => `--leader ${runningIn(project)[0]?.url} for ${project.name}`);
     throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
   }
   const [project] = projects;
@@ -145,18 +148,18 @@ async function observeProject(projects: readonly UserProject[], query: ComposeQu
   const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
   const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
   const answers = await ask(Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS));
-  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return onlyMembers({ project, answers });
-  return onlyMembers({ project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) });
+  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return dropAddedContainers({ project, answers });
+  return dropAddedContainers({ project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) });
 }
 
 /** Returns the stored members; undefined if no node that responds has any. A node without data reports the configured ones. */
-function storedMembersIn({ project, answers }: Observation): NodeStatus['members'] | undefined {
+function storedMembersIn({ project, answers }: ProjectResponses): NodeStatus['members'] | undefined {
   const inOrder = project.containers.flatMap((container) => answers.filter((answer) => isFrom(container, answer)));
   return inOrder.find(({ lineage }) => lineage !== null)?.members;
 }
 
 /** Leaves out the containers that were added after the first start. No leader connects to them, so no command may wait for that. */
-function onlyMembers(observed: Observation): Observation {
+function dropAddedContainers(observed: ProjectResponses): ProjectResponses {
   const members = storedMembersIn(observed);
   if (members === undefined) return observed;
   const { project, answers } = observed;
@@ -168,7 +171,11 @@ function onlyMembers(observed: Observation): Observation {
 /** Reads the configuration from Docker, because the nodes of an older image do not report a difference. */
 function memberChangeIn(project: UserProject, stored: NodeStatus['members']): MemberChange | undefined {
   const lists = runningIn(project).map(configuredMembersOf);
-  return lists.filter((list) => list.length > 0).flatMap((list) => compareMembers(list, stored) ?? [])[0];
+  for (const configured of lists) {
+    const change = configured.length === 0 ? undefined : compareMembers(configured, stored);
+    if (change) return change;
+  }
+  return undefined;
 }
 
 function configuredMembersOf({ environment }: NodeContainer): { readonly id: string }[] {
@@ -182,12 +189,13 @@ function configuredMembersOf({ environment }: NodeContainer): { readonly id: str
  */
 export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<RemoteCluster | null> {
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
-  let wasRefused = false;
-  const isFinal = (observed: Observation | null): boolean => {
+  let hadOtherData = false;
+  const isFinal = (observed: ProjectResponses | null): boolean => {
     if (observed === null || hasNeededNodes(observed, query)) return true;
-    const isRefused = observed.answers.some((answer) => findsOtherData(answer, observed.answers));
-    const isCertain = !isRefused || wasRefused;
-    wasRefused = isRefused;
+    // During a first start, one poll can wrongly show nodes with the data of another cluster. So a second poll must confirm that.
+    const hasOtherData = observed.answers.some((answer) => findsOtherData(answer, observed.answers));
+    const isCertain = !hasOtherData || hadOtherData;
+    hadOtherData = hasOtherData;
     if (!isStarting(observed)) return isCertain;
     onWait?.(describeProgress(observed));
     return false;
@@ -197,7 +205,7 @@ export async function findComposeCluster(directory: string | null, query: Compos
   signal.throwIfAborted();
   if (observed === null) return null;
   const { project, answers } = observed;
-  const { name, command, containers } = project;
+  const { name } = project;
   const running = runningIn(project);
   if (!hasNeededNodes(observed, query) && isStarting(observed) && !answers.some(({ phase }) => phase === 'open')) {
     const finding = `the containers of Compose project "${name}" are still starting`;
@@ -208,6 +216,14 @@ export async function findComposeCluster(directory: string | null, query: Compos
     const finding = `the containers of Compose project "${name}" run, but ${entry ? 'other nodes' : 'they do not'} respond at their ports on 127.0.0.1`;
     throw new KvctlError('unreachable', `${finding}: see ${suggest('logs')}, or give --leader URL if Docker runs on another machine`);
   }
+  return toRemoteCluster(observed, entry);
+}
+
+/** @param entry the status of the node that responded first */
+function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteCluster {
+  const { project, answers } = observed;
+  const { name, command, containers } = project;
+  const running = runningIn(project);
   const members = storedMembersIn(observed) ?? entry.members;
   const urlOf = (id: string): string | null | undefined => containers.find((container) => container.id === id)?.url;
   return {
@@ -238,17 +254,20 @@ function configuredQuorumOf(containers: readonly NodeContainer[]): number | null
 }
 
 /** Returns true if a response of the other nodes would not change what the command can do. */
-function hasNeededNodes({ project, answers }: Observation, { needs = 'leader' }: ComposeQuery): boolean {
+function hasNeededNodes({ project, answers }: ProjectResponses, { needs = 'leader' }: ComposeQuery): boolean {
   if (needs === 'all') return false;
-  if (needs !== 'leader' && 'node' in needs && !answers.some(({ node }) => node === needs.node)) return false;
-  const quorum = needs !== 'leader' && 'quorum' in needs ? needs.quorum : 0;
+  let quorum: number | undefined = 0;
+  if (needs !== 'leader') {
+    if ('node' in needs && !answers.some(({ node }) => node === needs.node)) return false;
+    if ('quorum' in needs) quorum = needs.quorum;
+  }
   if (answers.some((answer) => acceptsWrites(answer, quorum))) return true;
   const lastLeader = newestOf(answers)?.leader;
   const isLeaderDown = project.containers.some(({ id, process }) => id === lastLeader && process !== 'running');
   return isLeaderDown && answers.length >= majorityOf(project.containers.length);
 }
 
-function describeProgress(observed: Observation): string {
+function describeProgress(observed: ProjectResponses): string {
   const { project, answers } = observed;
   const silent = silentIn(observed).map(({ id }) => id);
   const progress = `${answers.length} of ${runningIn(project).length} nodes respond`;
@@ -257,15 +276,16 @@ function describeProgress(observed: Observation): string {
   return silent.length === 0 || answers.length === 0 ? progress : `${progress}, but not ${silent.join(', ')}`;
 }
 
-function silentIn({ project, answers }: Observation): RunningContainer[] {
+function silentIn({ project, answers }: ProjectResponses): RunningContainer[] {
   return runningIn(project).filter(({ id }) => !answers.some(({ node }) => node === id));
 }
 
 /** Returns true if a container is new, and not all running nodes respond, or a node that can lead them does not reach them yet. */
-function isStarting({ project, answers }: Observation): boolean {
+function isStarting({ project, answers }: ProjectResponses): boolean {
   const running = runningIn(project);
   const silent = silentIn({ project, answers });
-  const ageMs = Date.now() - Math.max(...(silent.length > 0 ? silent : running).map(({ startedAt }) => startedAt));
+  const awaited = silent.length > 0 ? silent : running;
+  const ageMs = Date.now() - Math.max(...awaited.map(({ startedAt }) => startedAt));
   if (silent.length > 0) return ageMs < START_MS;
   if (answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure)) return false;
   const isConnecting = (leader: NodeStatus): boolean => {
@@ -282,7 +302,10 @@ function acceptsWrites({ phase, replicas, write_quorum }: NodeStatus, quorum = w
   return phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= quorum;
 }
 
-/** The ports are not those of this machine if Docker runs on another one. A node of an older image does not report its container. */
+/**
+ * Returns true if the status comes from this container. If Docker runs on another machine, another node may listen at the same port here. A
+ * node of an older image does not report its host name, so its members are compared with the container's variable NODES.
+ */
 function isFrom(container: NodeContainer, answer: NodeStatus): boolean {
   const { id, hostname, environment } = container;
   if (answer.node !== id) return false;

@@ -1,4 +1,7 @@
-/** Looks at the files of a cluster on this machine, before a command says anything about them. */
+/**
+ * Inspects the data files of a cluster on this machine. It warns if the files of a running node were deleted, and finds the symbolic links
+ * whose targets a purge would leave behind.
+ */
 
 import { existsSync, lstatSync, readdirSync } from 'node:fs';
 import { join, sep } from 'node:path';

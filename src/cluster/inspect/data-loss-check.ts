@@ -1,7 +1,9 @@
 /**
- * Decides whether nodes may lose their data: a majority must keep its data, and the nodes must be able to get theirs again.
+ * Decides whether `kvctl restart` may delete the data of some nodes, with --purge or because they are in memory. That is safe if a leader
+ * can send the nodes its data afterwards, and a majority of all nodes keeps its data meanwhile.
  *
- * Only what is true now counts. What the leader last heard of a node says nothing once that node is down or was started again.
+ * The nodes and their files are inspected now, because the leader's knowledge of a node is outdated once that node is down or was
+ * restarted.
  */
 
 import { existsSync } from 'node:fs';
@@ -22,7 +24,7 @@ import { commandsFor, responseTimeoutOf } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
 import { openLeader } from './preconditions.ts';
 
-interface Others {
+interface OtherNodes {
   /** The nodes that keep their data. */
   readonly holders: readonly string[];
   /** The nodes that do not answer. */
@@ -53,7 +55,7 @@ export async function dataLossRisk(
       `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,
     );
   }
-  const { holders, silent } = await lookAtOthers(state, ids, leader, timeoutMs);
+  const { holders, silent } = await inspectOtherNodes(state, ids, leader, timeoutMs);
   const majority = majorityOf(state.nodes.length);
   // With a single follower there is never a majority, and no other way to fill it.
   if (holders.length < majority && state.nodes.length > 2) {
@@ -62,10 +64,12 @@ export async function dataLossRisk(
         'name fewer, or let the others be filled first',
     );
   }
+  // An emptied node is filled again only after a majority of the other nodes has responded to it.
   const answering = holders.filter((id) => !silent.includes(id));
   if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return null;
   const restart = (nodes: readonly string[]) => commandLine(`restart ${nodes.join(',')}`, nameOption(state.name));
-  const [names, all] = [silent.join(', '), state.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id))];
+  const names = silent.join(', ');
+  const all = state.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id));
   const damaged = `if the data of ${names} are damaged, too, fill all of them again with \`${restart(all)} --purge --force\``;
   return risk(
     `${names} to run, because ${ids.join(', ')} could not be filled again before: use \`${restart(silent)}\`; ${damaged}`,
@@ -73,25 +77,26 @@ export async function dataLossRisk(
   );
 }
 
-async function lookAtOthers(state: ClusterState, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<Others> {
+async function inspectOtherNodes(state: ClusterState, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<OtherNodes> {
   // One process answers for all nodes of a database, and knows which of them have data.
   if (traitsOf(state.spec.store).hasGateway) {
     const replicas = leader.replicas.filter((replica) => !replica.is_blank).map(({ node }) => node);
     return { holders: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
   }
   const others = (await observeNodes(state)).filter(({ node }) => !ids.includes(node.id));
-  const running = others.filter((each) => each.state === 'running' && each.container?.isConnected !== false).map(({ node }) => node);
+  const running = others.filter((item) => item.state === 'running' && item.container?.isConnected !== false).map(({ node }) => node);
   const answers = await askNodes(running, { timeoutMs });
-  const kept = await Promise.all(others.map(async (each) => ((await keepsData(each)) ? each.node.id : [])));
-  const answering = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
+  const hasFiles = await Promise.all(others.map(isStoppedWithData));
+  const stoppedHolders = others.filter((_, index) => hasFiles[index]).map(({ node }) => node.id);
+  const runningHolders = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
   return {
-    holders: state.nodes.map(({ id }) => id).filter((id) => answering.includes(id) || kept.flat().includes(id)),
+    holders: state.nodes.map(({ id }) => id).filter((id) => runningHolders.includes(id) || stoppedHolders.includes(id)),
     silent: others.map(({ node }) => node.id).filter((id) => !answers.some(({ node }) => node === id)),
   };
 }
 
-/** Returns true for a stopped node whose files are there and count. The files of containers are not seen from here. */
-async function keepsData({ node, state }: ObservedNode): Promise<boolean> {
+/** Returns true for a stopped node whose files exist, unless it is blank: still to be filled by a leader. The files of containers are not seen from here. */
+async function isStoppedWithData({ node, state }: ObservedNode): Promise<boolean> {
   const { data_dir: directory } = node;
   if (state !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;
   const hard = await new HardStateFile(directory).load().catch(() => null);

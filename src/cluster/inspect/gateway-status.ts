@@ -9,6 +9,7 @@ const STATUS_TIMEOUT_MS: Ms = 2_000;
 export async function readGatewayStatus({ gateway, nodes }: ClusterState): Promise<NodeStatus | null> {
   if (gateway === undefined) return null;
   const { askNodes } = await import('./leader-rules.ts');
-  const [status = null] = await askNodes(nodes, { timeoutMs: STATUS_TIMEOUT_MS }, () => true);
+  const isOneEnough = (): boolean => true;
+  const [status = null] = await askNodes(nodes, { timeoutMs: STATUS_TIMEOUT_MS }, isOneEnough);
   return status;
 }

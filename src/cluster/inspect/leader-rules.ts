@@ -104,11 +104,12 @@ export function isNodeOf(lineage: string | null, id: string, answer: NodeStatus)
  */
 export function leaderOf<Status extends NodeStatus>(answers: readonly Status[]): Status | null {
   const open = answers.filter((answer) => answer.phase === 'open' && !isReplaced(answer, answers));
-  const able = open.length > 0 ? open : answers.filter(({ role, phase }) => role === 'leader' && phase !== 'open');
-  return newestOf(able);
+  if (open.length > 0) return newestOf(open);
+  const candidates = answers.filter(({ role, phase }) => role === 'leader' && phase !== 'open');
+  return newestOf(candidates);
 }
 
-/** Returns the node that leads whatever the others will say; null if that is not certain yet. */
+/** Returns the leader if the missing answers cannot change the result; null if that is not certain yet. */
 export function certainLeader(answers: readonly NodeStatus[], isRemote = false): NodeStatus | null {
   return newestOf(answers.filter((answer) => hasMajoritySupport(answer, answers, isRemote)));
 }
@@ -131,7 +132,8 @@ export function newestOf<Status extends NodeStatus>(answers: readonly Status[]):
 export function isReplaced(leader: NodeStatus, answers: readonly NodeStatus[]): boolean {
   if (leader.phase !== 'open') return false;
   const newer = answers.filter(({ epoch }) => epoch > leader.epoch);
-  return newer.some(({ phase }) => phase === 'open') || (newer.some(isFollowing) && !hasMajoritySupport(leader, answers));
+  if (newer.some(({ phase }) => phase === 'open')) return true;
+  return newer.some(isFollowing) && !hasMajoritySupport(leader, answers);
 }
 
 function isFollowing({ node, leader }: NodeStatus): boolean {
@@ -181,7 +183,10 @@ export function reportedLeaderOf(answers: readonly NodeStatus[]): ReportedLeader
 
 /** Returns null unless the node has just had a request of its leader. An older kvctl reports only whether its election timeout is over. */
 function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): Ms | null {
-  if (silentMs === undefined) return failover?.missing_ms === null ? failover.timeout_ms : null;
+  if (silentMs === undefined) {
+    const isWithinTimeout = failover?.missing_ms === null;
+    return isWithinTimeout ? failover.timeout_ms : null;
+  }
   return silentMs !== null && silentMs < RECENT_CONTACT_MS ? silentMs : null;
 }
 
@@ -190,10 +195,11 @@ function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): 
  * @param running the nodes that run, if that is known: then the caller does not wait until they have looked for a leader
  */
 export function explainMissingFailover(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {
-  // A blank node never takes over, and so does not say why.
-  const able = answers.flatMap(({ failover, is_blank }) => (failover && !is_blank ? [failover] : []));
-  const said = able.every(({ waiting_for }) => waiting_for !== null) ? (able[0]?.waiting_for ?? null) : null;
-  if (said !== null || running === null) return said;
+  // A node that has lost its data (`is_blank`) never takes over, and so reports no reason.
+  const reasons = answers.filter(({ failover, is_blank }) => failover && !is_blank).map(({ failover }) => failover?.waiting_for ?? null);
+  const mayOneTakeOver = reasons.length === 0 || reasons.includes(null);
+  if (!mayOneTakeOver) return reasons[0] ?? null;
+  if (running === null) return null;
   if (running.length === 0) return 'no node runs';
   const last = newestOf(answers);
   if (last === null) return null;

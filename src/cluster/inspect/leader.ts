@@ -25,6 +25,7 @@ import {
   type RemoteCluster,
   responseTimeoutOf,
 } from './cluster-ref.ts';
+import type { StatusQuery } from './leader-rules.ts';
 import {
   certainLeader,
   explainMissingFailover,
@@ -56,7 +57,8 @@ export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Pro
   const startMs = awakeNow();
   const elapsedMs = (): Ms => awakeNow() - startMs;
   for (;;) {
-    const attemptMs = Math.min(Math.max(MIN_ATTEMPT_MS, timeoutMs - elapsedMs()), Math.max(firstTimeoutMs, elapsedMs()));
+    const leftMs = Math.max(MIN_ATTEMPT_MS, timeoutMs - elapsedMs());
+    const attemptMs = Math.min(leftMs, Math.max(firstTimeoutMs, elapsedMs()));
     const { silent, ...found } = await askOnce(cluster, attemptMs, signal);
     signal?.throwIfAborted();
     const awaited = awaitedNodes(found, silent);
@@ -71,17 +73,15 @@ export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Pro
 async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): Promise<Leadership & { readonly silent: string[] }> {
   const running = await runningNodes(cluster);
   const errors = new Map<string, KvctlError>();
-  const found = await findLeaderAmong(running, {
-    timeoutMs,
-    signal,
-    onError: (id, error) => errors.set(id, error),
-    ...(cluster.target === 'remote' && { lineage: cluster.lineage, isRemote: true }),
-  });
+  let query: StatusQuery = { timeoutMs, signal, onError: (id, error) => errors.set(id, error) };
+  if (cluster.target === 'remote') query = { ...query, lineage: cluster.lineage, isRemote: true };
+  const found = await findLeaderAmong(running, query);
   const mayRespond = ({ id, isDisconnected }: InspectedNode): boolean => {
     const error = errors.get(id);
     if (error === undefined || isDisconnected) return false;
-    // A closed port means that the node is starting only if its process has just been seen.
-    return cluster.target === 'remote' ? isTimeout(error) : error.detail.reason !== undefined && !lacksGateway(cluster);
+    if (cluster.target === 'remote') return isTimeout(error);
+    // The process of a local node is known to run, so any error of the network, even a closed port, means that it is starting.
+    return error.detail.reason !== undefined && !lacksGateway(cluster);
   };
   return { ...found, silent: running.filter(mayRespond).map(({ id }) => id) };
 }
@@ -128,8 +128,12 @@ export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leade
   return waitForOpenLeader(find, wait, async (found) => {
     firstMissMs ??= awakeNow();
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
-    // That leader may have just ended. It runs if it has reached a follower after kvctl failed to reach it, and then no failover comes.
-    if (reported !== null) return attemptBegunMs - reported.silentMs <= firstMissMs;
+    if (reported !== null) {
+      // A follower reports a leader that kvctl cannot reach, and that may have just ended. If the leader has contacted the follower after
+      // kvctl first missed it, it still runs, and no failover will come.
+      const lastContactMs = attemptBegunMs - reported.silentMs;
+      return lastContactMs <= firstMissMs;
+    }
     if (!(await isLeaderExpected(current, found, wait.during))) return false;
     onWait?.();
     onWait = undefined;
@@ -161,8 +165,8 @@ export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]):
 }
 
 /**
- * Returns true if a node tries to lead, but some node has data of which it has no record, so that it never will. Only two looks in a row
- * are certain: in a first start, the leader may respond before it creates the cluster, and a follower afterwards.
+ * Returns true if a node tries to lead, but another node has data of another cluster (another lineage), so that it never will. The result
+ * is certain only in two polls in a row: in a first start, the leader may respond before it creates the cluster, and a follower afterwards.
  */
 export function findsOtherData({ phase, lineage }: NodeStatus, answers: readonly NodeStatus[]): boolean {
   return phase === 'looking' && answers.some((other) => other.lineage !== null && other.lineage !== lineage);
@@ -206,7 +210,8 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
     const finding = `cluster "${cluster.name}" has no leader`;
     const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
     if (why !== null) throw new KvctlError('node_failed', `cluster "${cluster.name}" ${why}`);
-    throw await (await import('./advice.ts')).noLeaderError(cluster, 'node_failed', finding);
+    const { noLeaderError } = await import('./advice.ts');
+    throw await noLeaderError(cluster, 'node_failed', finding);
   }
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
@@ -219,7 +224,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
         : `the last leader, ${silent.id}, does not respond at ${silent.url}: start it if it is down, or ${adviceFor([silent.id])}`;
     throw new KvctlError('unreachable', message, { node: silent.id });
   }
-  const asked = cluster.nodes.flatMap(({ id }) => (answers.some(({ node }) => node === id) ? [id] : []));
+  const asked = cluster.nodes.map(({ id }) => id).filter((id) => answers.some(({ node }) => node === id));
   const what = `none of the nodes that respond (${asked.join(', ')}) is the leader: ${suggest('status', optionOf(cluster))} shows what each says`;
   throw new KvctlError('node_failed', what, { asked });
 }
@@ -239,7 +244,8 @@ async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void
   // As many at once as there are nodes, because a load balancer gives each connection to another one.
   const answers = await Promise.all(nodes.map(() => client.status(url).catch(() => null)));
   await client.close();
-  const ids = [...new Set(answers.flatMap((answer) => answer?.node ?? []))].sort();
+  const responders = answers.filter((answer) => answer !== null).map(({ node }) => node);
+  const ids = [...new Set(responders)].sort();
   if (ids.length < 2) return;
   const message =
     '--leader: expected the address of one node, ' +

@@ -3,6 +3,7 @@ import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.t
 import type { Recovery } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
+import type { Availability } from '../model/diagnosis.ts';
 import { bringBack, stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -54,13 +55,15 @@ export function notRunningError(name: string, nodes: readonly ObservedNode[], al
   if (areAllStopped(all)) return stoppedError({ name, nodes: all.map(({ node }) => node) }, 'node_failed', { nodes: ids });
   const states = [...new Set(away.map(({ state }) => stateName(state)))].join(' or ');
   const error = new KvctlError('node_failed', `expected ${ids.join(', ')} to run, but it is ${states}`, { nodes: ids });
-  return error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoveryOf(away)]);
+  return error.shownAt({ option: nameOption(name), hasProcesses: true }, [recoverySteps(away)]);
 }
 
-function recoveryOf(observed: readonly ObservedNode[]): Recovery[] {
-  return bringBack(
-    observed.flatMap(({ node, state }) => (state === 'paused' || state === 'stopped' ? [{ id: node.id, condition: state }] : [])),
-  );
+function recoverySteps(observed: readonly ObservedNode[]): Recovery[] {
+  const unavailable: Availability[] = [];
+  for (const { node, state } of observed) {
+    if (state === 'paused' || state === 'stopped') unavailable.push({ id: node.id, condition: state });
+  }
+  return bringBack(unavailable);
 }
 
 /**
@@ -73,5 +76,6 @@ export async function rethrowWithHint(error: unknown, cluster: Cluster, quorum: 
     throw new KvctlError(error.code, `${error.message}: ${again}`, error.detail, error);
   }
   if (!(error instanceof KvctlError) || error.code !== 'quorum_not_met') throw error;
-  throw await (await import('./advice.ts')).withRefinedSteps(error, cluster, [[{ kind: 'quorum', quorum, isForced: true }]]);
+  const { withRefinedSteps } = await import('./advice.ts');
+  throw await withRefinedSteps(error, cluster, [[{ kind: 'quorum', quorum, isForced: true }]]);
 }

@@ -1,6 +1,6 @@
 /**
- * Finds out what the nodes of a cluster are doing, for `status`, `doctor`, every advice and the dashboard. Nothing here changes a
- * node. A command asks each node once for everything. The dashboard asks several times a second, and only for what it needs.
+ * Collects the facts about single nodes that `status`, `doctor` and the dashboard share: whether a node runs, why it has failed or could
+ * not start, and whether it could become the leader. Nothing here changes a node.
  */
 
 import { pollFor } from '../../io/wait.ts';
@@ -50,21 +50,28 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
 
 /** Returns why each of these nodes has failed, by its id: only a restart helps it. Nodes that are well, or do not answer, are left out. */
 export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readonly NodeAddress[]): Promise<ReadonlyMap<string, string>> {
-  const ask = async ({ id, url }: NodeAddress) => {
-    const failure = await client.health(url).then(() => null, failureIn);
-    return failure === null ? [] : [[id, failure] as const];
-  };
-  return new Map((await Promise.all(nodes.map(ask))).flat());
+  const messages = await Promise.all(nodes.map(({ url }) => client.health(url).then(() => null, failureIn)));
+  const failures = new Map<string, string>();
+  for (const [index, { id }] of nodes.entries()) {
+    const message = messages[index] ?? null;
+    if (message !== null) failures.set(id, message);
+  }
+  return failures;
 }
 
 /** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
 export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, Failure>> {
   const stopped = nodes.filter(({ process }) => process === 'stopped');
-  const refusals = await Promise.all(stopped.map(refusalOf));
-  return new Map(stopped.flatMap(({ id }, index) => (refusals[index] ? [[id, refusals[index]] as const] : [])));
+  const refusals = await Promise.all(stopped.map(readStartFailure));
+  const byId = new Map<string, Failure>();
+  for (const [index, { id }] of stopped.entries()) {
+    const refusal = refusals[index];
+    if (refusal) byId.set(id, refusal);
+  }
+  return byId;
 }
 
-async function refusalOf({ id, log, failedContainer }: InspectedNode): Promise<Failure | null> {
+async function readStartFailure({ id, log, failedContainer }: InspectedNode): Promise<Failure | null> {
   if (failedContainer !== null) {
     const { lastErrorOf } = await import('../drivers/compose/logs.ts');
     const message = await lastErrorOf(id, failedContainer);
@@ -81,9 +88,9 @@ function failureIn(error: unknown): string | null {
   return error.detail.status === 500 ? 'it handles no more requests' : null;
 }
 
-/** The shortest pause before a node is asked again whose answer another question has interrupted, and how long this goes on. */
-const AGAIN_MS: Ms = 50;
-const TIMEOUT_MS: Ms = 700;
+/** The shortest pause before an interrupted dry run is repeated, and how long it is repeated. */
+const RETRY_PAUSE_MS: Ms = 50;
+const RETRY_TIMEOUT_MS: Ms = 700;
 
 export interface DryRun {
   readonly candidacy: Candidacy;
@@ -95,8 +102,10 @@ export interface DryRun {
 export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<DryRun> {
   let responders: readonly string[] = [];
   let isDoubtful = false;
-  const look = (isForced: boolean) => () =>
-    client.promote(url, { dry_run: true, timeout_ms: timeoutMs, ...(isForced && { force: true }) }).then(
+  /** Returns the node's refusal; null if it could lead. */
+  const tryDryRun = (isForced: boolean): Promise<KvctlError | null> => {
+    const request = { dry_run: true, timeout_ms: timeoutMs };
+    return client.promote(url, isForced ? { ...request, force: true } : request).then(
       (response) => {
         responders = response.responders;
         isDoubtful = response.doubts !== undefined;
@@ -107,14 +116,16 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
         return error;
       },
     );
-  // A node refuses a dry run during a promotion, and one of an earlier version also when another dry run arrives. The pause is random,
-  // so that concurrent commands do not keep interrupting each other.
-  const hasLooked = (refusal: KvctlError | null) => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
-  const ask = (isForced: boolean) => pollFor(look(isForced), hasLooked, { withinMs: TIMEOUT_MS, everyMs: AGAIN_MS * (1 + Math.random()) });
-  const refusal = await ask(false);
+  };
+  // A node refuses a dry run during a promotion, and one of an earlier version also when another dry run arrives. Such a refusal names no
+  // missing nodes. The pause is random, so that concurrent commands do not keep interrupting each other.
+  const isComplete = (refusal: KvctlError | null): boolean => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
+  const findRefusal = (isForced: boolean): Promise<KvctlError | null> =>
+    pollFor(() => tryDryRun(isForced), isComplete, { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) });
+  const refusal = await findRefusal(false);
   if (refusal === null) return { candidacy: { kind: isDoubtful ? 'doubtful' : 'safe' }, responders };
   // Force does not help a node that has not reached the newest epoch.
-  const isForcible = refusal.code === 'not_lossless' && (await ask(true)) === null;
+  const isForcible = refusal.code === 'not_lossless' && (await findRefusal(true)) === null;
   const why = refusal.finding;
   const candidacy: Candidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };
   return { candidacy, responders };

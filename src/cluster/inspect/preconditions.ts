@@ -1,4 +1,9 @@
-/** Checks a cluster before it is changed: whether its nodes run here or not at all, and who leads. */
+/**
+ * Checks that this kvctl may change a cluster, before a command starts, stops or kills its nodes.
+ *
+ * The state directory may be shared between machines, and one machine may have several container engines. A node that this kvctl does not
+ * find may therefore still run. To treat it as stopped could start a second process on its data, or delete data that are in use.
+ */
 
 import { dirname } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
@@ -11,29 +16,38 @@ import { holderOf } from '../state/lock.ts';
 import { type ObservedNode, ON_OTHER_ENGINE } from '../state/observe.ts';
 import { findLeader } from './leader.ts';
 
-/**
- * Returns the state of each node. One that is not found here may still run on
- * another machine, so it counts as stopped only if no process has its data open. Otherwise throws `node_failed`, which
- * says where it runs; `elsewhere` is never returned.
- */
+/** Returns each node as running, paused or stopped. Throws `node_failed` if a node may run where this kvctl cannot control it. */
 export async function observeForChange(state: ClusterState): Promise<ObservedNode[]> {
   const observed = await observeNodes(state);
   return observed.map((item) => {
-    if (item.state !== 'stopped' && item.state !== 'elsewhere') return item;
-    if (item.state === 'elsewhere' && isThisMachine(state.machine)) throw runsOnOtherEngine(state);
-    // A database does not lock its data as kvctl's own nodes do.
-    const isLockable = state.target === 'local' && item.node.data_dir !== null && !traitsOf(state.spec.store).hasGateway;
-    const holder = isLockable ? holderOf(item.node.data_dir as string) : null;
-    if (holder !== null || (item.state === 'elsewhere' && !isLockable)) throw runsElsewhere(state, item.node, holder);
+    if (item.state === 'running' || item.state === 'paused') return item;
+    requireStopped(state, item);
     return { ...item, state: 'stopped' };
   });
 }
 
-function runsOnOtherEngine({ name }: ClusterState): KvctlError {
+/** Throws `node_failed` unless a node that was not found is certainly stopped. */
+function requireStopped(cluster: ClusterState, { node, state }: ObservedNode): void {
+  // `elsewhere` means that another machine or another container engine has started the node.
+  const wasStartedElsewhere = state === 'elsewhere';
+  if (wasStartedElsewhere && isThisMachine(cluster.machine)) throw otherEngineError(cluster);
+
+  // A process of kvctl's own store locks its data directory, and every machine can test that lock. Containers and databases take none.
+  const takesLock = cluster.target === 'local' && !traitsOf(cluster.spec.store).hasGateway;
+  if (takesLock && node.data_dir !== null) {
+    const holder = holderOf(node.data_dir);
+    if (holder !== null) throw mayStillRunError(cluster, node, holder);
+  } else if (wasStartedElsewhere) {
+    throw mayStillRunError(cluster, node, null);
+  }
+}
+
+function otherEngineError({ name }: ClusterState): KvctlError {
   return new KvctlError('node_failed', `cluster "${name}" ${ON_OTHER_ENGINE}`, { name });
 }
 
-function runsElsewhere({ name, machine }: ClusterState, { id, log }: NodeState, holder: number | null): KvctlError {
+/** @param holder the pid of the process that has locked the node's data; null if there is no lock to test */
+function mayStillRunError({ name, machine }: ClusterState, { id, log }: NodeState, holder: number | null): KvctlError {
   const { host } = machine;
   const there =
     holder !== null

@@ -16,15 +16,15 @@ export function freshnessOf(copy: Copy): ReadFreshness {
   return copy.status === 'missing' ? copy.error.detail : {};
 }
 
-type Read = (url: string) => Promise<ReadResponse>;
+type ReadAt = (url: string) => Promise<ReadResponse>;
 
 /** Returns one copy per id, in the order of the cluster. `timeoutMs` limits the check of a remote node's identity. */
-export async function readCopies(cluster: Cluster, ids: readonly string[], timeoutMs: number, read: Read): Promise<Copy[]> {
+export async function readCopies(cluster: Cluster, ids: readonly string[], timeoutMs: number, read: ReadAt): Promise<Copy[]> {
   const nodes = await inspectNodes(cluster);
   return Promise.all(nodes.filter(({ id }) => ids.includes(id)).map((node) => readCopy(cluster, node, timeoutMs, read)));
 }
 
-async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, timeoutMs: number, read: Read): Promise<Copy> {
+async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, timeoutMs: number, read: ReadAt): Promise<Copy> {
   if (process === 'stopped') return { node, status: 'down' };
   if (process === 'paused') return { node, status: 'paused' };
   try {

@@ -1,6 +1,7 @@
 /** Reads the settings in force from the nodes. The state file has only what kvctl intended. */
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import type { SettingsInForce } from '../model/settings-in-force.ts';
 import { accessTo, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import type { ClusterStatus, NodeRow } from './status.ts';
@@ -9,37 +10,48 @@ import type { ClusterStatus, NodeRow } from './status.ts';
 export async function readSettings(cluster: Cluster, status: ClusterStatus): Promise<SettingsInForce> {
   const leader = status.nodes.find(({ node, reported_by: reporter }) => node === status.leader && reporter === undefined);
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
-  return settingsOf(status, leader === undefined ? null : await client.network(leader.url).catch(() => null));
+  const network = leader === undefined ? null : await client.network(leader.url).catch(() => null);
+  return settingsOf(status, network);
 }
 
+/** Returns each pair of nodes that a partition separates once, like `n1-n2`. */
 export function cutsOf(nodes: readonly Pick<NodeRow, 'node' | 'cut_from'>[]): string[] {
-  const cuts = nodes.flatMap(({ node, cut_from: others }) => others?.map((other) => [node, other].sort().join('-')) ?? []);
-  return [...new Set(cuts)];
+  const pairs = new Set<string>();
+  for (const { node, cut_from: others } of nodes) {
+    for (const other of others ?? []) pairs.add([node, other].sort().join('-'));
+  }
+  return [...pairs];
 }
 
 export function slowDisksOf(nodes: readonly Pick<NodeRow, 'node' | 'disk_delay'>[]): SettingsInForce['slow_disks'] {
-  return Object.fromEntries(nodes.flatMap(({ node, disk_delay: delay }) => (delay === undefined ? [] : [[node, delay]])));
+  const delays: Record<string, string> = {};
+  for (const { node, disk_delay: delay } of nodes) {
+    if (delay !== undefined) delays[node] = delay;
+  }
+  return delays;
 }
 
-/** @param network the leader's */
+/** @param network the leader's links; null if they are unknown */
 export function settingsOf(status: ClusterStatus, network: NetworkResponse | null): SettingsInForce {
   const { nodes, leader, failover, drifts = [] } = status;
   const variables = nodes.flatMap(({ node, changed_settings: changed = {} }) =>
     Object.entries(changed).map(([name, value]) => ({ node, name, value })),
   );
+  // If the nodes disagree, the leader's value counts, so it is assigned last.
   const leaderLast = [...variables, ...drifts].sort((a, b) => Number(a.node === leader) - Number(b.node === leader));
+  const changed: Record<string, string> = {};
+  if (failover !== null) changed['FAILOVER_MS'] = `${failover.timeout_ms}`;
+  for (const { name, value } of leaderLast) changed[name] = value;
+
   const stopped = nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node);
-  return {
+  return omitUndefined<SettingsInForce>({
     quorum: status.effective_quorum ?? status.write_quorum,
     links: Object.fromEntries(Object.entries(network?.nodes ?? {}).map(([id, { delay, loss }]) => [id, { delay, loss }])),
     cuts: cutsOf(nodes),
     slow_disks: slowDisksOf(nodes),
     is_held: status.is_held === true,
     down: nodes.filter(({ state }) => !['running', 'unknown', 'elsewhere'].includes(state)).map(({ node }) => node),
-    ...(stopped.length > 0 && { stopped }),
-    changed: {
-      ...(failover !== null && { FAILOVER_MS: `${failover.timeout_ms}` }),
-      ...Object.fromEntries(leaderLast.map(({ name, value }) => [name, value])),
-    },
-  };
+    stopped: stopped.length > 0 ? stopped : undefined,
+    changed,
+  });
 }

@@ -1,4 +1,7 @@
-/** Reports the data of a database's nodes that were set aside (databases/replaced-data.ts). */
+/**
+ * Reports the old data that the nodes of a database have set aside. A node that rejoins with the leader's data, such as an old primary, may
+ * have had writes that the leader lacks. So its data directory is kept as a copy (databases/replaced-data.ts) until the user deletes it.
+ */
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { clusterPaths } from '../state/paths.ts';
 import type { Cluster } from './cluster-ref.ts';
 
-/** An empty file in a copy of which a command has warned. */
+/** The name of an empty file that is created in a copy once a command has warned of that copy. */
 const REPORTED = '.reported';
 
 export interface Copy {
@@ -17,7 +20,7 @@ export interface Copy {
   readonly bytes: number | null;
 }
 
-/** Returns the oldest first. */
+/** Returns the directories of a node's copies, the oldest first. */
 export function copyDirectories(cluster: Cluster, node: string): string[] {
   if (cluster.target === 'remote' || !traitsOf(cluster.spec.store).hasGateway) return [];
   return listCopies(join(clusterPaths(cluster.name).dataRoot, node));
@@ -39,17 +42,19 @@ export function formatCopies(copies: readonly Copy[]): string[] {
 
 /** Returns a warning for each copy, once. */
 export function replacedDataWarnings(cluster: Cluster): string[] {
-  return cluster.nodes.flatMap(({ id }) =>
-    copyDirectories(cluster, id).flatMap((directory) => {
-      if (existsSync(join(directory, REPORTED))) return [];
+  const warnings: string[] = [];
+  for (const { id } of cluster.nodes) {
+    for (const directory of copyDirectories(cluster, id)) {
+      if (existsSync(join(directory, REPORTED))) continue;
       try {
         writeFileSync(join(directory, REPORTED), '', { flag: 'wx' });
       } catch {
         // The next command warns again.
       }
-      return `${id} may have had writes that the leader lacks; its earlier data are kept in ${directory} until you delete them`;
-    }),
-  );
+      warnings.push(`${id} may have had writes that the leader lacks; its earlier data are kept in ${directory} until you delete them`);
+    }
+  }
+  return warnings;
 }
 
 /** Returns the warning that precedes a command after which a node may rejoin; null if such a node would keep a copy. */

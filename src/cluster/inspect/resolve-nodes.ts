@@ -14,7 +14,7 @@ export async function resolveNodes(cluster: Cluster, selector: string): Promise<
   return select(cluster, selector, leader);
 }
 
-/** Does the same, but while no node leads, `leader` means the node that the running ones followed last. */
+/** Like `resolveNodes`, but while no node leads, `leader` means the node that the running ones followed last. */
 export async function resolveWithLastLeader(cluster: Cluster, selector: string, query?: LeaderQuery): Promise<string[]> {
   if (!namesRole(selector)) return select(cluster, selector, null);
   const found = await findLeader(cluster, query);

@@ -29,13 +29,15 @@ export function formatRollbacks(cluster: Cluster, node: string, unseen: number):
 export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
   if (traitsOf(storeOf(cluster)).hasGateway) return replacedDataWarnings(cluster);
   const running = (await inspectNodes(cluster)).filter(({ process, isDisconnected }) => process === 'running' && !isDisconnected);
-  const asking =
+  const query =
     cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };
-  const answers = await pollFor(() => askNodes(running, asking), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
-  return running.flatMap(({ id }) => {
+  const answers = await pollFor(() => askNodes(running, query), haveJoined, { withinMs: JOIN_MS, everyMs: POLL_MS, signal });
+  const warnings: string[] = [];
+  for (const { id } of running) {
     const unseen = answers.find(({ node }) => node === id)?.unseen_rollbacks ?? 0;
-    return unseen === 0 ? [] : [formatRollbacks(cluster, id, unseen)];
-  });
+    if (unseen !== 0) warnings.push(formatRollbacks(cluster, id, unseen));
+  }
+  return warnings;
 }
 
 /** Returns true unless a node that the leader can reach may still have to roll back. */
@@ -44,6 +46,7 @@ function haveJoined(answers: readonly NodeStatus[]): boolean {
   if (leader === null || leader.phase === 'looking') return true;
   return answers.every(({ node, watermark, cut_from: cutFrom }) => {
     const isCut = leader.cut_from?.includes(node) || cutFrom?.includes(leader.node);
-    return isCut || watermark.startsWith(`${leader.epoch}.`);
+    const hasJoinedEpoch = watermark.startsWith(`${leader.epoch}.`);
+    return isCut || hasJoinedEpoch;
   });
 }

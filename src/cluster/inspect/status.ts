@@ -1,11 +1,14 @@
 /**
- * Inspects clusters without changing them. It takes no lock, sends no signal, and has a timeout for every request.
+ * Builds the documents of `kvctl status` (one row for each node) and `kvctl ls` (one row for each cluster). A node's row combines three
+ * sources: the state of its process, its own status, and what the leader reports about it.
+ *
+ * Nothing here changes a cluster, takes a lock or sends a signal, and every request has a timeout.
  */
 
 import { isDataSetting } from '../../databases/data-settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import type { NodeStatus } from '../../store/api/api.ts';
+import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import type { DamageReport } from '../../store/api/damage.ts';
 import { knownLagMs } from '../../store/api/lag.ts';
 import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-messages.ts';
@@ -15,6 +18,7 @@ import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 import type { Failure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
+import { omitUndefined, trueOrAbsent } from '../model/omit-undefined.ts';
 import { cutsIn } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { ObservedNode, ProcessState } from '../state/observe.ts';
@@ -143,63 +147,108 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
-  const isRemote = cluster.target === 'remote';
   // The containers of Compose all publish their ports, so a leader that does not respond there is down.
   const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
-  const newest = newestOf(statuses);
   const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
-  // Without a leader, only those settings matter that affect the choice of the next one.
-  const drifts = (leader === null ? newest?.drifts?.filter(isDataSetting) : leader.drifts) ?? [];
-  const kMins = statuses.flatMap(({ k_min: kMin }) => kMin ?? []);
-  return {
+  const responses: ClusterResponses = { cluster, statuses, leader, reported, cutFromLeader };
+  const rows = reports.map(({ item, status, failure, cutFrom }) => {
+    const report = { status, failure: refusals.get(item.id) ?? failure, cutFrom };
+    return buildNodeRow(item, report, responses);
+  });
+  return summarize(responses, running, rows);
+}
+
+/** What the nodes of a cluster have responded. */
+interface ClusterResponses {
+  readonly cluster: Cluster;
+  readonly statuses: readonly NodeStatus[];
+  readonly leader: NodeStatus | null;
+  /** The leader of a remote cluster, if kvctl cannot reach it but a follower does. */
+  readonly reported: ReportedLeader | null;
+  /** The nodes from which the leader reports a partition. */
+  readonly cutFromLeader: readonly string[];
+}
+
+function summarize(responses: ClusterResponses, running: readonly InspectedNode[], rows: readonly NodeRow[]): ClusterStatus {
+  const { cluster, statuses, leader, reported } = responses;
+  const newest = newestOf(statuses);
+  const leaderId = leader?.node ?? reported?.node ?? null;
+  const quorumSource = leader ?? reported?.follower;
+  const kMins = statuses.map(({ k_min: kMin }) => kMin).filter((kMin) => typeof kMin === 'number');
+  const hasOpenLeader = leader?.phase === 'open' || reported !== null;
+  return omitUndefined<ClusterStatus>({
     name: cluster.name,
     target: cluster.target,
     host: cluster.target === 'remote' ? null : cluster.machine.host,
-    leader: leader?.node ?? reported?.node ?? null,
-    last_leader: leader?.node ?? reported?.node ?? newest?.leader ?? null,
+    leader: leaderId,
+    last_leader: leaderId ?? newest?.leader ?? null,
     epoch: newest?.epoch ?? null,
-    write_quorum: (leader ?? reported?.follower)?.write_quorum ?? null,
+    write_quorum: quorumSource?.write_quorum ?? null,
     k_min: kMins.length === 0 ? null : Math.min(...kMins),
-    ...(drifts.length > 0 && { drifts }),
-    ...(leader?.effective_quorum !== undefined && { effective_quorum: leader.effective_quorum }),
-    ...(leader?.is_unreplicated && { is_unreplicated: true }),
-    ...(leader?.is_full && { is_full: true }),
-    ...(statuses.some(({ is_held }) => is_held) && { is_held: true }),
-    failover: failoverOf(cluster, leader?.phase === 'open' || reported !== null, statuses, running),
-    nodes: reports.map(({ item, status, failure, cutFrom }) => {
-      const isOld = status !== null && isReplaced(status, statuses);
-      const row = toNodeRow(item, { status, failure: refusals.get(item.id) ?? failure, cutFrom }, leader);
-      const fromOthers = isRemote && status === null && item.process === 'running' ? reportedByOthers(item.id, leader, reported) : {};
-      const replaced = copyDirectories(cluster, item.id).at(-1);
-      const isCut = cutFromLeader.includes(item.id) || cutFrom?.some((other) => other === leader?.node);
-      const isConnecting = status !== null && leader !== null && row.state === 'running' && row.link === 'down' && !isCut;
-      return {
-        ...row,
-        ...(status !== null && !leader?.replicas.length && leader?.phase !== 'open' && lagWithoutLeader(status, statuses)),
-        ...(isConnecting && { is_connecting: true as const, connecting_ms: connectingMsOf(status, leader) }),
-        ...(replaced !== undefined && { replaced_data: replaced }),
-        ...(status === null && needsCopy(item, newest) && { needs_copy: true as const }),
-        ...fromOthers,
-        is_replaced: isOld,
-        is_outdated: status?.is_outdated ?? null,
-        unseen_rollbacks: status?.unseen_rollbacks ?? null,
-      };
-    }),
+    drifts: relevantDrifts(leader, newest),
+    effective_quorum: leader?.effective_quorum,
+    is_unreplicated: trueOrAbsent(leader?.is_unreplicated),
+    is_full: trueOrAbsent(leader?.is_full),
+    is_held: trueOrAbsent(statuses.some((status) => status.is_held)),
+    failover: failoverStatus(cluster, hasOpenLeader, statuses, running),
+    nodes: rows,
+  });
+}
+
+/** Returns the settings of a database that were changed outside kvctl; undefined if there are none. */
+function relevantDrifts(leader: NodeStatus | null, newest: NodeStatus | null): ClusterStatus['drifts'] {
+  // Without a leader, only those settings matter that affect the choice of the next one.
+  const drifts = leader === null ? newest?.drifts?.filter(isDataSetting) : leader.drifts;
+  return drifts?.length ? drifts : undefined;
+}
+
+/** Completes the row of a node with the fields that depend on the other nodes. */
+function buildNodeRow(node: InspectedNode, report: NodeReport, responses: ClusterResponses): NodeRow {
+  const { cluster, statuses, leader, reported, cutFromLeader } = responses;
+  const { status, cutFrom } = report;
+  let row = toNodeRow(node, report, leader);
+
+  if (status !== null) {
+    const leaderReportsLag = leader !== null && (leader.phase === 'open' || leader.replicas.length > 0);
+    if (!leaderReportsLag) row = { ...row, ...lagWithoutLeader(status, statuses) };
+  }
+  if (status !== null && leader !== null && row.state === 'running' && row.link === 'down') {
+    const isCut = cutFromLeader.includes(node.id) || cutFrom?.includes(leader.node);
+    if (!isCut) row = { ...row, is_connecting: true, connecting_ms: connectingMsOf(status, leader) };
+  }
+  const newestCopy = copyDirectories(cluster, node.id).at(-1);
+  if (newestCopy !== undefined) row = { ...row, replaced_data: newestCopy };
+
+  if (status === null) {
+    if (needsCopy(node, newestOf(statuses))) row = { ...row, needs_copy: true };
+    const mayRunUnreached = cluster.target === 'remote' && node.process === 'running';
+    if (mayRunUnreached) row = { ...row, ...reportedByOthers(node.id, leader, reported) };
+  }
+  return {
+    ...row,
+    is_replaced: status !== null && isReplaced(status, statuses),
+    is_outdated: status?.is_outdated ?? null,
+    unseen_rollbacks: status?.unseen_rollbacks ?? null,
   };
 }
 
-/** A paused standby can catch up across a promotion, but one that starts gets a copy. */
+/**
+ * Returns true if a standby that does not respond can return only with a new copy of the leader's data. A stopped standby needs one if it
+ * has missed a promotion. A paused one can often catch up across a promotion, so the gateway lists those that cannot.
+ */
 function needsCopy({ id, process }: InspectedNode, reporter: NodeStatus | null): boolean {
-  return (process === 'paused' ? reporter?.needs_copy : reporter?.missed_promotion)?.includes(id) ?? false;
+  const ids = process === 'paused' ? reporter?.needs_copy : reporter?.missed_promotion;
+  return ids?.includes(id) ?? false;
 }
 
 /** Compares a node with the newest write that any responding node knows of. The last leader may have had later ones. */
 function lagWithoutLeader(status: NodeStatus, statuses: readonly NodeStatus[]): Pick<NodeRow, 'lag_records' | 'is_behind' | 'lag_ms'> {
   const newest = statuses.map(({ head }) => parseVersion(head) ?? ZERO).reduce(maxVersion);
-  const own = parseVersion(status.watermark) ?? ZERO;
-  const writes = writesBetween(own, newest);
+  const watermark = parseVersion(status.watermark) ?? ZERO;
+  const writes = writesBetween(watermark, newest);
   // The numbers of a database's writes can have a gap between two epochs.
-  const isUncounted = writes === 0 ? status.is_behind : traitsOf(status.store).hasGateway && own.epoch !== newest.epoch;
+  const mayHaveGap = traitsOf(status.store).hasGateway && watermark.epoch !== newest.epoch;
+  const isUncounted = writes === 0 ? status.is_behind : mayHaveGap;
   return isUncounted ? { lag_records: null, is_behind: true, lag_ms: null } : { lag_records: writes, lag_ms: null };
 }
 
@@ -231,30 +280,35 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
   const leader = leaderOf(quick);
   // A link that is cut on purpose says nothing about the node at its end.
   const downLinks = leader?.replicas.filter(({ node, is_up }) => !is_up && !leader.cut_from?.includes(node)) ?? [];
-  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && ![...quick, ...downLinks].some(({ node }) => node === id));
-  return slow.length === 0 ? quick : [...quick, ...(await askNodes(slow, { lineage, timeoutMs: SLOW_TIMEOUT_MS }))];
+  const settledIds = [...quick, ...downLinks].map(({ node }) => node);
+  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && !settledIds.includes(id));
+  if (slow.length === 0) return quick;
+  const late = await askNodes(slow, { lineage, timeoutMs: SLOW_TIMEOUT_MS });
+  return [...quick, ...late];
 }
 
 /** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
 async function completeReport(client: KvClient, node: InspectedNode, status: NodeStatus | null): Promise<NodeReport> {
   if (status === null) return { status, failure: null, cutFrom: null };
-  if (status.cut_from !== undefined) return { status, failure: failureOf(status.failure, status.damage), cutFrom: status.cut_from };
+  if (status.cut_from !== undefined) return { status, failure: toFailure(status.failure, status.damage), cutFrom: status.cut_from };
   // Databases get no health check, because the state of their process already shows a failure.
   const checked = traitsOf(status.store).hasGateway ? [] : [node];
   const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
-  return { status, failure: failureOf(failures.get(node.id), status.damage), cutFrom };
+  return { status, failure: toFailure(failures.get(node.id), status.damage), cutFrom };
 }
 
 /** @param damage undefined for a node of an older kvctl */
-function failureOf(message: string | null | undefined, damage: NodeStatus['damage']): Failure | null {
+function toFailure(message: string | null | undefined, damage: NodeStatus['damage']): Failure | null {
   if (message === null || message === undefined) return null;
   return { message, damage: damage === undefined ? damageInOldMessage(message) : damage };
 }
 
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
 export async function crashedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
-  const running = observed.flatMap((item) => (item.state === 'running' ? item.node : []));
-  return traitsOf(state.spec.store).hasGateway ? [] : [...(await failuresOf(new KvClient({ timeoutMs: SLOW_TIMEOUT_MS }), running)).keys()];
+  if (traitsOf(state.spec.store).hasGateway) return [];
+  const running = observed.filter((item) => item.state === 'running').map(({ node }) => node);
+  const failures = await failuresOf(new KvClient({ timeoutMs: SLOW_TIMEOUT_MS }), running);
+  return [...failures.keys()];
 }
 
 /** One line of `kvctl ls`. */
@@ -314,7 +368,7 @@ function unreadableRow(name: string, home: string): ClusterRow {
 }
 
 /** With an open leader, `missing_ms` is null even if one follower does not hear from it: that follower's `link` already shows it. */
-function failoverOf(
+function failoverStatus(
   cluster: Cluster,
   hasOpenLeader: boolean,
   statuses: readonly NodeStatus[],
@@ -323,10 +377,10 @@ function failoverOf(
   const timeoutMs = failoverMsOf(cluster);
   if (timeoutMs === 0) return null;
   if (hasOpenLeader) return { timeout_ms: timeoutMs, missing_ms: null, waiting_for: null };
-  const missing = statuses.flatMap(({ failover }) => (failover?.missing_ms == null ? [] : [failover]));
-  const longest = missing.reduce<number | null>((maxMs, { missing_ms }) => Math.max(maxMs ?? 0, missing_ms ?? 0), null);
-  const seen = cluster.target === 'remote' ? null : running.map(({ id }) => id);
-  return { timeout_ms: timeoutMs, missing_ms: longest, waiting_for: explainMissingFailover(statuses, seen) };
+  const missingMs = statuses.map(({ failover }) => failover?.missing_ms).filter((ms) => typeof ms === 'number');
+  const longestMs = missingMs.length === 0 ? null : Math.max(0, ...missingMs);
+  const runningIds = cluster.target === 'remote' ? null : running.map(({ id }) => id);
+  return { timeout_ms: timeoutMs, missing_ms: longestMs, waiting_for: explainMissingFailover(statuses, runningIds) };
 }
 
 /** What a node says of itself. What it did not report is null. */
@@ -336,51 +390,70 @@ interface NodeReport {
   readonly cutFrom: readonly string[] | null;
 }
 
-function toNodeRow(
-  { id, url, process: state, pid, isDisconnected, data_dir, log }: InspectedNode,
-  { status, failure, cutFrom }: NodeReport,
-  leader: NodeStatus | null,
-): Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'> {
+type PartialNodeRow = Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'>;
+
+/** Returns the fields that follow from the node's own report, and from the leader's link to it. */
+function toNodeRow(node: InspectedNode, report: NodeReport, leader: NodeStatus | null): PartialNodeRow {
+  const { status, failure, cutFrom } = report;
+  const link = leader?.replicas.find((replica) => replica.node === node.id);
   const isLeader = status !== null && status.node === leader?.node && !status.is_outdated;
-  const link = leader?.replicas.find((replica) => replica.node === id);
-  // The leader's response may be the later one.
-  const stuck = status && !status.is_blocked && (status.stuck ?? link?.stuck);
-  const hasPosition = link !== undefined && knownLagMs(link) !== null;
-  const lastKnown = status === null && hasPosition ? link : undefined;
-  return {
-    node: id,
+  // For a node that does not respond, the leader has the position from their last contact.
+  const lastContact = status === null && link !== undefined && knownLagMs(link) !== null ? link : undefined;
+  return omitUndefined<PartialNodeRow>({
+    node: node.id,
     role: status?.role ?? null,
-    url,
-    pid,
-    state: stateOf(state, status, failure),
+    url: node.url,
+    pid: node.pid,
+    state: nodeState(node.process, status, failure),
     phase: status?.phase ?? null,
-    link: link?.is_up === false ? 'down' : (link?.link ?? null),
+    link: linkState(link),
     epoch: status?.epoch ?? null,
     head: status?.head ?? null,
-    watermark: (status ?? lastKnown)?.watermark ?? null,
+    watermark: (status ?? lastContact)?.watermark ?? null,
     lag_records: isLeader ? 0 : (link?.lag_records ?? null),
-    ...(link?.is_behind && { is_behind: true }),
-    ...(stuck && { stuck }),
-    ...(status?.is_empty && { is_empty: true }),
-    ...(status?.has_diverged && { has_diverged: true }),
-    ...(status?.log_position !== undefined && { log_position: status.log_position }),
-    ...(status?.is_blocked && { is_blocked: true }),
+    is_behind: trueOrAbsent(link?.is_behind),
+    stuck: stuckReport(status, link),
+    is_empty: trueOrAbsent(status?.is_empty),
+    has_diverged: trueOrAbsent(status?.has_diverged),
+    log_position: status?.log_position,
+    is_blocked: trueOrAbsent(status?.is_blocked),
     lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
-    ...(lastKnown?.silent_ms != null && { silent_ms: lastKnown.silent_ms }),
+    silent_ms: lastContact?.silent_ms ?? undefined,
     cut_from: cutFrom,
-    ...(isDisconnected && { is_disconnected: true }),
-    ...(status?.changed_settings && { changed_settings: status.changed_settings }),
-    ...(status?.disk_delay && { disk_delay: status.disk_delay }),
-    waiting_for: isDisconnected ? disconnectedMessage() : (failure?.message ?? status?.waiting_for ?? null),
-    ...(failure === null && status?.waiting_for && { waiting_finding: status.waiting_finding ?? findingInOldMessage(status.waiting_for) }),
-    ...(failure?.damage && { damage: failure.damage }),
-    data_dir: data_dir ?? status?.data_dir ?? null,
-    log,
+    is_disconnected: trueOrAbsent(node.isDisconnected),
+    changed_settings: status?.changed_settings,
+    disk_delay: status?.disk_delay || undefined,
+    waiting_for: whyNotReady(node, report),
+    waiting_finding: whyWaitingWithoutAdvice(report),
+    damage: failure?.damage ?? undefined,
+    data_dir: node.data_dir ?? status?.data_dir ?? null,
+    log: node.log,
     is_blank: status?.is_blank ?? null,
-  };
+  });
 }
 
-function stateOf(state: ProcessState, status: NodeStatus | null, failure: Failure | null): NodeRow['state'] {
+function linkState(link: ReplicaStatus | undefined): NodeRow['link'] {
+  if (link === undefined) return null;
+  return link.is_up === false ? 'down' : (link.link ?? null);
+}
+
+function stuckReport(status: NodeStatus | null, link: ReplicaStatus | undefined): NodeRow['stuck'] {
+  if (status === null || status.is_blocked) return undefined;
+  // The replica may have got stuck after its own response, and before that of the leader.
+  return status.stuck ?? link?.stuck;
+}
+
+function whyNotReady({ isDisconnected }: InspectedNode, { status, failure }: NodeReport): string | null {
+  if (isDisconnected) return disconnectedMessage();
+  return failure?.message ?? status?.waiting_for ?? null;
+}
+
+function whyWaitingWithoutAdvice({ status, failure }: NodeReport): string | undefined {
+  if (failure !== null || !status?.waiting_for) return undefined;
+  return status.waiting_finding ?? findingInOldMessage(status.waiting_for);
+}
+
+function nodeState(state: ProcessState, status: NodeStatus | null, failure: Failure | null): NodeRow['state'] {
   if (state !== 'running') return state;
   if (status === null) return 'unreachable';
   return failure === null ? state : 'failed';
