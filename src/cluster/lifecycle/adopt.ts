@@ -37,14 +37,19 @@ export async function adopt(name: string, { home, port, signal, onStep }: AdoptO
       const found = readCopy(paths);
       if (found === null) return;
       const { project: _, owner: _owner, gateway: _gateway, ...copied } = found.state;
-      const reserved = new Map([...reservedPorts(null, dirname(dirname(found.original))), ...reservedPorts(name, paths.home)]);
-      const choose = () => choosePorts({ count: portCount(copied.spec), port: port ?? null, reserved });
-      const spec = { ...copied.spec, port: traitsOf(copied.spec.store).storesPorts ? await keepPorts(copied) : await choose() };
-      // The data of a database hold its password.
+      // The directory of a cluster is HOME/clusters/NAME.
+      const originalHome = dirname(dirname(found.original));
+      const reserved = new Map([...reservedPorts(null, originalHome), ...reservedPorts(name, paths.home)]);
+      const basePort = traitsOf(copied.spec.store).storesPorts
+        ? await keepPorts(copied)
+        : await choosePorts({ count: portCount(copied.spec), port: port ?? null, reserved });
+      const spec = { ...copied.spec, port: basePort };
+      // A database keeps its token, because the token is also the password that is stored in its data.
       const token = traitsOf(spec.store).hasGateway ? copied.token : randomBytes(24).toString('hex');
       const project = spec.target === 'compose' ? await freeProject(paths) : paths.project;
       const plan = planCluster(spec, spec.port, { ...paths, project }, token);
-      await (await driverOf(spec)).adopt(plan, found.state);
+      const driver = await driverOf(spec);
+      await driver.adopt(plan, found.state);
       const adopted: ClusterState = {
         ...copied,
         ...(spec.target === 'compose' ? { project } : {}),

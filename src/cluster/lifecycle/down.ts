@@ -71,7 +71,7 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
   const lackedVolumes = isPurged && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
-  // Without the state file, the nodes were found in its spare. An older kvctl may have started others without updating that.
+  // Without the state file, the nodes were read from its spare copy. An older kvctl may have started others without updating the spare.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
   const removal = isPurged ? removeClusterDirectory(paths) : { isPurged, leftPaths: [] };
   if (!isPurged && state !== null) recordStop(state, paths);
@@ -85,7 +85,7 @@ async function lacksVolumes(state: ClusterState, paths: ClusterPaths): Promise<b
 }
 
 /**
- * Records that the nodes were told to end and did not crash. If the disk is too full, the old pids stay in the file, which does no harm.
+ * Records that the nodes were told to end and did not crash. If the disk is too full, the old pids stay in the file, which is safe.
  */
 function recordStop(state: ClusterState, paths: ClusterPaths): void {
   try {

@@ -1,4 +1,7 @@
-/** Gets a cluster that `up` found running to accept writes, if starting its stopped nodes is enough. Pauses and partitions stay. */
+/**
+ * The last step of `kvctl up`. If the cluster was already running and accepts no writes, its stopped nodes are started, provided that this
+ * is enough. Pauses and partitions stay, because the user has made them on purpose.
+ */
 
 import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
@@ -39,27 +42,34 @@ const RECONNECT_MS = 5_000;
 /** Throws `not_ready`, with the next steps, if writes fail for a reason that `trouble` does not cover. */
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
-  const isFresh = !outcome.isAlreadyRunning && cut === undefined;
-  const fresh = isFresh ? await clusterStatus(outcome.state) : null;
-  if (fresh !== null && !fresh.is_full)
-    return { ...outcome, restarted: [], trouble: null, unavailable: [], settings: await readSettings(outcome.state, fresh) };
+  const isFreshStart = !outcome.isAlreadyRunning && cut === undefined;
+  if (isFreshStart) {
+    const status = await clusterStatus(outcome.state);
+    if (!status.is_full) {
+      const settings = await readSettings(outcome.state, status);
+      return { ...outcome, restarted: [], trouble: null, unavailable: [], settings };
+    }
+  }
   const before = await examine(name, options);
   const restarted = before.trouble === null ? [] : nodesToStart(before);
   if (restarted.length > 0) await restart(name, restarted, options);
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
-  if (trouble !== null && !needsAdministrator(status, trouble) && !hasPauseOrCut(state, status) && !hasEmptiedLeader(state, status))
-    throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
+  if (trouble !== null) {
+    const isOnlyReported = needsAdministrator(status, trouble) || hasPauseOrCut(state, status) || hasEmptiedLeader(state, status);
+    if (!isOnlyReported)
+      throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
+  }
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   const settings = await readSettings(state, status);
   const unavailable = conditionsOf(state, status).filter((node) => !isAvailable(node));
-  const led = status.leader === null ? state : withLeader(state, status.leader);
-  return { ...outcome, settings, state: led, stopped, restarted, trouble, unavailable };
+  const stateWithLeader = status.leader === null ? state : withLeader(state, status.leader);
+  return { ...outcome, settings, state: stateWithLeader, stopped, restarted, trouble, unavailable };
 }
 
 /** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */
 function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): Promise<Examination> {
-  const reconnectedMs = awakeNow() + RECONNECT_MS;
-  const look = async (): Promise<Examination> => {
+  const reconnectDeadlineMs = awakeNow() + RECONNECT_MS;
+  const examineOnce = async (): Promise<Examination> => {
     const state = loadState(name, home);
     const status = await clusterStatus(state);
     return { state, status, trouble: await diagnoseStatus(state, status) };
@@ -73,10 +83,10 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
       needsAdministrator(status, trouble) ||
       hasPauseOrCut(state, status) ||
       status.nodes.some((row) => row.state === 'stopped') ||
-      (haveAllResponded && awakeNow() > reconnectedMs)
+      (haveAllResponded && awakeNow() > reconnectDeadlineMs)
     );
   };
-  return pollFor(look, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
+  return pollFor(examineOnce, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
 }
 
 /** True for a database that is only full, or has a weakened quorum. Any other trouble is diagnosed first, and has next steps. */
@@ -99,7 +109,7 @@ function lastLeaderOf(state: ClusterState, status: ClusterStatus): string | unde
   return status.last_leader ?? state.nodes.find(({ role }) => role === 'leader')?.id;
 }
 
-/** Returns none if the nodes would wait in vain for one that is paused, cut off, damaged or empty. */
+/** Returns the stopped nodes to start; none if writes would still fail because of a node that is paused, cut off, damaged or empty. */
 function nodesToStart({ state, status }: Examination): string[] {
   if (hasEmptiedLeader(state, status)) return [];
   const nodes = conditionsOf(state, status);
@@ -109,6 +119,8 @@ function nodesToStart({ state, status }: Examination): string[] {
   const leader = lastLeaderOf(state, status);
   const mayLead = successor === 'elected' || status.failover !== null || usable.some(({ id }) => id === leader);
   const needsVotes = successor !== 'any' && !status.nodes.some(({ phase }) => phase === 'open');
-  const needed = Math.max((status.write_quorum ?? state.spec.quorum) + 1, needsVotes ? majorityOf(nodes.length) : 0);
+  const nodesForWrite = (status.write_quorum ?? state.spec.quorum) + 1;
+  const nodesForElection = needsVotes ? majorityOf(nodes.length) : 0;
+  const needed = Math.max(nodesForWrite, nodesForElection);
   return mayLead && usable.length >= needed ? startable.map(({ id }) => id) : [];
 }

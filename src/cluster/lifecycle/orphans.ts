@@ -21,7 +21,8 @@ const DOCKER_TIMEOUT_MS = 5_000;
 const PROCESSES_UNKNOWN = 'this system cannot detect nodes whose state directory was deleted';
 const CONTAINERS_UNKNOWN = 'containers whose state directory was deleted may still run, because Docker did not list its containers';
 
-interface Orphans {
+/** One warning of `kvctl doctor`: what still runs, and the command that ends it. */
+interface OrphanWarning {
   readonly finding: string;
   readonly advice: string;
 }
@@ -47,14 +48,16 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
 }
 
 /** Finds what still runs of the clusters whose directories were deleted. `doubts` say why there may be more. */
-export async function findOrphans(home: string): Promise<{ found: Orphans[]; doubts: string[] }> {
+export async function findOrphans(home: string): Promise<{ found: OrphanWarning[]; doubts: string[] }> {
   const pids = host.processesWithDeletedLog(realPath(join(home, 'clusters')));
   const containers = await findContainers(home);
-  const doubts = [...(pids === null ? [PROCESSES_UNKNOWN] : []), ...(containers === null ? [CONTAINERS_UNKNOWN] : [])];
+  const doubts: string[] = [];
+  if (pids === null) doubts.push(PROCESSES_UNKNOWN);
+  if (containers === null) doubts.push(CONTAINERS_UNKNOWN);
   return { found: [...describeProcesses(pids ?? [], home), ...(containers ?? [])], doubts };
 }
 
-function describeProcesses(pids: readonly number[], home: string): Orphans[] {
+function describeProcesses(pids: readonly number[], home: string): OrphanWarning[] {
   const recorded = readableStates(home).flatMap(({ nodes, gateway }) => [gateway?.pid, ...nodes.map(({ pid }) => pid)]);
   // A database server ends its own children.
   const children = new Set(pids.flatMap((pid) => host.childrenOf(pid)));
@@ -68,7 +71,7 @@ function describeProcesses(pids: readonly number[], home: string): Orphans[] {
 }
 
 /** Returns null if that is unknown. An engine that is missing or stopped runs no container. */
-async function findContainers(home: string): Promise<Orphans[] | null> {
+async function findContainers(home: string): Promise<OrphanWarning[] | null> {
   if (!hasFeature('compose') || containerProgram() === null) return [];
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
   const { STATES } = await import('../drivers/compose/containers.ts');
@@ -76,11 +79,14 @@ async function findContainers(home: string): Promise<Orphans[] | null> {
   const listed = await listContainers({ timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? [] : null));
   if (listed === null) return null;
   const alive = listed.filter(({ state }) => state in STATES);
-  return [...Map.groupBy(alive, ({ project }) => project)].flatMap(([project, members]) => {
+  const warnings: OrphanWarning[] = [];
+  for (const [project, containers] of Map.groupBy(alive, (container) => container.project)) {
+    // A project of kvctl is named kvctl-NAME-HASH, with a hash of the state directory.
     const name = project.split('-').slice(1, -1).join('-');
     const paths = clusterPaths(name, home);
-    if (paths.project !== project || hasState(paths)) return [];
-    const finding = `cluster "${name}" still runs in ${count(members.length, 'container')}, although its state was deleted`;
-    return [{ finding, advice: `\`${containerProgram()} stop ${members.map(({ id }) => id).join(' ')}\` ends it` }];
-  });
+    if (paths.project !== project || hasState(paths)) continue;
+    const finding = `cluster "${name}" still runs in ${count(containers.length, 'container')}, although its state was deleted`;
+    warnings.push({ finding, advice: `\`${containerProgram()} stop ${containers.map(({ id }) => id).join(' ')}\` ends it` });
+  }
+  return warnings;
 }

@@ -20,6 +20,7 @@ import { notedLeaderOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import { describeTooFewFollowers } from '../model/quorum-limit.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
@@ -41,7 +42,8 @@ export function resolveSpec(input: ClusterSpecInput & { readonly name: string },
   if (input.followers === undefined && input.quorum !== undefined && input.quorum > existing.followers)
     throw new KvctlError('usage', `--quorum: ${describeTooFewFollowers(input.name, existing.followers, input.quorum)}`);
   const { quorum, delay, ...others } = existing;
-  const kept = (input.followers ?? existing.followers) === existing.followers ? { quorum, delay, ...others } : others;
+  const hasSameSize = (input.followers ?? existing.followers) === existing.followers;
+  const kept = hasSameSize ? { quorum, delay, ...others } : others;
   return parseSpec({ ...kept, ...input, settings: { ...existing.settings, ...input.settings } });
 }
 
@@ -54,25 +56,30 @@ export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<Clu
     return withLastLeader(planOf(running, paths), running);
   }
   const kept = await reusableState(spec, paths);
-  const plan = planCluster(spec, await basePortOf(spec, kept, paths), withProject(paths, kept), '');
+  const plan = planCluster(spec, await chooseBasePort(spec, kept, paths), withProject(paths, kept), '');
   return kept === null || spec.store === 'memory' ? plan : withLastLeader(plan, kept);
 }
 
 /** n1 leads only a new cluster. The state file does not record a failover, so running nodes and their files take precedence. */
 async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<ClusterPlan> {
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
-  const directories = state.target === 'local' ? state.nodes.flatMap(({ data_dir: directory }) => directory ?? []) : [];
-  const promises = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
-  const [newest] = promises.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
-  const leader = (await findLeader(state)).leader?.node ?? newest?.promisedTo ?? notedLeaderOf(state);
+  const localNodes = state.target === 'local' ? state.nodes : [];
+  const directories = localNodes.map((node) => node.data_dir).filter((directory) => directory !== null);
+  // The hard state of a node has the newest epoch that it has promised, and to which leader.
+  const hardStates = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
+  const [newest] = hardStates.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
+  const { leader: runningLeader } = await findLeader(state);
+  const leader = runningLeader?.node ?? newest?.promisedTo ?? notedLeaderOf(state);
   return { ...plan, nodes: plan.nodes.map((node) => ({ ...node, role: node.id === leader ? 'leader' : 'follower' })) };
 }
 
 /** Throws `cluster_differs`, naming each difference, unless the running cluster is the one that was asked for. */
 export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   const { asked } = running;
-  const isAsked = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
-  const found = differences({ ...running.spec, ...(isAsked ? asked : {}) }, running.nodes[0]?.port ?? null, spec);
+  // `kvctl network` may have changed the delay and the seed. To repeat the original `up` still asks for the same cluster.
+  const repeatsOriginalUp = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
+  const runningSpec = repeatsOriginalUp ? { ...running.spec, ...asked } : running.spec;
+  const found = differences(runningSpec, running.nodes[0]?.port ?? null, spec);
   if (found.length === 0) return;
   const what = `cluster "${spec.name}" is already running with other options`;
   const option = nameOption(spec.name);
@@ -109,7 +116,8 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
     const keep = `keep it with ${suggestMoveAside(paths.directory)}, ${advice}`;
     throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
-  if (!(await (await driverOf(existing)).hasData(existing, paths))) return null;
+  const driver = await driverOf(existing);
+  if (!(await driver.hasData(existing, paths))) return null;
   const found = fixedDifferences(existing, spec);
   if (found.length === 0) return existing;
   throw differs(
@@ -122,7 +130,10 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
 
 type PortChoice = Pick<PortOptions, 'firstPort' | 'skip'>;
 
-/** Chooses the ports and writes the new state file while holding the lock on ports, so that no other cluster can choose the same ones. */
+/**
+ * Chooses the ports and writes the new state file while holding the lock on ports, so that no other cluster can choose the same ones.
+ * @param kept the state of the stopped cluster whose data are used again; null for a new cluster
+ */
 export async function reserve(
   spec: ClusterSpec,
   kept: ClusterState | null,
@@ -131,32 +142,35 @@ export async function reserve(
 ): Promise<ClusterState> {
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
-    const basePort = await basePortOf(spec, kept, paths, options);
+    const basePort = await chooseBasePort(spec, kept, paths, options);
     if (spec.port === null && kept === null && options.firstPort === undefined && basePort !== DEFAULT_BASE_PORT) {
       options.onStep?.(`ports from ${DEFAULT_BASE_PORT} are taken: using ${basePort} and up`);
     }
     const token = kept?.token ?? randomBytes(24).toString('hex');
     const project = kept?.project ?? (spec.target === 'compose' ? await freeProject(paths) : paths.project);
     const plan = planCluster(spec, basePort, { ...paths, project }, token);
-    if (kept !== null && kept.nodes[0]?.port !== basePort) await (await driverOf(spec)).move(plan, kept);
-    const state: ClusterState = {
+    if (kept !== null && kept.nodes[0]?.port !== basePort) {
+      const driver = await driverOf(spec);
+      await driver.move(plan, kept);
+    }
+    const state = omitUndefined<ClusterState>({
       schema_version: 1,
       name: spec.name,
       target: spec.target,
-      ...(spec.target === 'compose' ? { project } : {}),
+      project: spec.target === 'compose' ? project : undefined,
       token,
-      ...(options.owner && { owner: options.owner }),
+      owner: options.owner,
       machine: thisMachine(),
       spec,
-      ...(kept?.loss === undefined ? {} : { loss: kept.loss }),
-      // The nodes have stored the quorum that a killed run left.
-      ...(kept?.run === undefined ? {} : { run: kept.run }),
+      loss: kept?.loss,
+      // The backup of a killed benchmark stays, because the nodes have stored the quorum that the benchmark left.
+      run: kept?.run,
       inode: inodeOf(paths.directory),
       data_root: plan.data_root,
       nodes: stoppedNodes(plan),
       created_at: kept?.created_at ?? new Date().toISOString(),
       born_at: kept?.born_at ?? null,
-    };
+    });
     // The last primary of a database stays recorded, because it shows a promotion if the gateway's own record is lost.
     const primary = traitsOf(spec.store).hasGateway ? kept?.nodes.find(({ role }) => role === 'leader') : undefined;
     const reserved = primary === undefined ? state : withLeader(state, primary.id);
@@ -184,7 +198,7 @@ export function discard(paths: ClusterPaths): void {
   removeState(paths);
 }
 
-async function basePortOf(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
+async function chooseBasePort(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
   const keptPort = kept?.nodes[0]?.port;
   const reserved = reservedPorts(spec.name, paths.home);
   if (keptPort !== undefined && (spec.port ?? keptPort) === keptPort) return keptPort;
@@ -199,14 +213,16 @@ function withProject(paths: ClusterPaths, kept: ClusterState | null): ClusterPat
 /** Returns the ports in the state files of all other clusters, running or not. */
 export function reservedPorts(exceptName: string | null, home: string): Map<number, string> {
   const states = readableStates(home).filter(({ name }) => name !== exceptName);
-  return new Map(
-    states.flatMap(({ name, nodes, spec }) =>
-      Array.from({ length: portCount(spec) }, (_, index) => {
-        const id = nodes[index % nodes.length]?.id;
-        return [(nodes[0]?.port ?? 0) + index, `node ${id} of cluster "${name}"`] as const;
-      }),
-    ),
-  );
+  const owners = new Map<number, string>();
+  for (const { name, nodes, spec } of states) {
+    const firstPort = nodes[0]?.port ?? 0;
+    // A database has several blocks of ports, each with one port for each node.
+    for (let offset = 0; offset < portCount(spec); offset += 1) {
+      const id = nodes[offset % nodes.length]?.id;
+      owners.set(firstPort + offset, `node ${id} of cluster "${name}"`);
+    }
+  }
+  return owners;
 }
 
 function hasFiles(paths: ClusterPaths): boolean {

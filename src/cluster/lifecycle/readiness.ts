@@ -49,14 +49,17 @@ export interface ReadinessOptions extends DriverOptions {
 const POLL_MS = 25;
 /** How long a node may take to answer a status request, in ms. A node that is starting is slow. */
 const STATUS_TIMEOUT_MS = 1_000;
-/** The same after a poll that timed out without finding the leader. A paused node makes each poll take this long. */
+/** The longer timeout after a poll has timed out without finding the leader. A paused node makes each poll take this long. */
 const SLOW_STATUS_TIMEOUT_MS = 5_000;
 /** How long to wait for the exit code of a process that is gone, in ms. */
 const EXIT_CODE_WAIT_MS = 2_000;
 /** How many lines of a failed node's log an error message shows. */
 const LAST_LINES = 20;
 
-/** Throws `not_ready` or `port_taken`, with the node, the reason and the end of its log; and `interrupted` if aborted. */
+/**
+ * Returns the id of the leader. Throws `not_ready` or `port_taken`, with the node, the reason and the end of its log; and `interrupted` if
+ * aborted.
+ */
 export async function waitUntilReady(initial: ReadinessOptions): Promise<string> {
   let deadlineMs = awakeNow() + initial.timeoutMs;
   const catchUps = new CatchUpWatch();
@@ -64,7 +67,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
   let client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
   let options = initial;
-  let snapshot: Snapshot = { leader: null, missing: [], statuses: [] };
+  let snapshot: ReadinessSnapshot = { leader: null, missing: [], statuses: [] };
   while (true) {
     if (options.signal?.aborted) throw new KvctlError('interrupted', 'interrupted while waiting for the nodes');
     await throwIfEnded(options, startedPids);
@@ -73,8 +76,8 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     const askedMs = performance.now();
     const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
-    if (snapshot.leader === null && performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS)
-      client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
+    const hasPollTimedOut = performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS;
+    if (snapshot.leader === null && hasPollTimedOut) client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
     if (snapshot.leader !== null && snapshot.missing.length === 0) {
       await throwIfEnded(options, startedPids);
       return snapshot.leader.node;
@@ -89,7 +92,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       // Other commands may have worked until after the deadline, so look once more in any case.
       continue;
     }
-    // See `findsOtherData` for why one look is not enough.
+    // A leader must be stuck in two polls in a row, because it can seem so for a moment during a first start.
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
     const leftMs = deadlineMs - awakeNow();
@@ -99,7 +102,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
 }
 
 /** What the nodes reported at one moment. */
-interface Snapshot {
+interface ReadinessSnapshot {
   readonly leader: NodeStatus | null;
   /** The wanted nodes that are not ready yet. */
   readonly missing: readonly UnreadyNode[];
@@ -113,7 +116,7 @@ interface UnreadyNode {
 }
 
 /** Polls only the leader once one is known and past the phase `looking`; until then all nodes. */
-async function pollNodes(client: KvClient, options: ReadinessOptions, known: NodeStatus | null): Promise<Snapshot> {
+async function pollNodes(client: KvClient, options: ReadinessOptions, known: NodeStatus | null): Promise<ReadinessSnapshot> {
   const { nodes } = options.state;
   const asked = known === null || known.phase === 'looking' ? nodes : nodes.filter(({ id }) => id === known.node);
   const askedAt = performance.now();
@@ -170,10 +173,10 @@ function describeStep(leader: NodeStatus | null, catchUps: CatchUpWatch): string
 async function fetchStatuses(client: KvClient, nodes: readonly NodeState[]): Promise<NodeStatus[]> {
   const ask = async ({ port, url }: NodeState) => ((await isListening(port)) ? client.status(url).catch(() => null) : null);
   const statuses = await Promise.all(nodes.map(ask));
-  return statuses.filter((status, index) => {
+  return statuses.filter((status, index): status is NodeStatus => {
     const pid = nodes[index]?.pid ?? null;
     return status !== null && (pid === null || status.pid === pid);
-  }) as NodeStatus[];
+  });
 }
 
 /**
@@ -187,7 +190,7 @@ async function isLeaderless(options: ReadinessOptions, statuses: readonly NodeSt
 }
 
 /** Throws `not_ready` if the node that tries to lead needs an operator. The advice depends on all running nodes, so it waits for them. */
-async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statuses }: Snapshot): Promise<void> {
+async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statuses }: ReadinessSnapshot): Promise<void> {
   if (leader === null || state.born_at === null) return;
   const why = whyStuck(leader, statuses);
   if (why === null || !(await haveAllResponded(state, statuses))) return;
@@ -199,9 +202,10 @@ async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statu
 }
 
 /** Throws `not_ready`, with the repair, once all nodes are ready except replicas that will never catch up. */
-function throwIfOnlyStuckAreMissing({ state }: ReadinessOptions, { missing }: Snapshot): void {
+function throwIfOnlyStuckAreMissing({ state }: ReadinessOptions, { missing }: ReadinessSnapshot): void {
   if (missing.length === 0 || missing.some(({ stuck }) => stuck === undefined)) return;
   const repairs = missing.map(({ stuck }) => decodePlans(stuck?.next ?? []));
+  // One replica gets all its alternative repairs. Several get one plan, which joins the first repair of each.
   const next = repairs.length === 1 ? repairs.flat() : [repairs.flatMap(([first = []]) => first)];
   const { id: node, log } = state.nodes.find(({ id }) => id === missing[0]?.id) as NodeState;
   const detail = { node, log, exit_code: null, missing: missing.map(({ id }) => id) };
@@ -253,11 +257,11 @@ async function leaderlessError(
   startedPids: ReadonlyMap<string, number | null>,
   statuses: readonly NodeStatus[],
 ): Promise<KvctlError> {
-  const isOurs = (id: string) => options.started.some((node) => node.id === id);
+  const wasStartedHere = (id: string) => options.started.some((node) => node.id === id);
   // The end of a process may not have been reported yet. How it ended says more than that it is missing, so wait a little for it.
   const haveNoneEnded = async () => {
     await throwIfEnded(options, startedPids);
-    return !(await observeNodes(options.state)).some(({ node, state }) => state === 'stopped' && isOurs(node.id));
+    return !(await observeNodes(options.state)).some(({ node, state }) => state === 'stopped' && wasStartedHere(node.id));
   };
   await until(haveNoneEnded, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
   const absent = (await observeNodes(options.state)).filter(({ state }) => state !== 'running');
@@ -270,7 +274,7 @@ async function leaderlessError(
   return noLeaderError(options.state, 'not_ready', message, { missing: options.wanted, is_leaderless: true });
 }
 
-async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catchUps: CatchUpWatch): Promise<KvctlError> {
+async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapshot, catchUps: CatchUpWatch): Promise<KvctlError> {
   const { leader, missing, statuses } = snapshot;
   const silent = options.wanted.find((id) => leader === null && !statuses.some(({ node }) => node === id));
   const first = silent === undefined ? (missing[0] as UnreadyNode) : { id: silent, why: 'it does not answer' };
@@ -285,13 +289,13 @@ async function timeoutError(options: ReadinessOptions, snapshot: Snapshot, catch
   }
   const waitingFor = await fetchWaitingFor(options.state, first.id);
   const link = leader?.replicas.find(({ node }) => node === first.id);
-  const lack = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
-  if (lack === null) return notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
+  const lag = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
+  if (lag === null) return notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
   if (options.extendsOnProgress)
-    return notReadyError(options, first.id, `${expected}: it ${lack}, and the leader has reported no progress in that time`, null);
+    return notReadyError(options, first.id, `${expected}: it ${lag}, and the leader has reported no progress in that time`, null);
   // The node is healthy, so its log would explain nothing.
   const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
-  const finding = `${expected}: it ${lack}`;
+  const finding = `${expected}: it ${lag}`;
   const message = `${finding}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;
   return new KvctlError('not_ready', { message, finding }, { node: first.id, exit_code: null, log });
 }

@@ -35,20 +35,20 @@ export interface RestoreOptions extends DriverOptions {
 }
 
 /**
- * Returns false and changes nothing if the state file or its second copy describes the cluster. Throws `io` if no node has stored the addresses, and `node_failed` if a node
- * cannot be stopped.
+ * Returns false and changes nothing if the state file or its spare copy describes the cluster. Throws `io` if no node has stored the
+ * addresses, and `node_failed` if a node cannot be stopped.
  */
 export async function restoreState(name: string, options: RestoreOptions = {}): Promise<boolean> {
   const paths = clusterPaths(name, options.home);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
-    if (!isStateLost(paths) && !isCopyOutdated(paths)) return false;
+    if (!isStateLost(paths) && !isSpareOutdated(paths)) return false;
     const members = await storedMembers(paths);
     const first = members.find(({ id }) => id === 'n1');
     const spec = parseSpec({ name, followers: members.length - 1 });
     const token = randomBytes(24).toString('hex');
     const plan = planCluster(spec, Number(new URL(first?.url ?? 'http://none').port), paths, token);
     const isKnown = plan.nodes.every(({ id, url }) => members.some((member) => member.id === id && member.url === url));
-    if (!isKnown) throw unknownNodes(paths);
+    if (!isKnown) throw unknownNodesError(paths);
     options.onStep?.('stopping the nodes that run');
     for (const member of members) await stopHolder(join(paths.dataRoot, member.id), member);
     if (existsSync(paths.stateFile))
@@ -71,14 +71,17 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
   });
 }
 
-/** Returns true if only the second copy is left, and a node runs that it does not name. Earlier versions did not update the copy. */
-function isCopyOutdated(paths: ClusterPaths): boolean {
+/** Returns true if only the spare copy is left, and a node runs that it does not name. Earlier versions did not update the spare. */
+function isSpareOutdated(paths: ClusterPaths): boolean {
   if (existsSync(paths.stateFile)) return false;
   const nodes = readState(paths)?.nodes ?? [];
-  return nodes.some(({ id, pid }) => ![null, pid].includes(holderOf(join(paths.dataRoot, id))));
+  return nodes.some(({ id, pid }) => {
+    const holder = holderOf(join(paths.dataRoot, id));
+    return holder !== null && holder !== pid;
+  });
 }
 
-/** Returns the members as the node knows them that made the newest promise. */
+/** Returns the members that are stored by the node with the newest epoch. */
 async function storedMembers(paths: ClusterPaths): Promise<readonly NodeAddress[]> {
   let newest: Awaited<ReturnType<HardStateFile['load']>> = null;
   for (const id of readdirSync(paths.dataRoot)) {
@@ -86,7 +89,7 @@ async function storedMembers(paths: ClusterPaths): Promise<readonly NodeAddress[
     const state = await new HardStateFile(join(paths.dataRoot, id)).load().catch(() => null);
     if (state !== null && state.promisedEpoch >= (newest?.promisedEpoch ?? 0)) newest = state;
   }
-  if (newest === null) throw unknownNodes(paths);
+  if (newest === null) throw unknownNodesError(paths);
   return newest.members;
 }
 
@@ -101,7 +104,7 @@ async function stopHolder(dataDir: string, { id, url }: NodeAddress): Promise<vo
   await endProcesses([found], GRACE_MS);
 }
 
-function unknownNodes({ directory, stateFile }: ClusterPaths): KvctlError {
+function unknownNodesError({ directory, stateFile }: ClusterPaths): KvctlError {
   return new KvctlError(
     'io',
     `expected the addresses of the nodes in their data, because ${stateFile} cannot be read: ` +

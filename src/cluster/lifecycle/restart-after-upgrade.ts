@@ -36,7 +36,7 @@ export async function restartOlderNodes(name: string, signal: AbortSignal): Prom
 
 /** Throws `internal` if the node has lost its files. It is for a command that cannot be repeated once it has begun. */
 export async function requireProgramFiles(state: ClusterState, id: string): Promise<void> {
-  const node = state.nodes.find((each) => each.id === id);
+  const node = state.nodes.find((candidate) => candidate.id === id);
   if (node === undefined || !mayLoseFiles(state) || !(await hasLostFiles(state, node))) return;
   throw new KvctlError('internal', `${id} cannot load its program, which was moved or upgraded: run ${suggest('restart all')}`);
 }
@@ -48,7 +48,7 @@ function mayLoseFiles({ target, spec }: ClusterState): boolean {
 
 async function hasLostFiles(state: ClusterState, { url }: NodeState): Promise<boolean> {
   try {
-    // This changes nothing.
+    // An empty change of the network is an administrative call without any effect.
     await new KvClient({ ...accessTo(state), timeoutMs: ANSWER_MS }).setNetwork(url, {});
     return false;
   } catch (error) {

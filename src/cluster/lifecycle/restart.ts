@@ -1,3 +1,7 @@
+/**
+ * Restarts nodes of a cluster, for `kvctl restart` and for the faults of an experiment. It first checks that no data are lost, then stops
+ * and starts the nodes under the cluster's lock, and then waits without the lock until they are ready.
+ */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import { sendSettingsAfterStart } from '../admin/change-settings.ts';
@@ -54,59 +58,84 @@ export interface RestartOptions extends LaunchOptions {
 export async function restart(name: string, ids: readonly string[] | null, options: RestartOptions = {}): Promise<readonly NodeState[]> {
   const paths = clusterPaths(name, options.home);
   const deadlineMs = deadlineOf(options);
-  const started = await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => {
-    const state = loadState(name, paths.home);
-    const observed = await observeForChange(state);
-    const stopped = idsIn(observed, 'stopped');
-    const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
-    if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
-    const inMemory = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
-    // A restart empties a running node that has its data in memory.
-    const emptied = options.purge ? wanted : inMemory;
-    const driver = await driverOf(state);
-    driver.requireStartable?.(state, paths);
-    if (options.purge) await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
-    // This check comes last, because it offers --force, which lifts no other refusal.
-    if (emptied.length > 0) await checkDataLoss(state, emptied, options);
-    const restarted = observed.filter(({ node }) => wanted.includes(node.id));
-    const stuck = options.purge ? [] : ((await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? []);
-    if (!options.purge && stuck.length < wanted.length) warnOfNoCopy(state, options);
-    await driver.exportCopies?.(state, paths, options.purge ? wanted : stuck);
-    await stopNodes(state, wanted, options);
-    if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
-    if (options.purge) await purgeNodes(state, wanted, options);
-    return options.force && !options.purge
-      ? startWithDamagedData(state, wanted, paths, options)
-      : startNodes(state, wanted, paths, options);
-  });
+  const whileLocked = <T>(work: () => Promise<T>): Promise<T> => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, work);
+  const currentState = (): ClusterState => loadState(name, paths.home);
+
+  const started = await whileLocked(() => stopAndStart(currentState(), ids, paths, options));
   if (started === null) return [];
+  const restartedNodes = started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+  const exportCopies = async (): Promise<void> => {
+    const driver = await driverOf(started.state);
+    if (driver.exportCopies !== undefined) await whileLocked(() => exportNewCopies(started.state, paths, options));
+  };
+
   // The lock is released, so other commands may start further nodes while this one waits.
   const shared = {
-    current: () => loadState(name, paths.home),
+    current: currentState,
     // Takes the lock and releases it at once, which waits for the command that holds it.
-    waitForOtherCommands: () => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => undefined),
+    waitForOtherCommands: () => whileLocked(async () => undefined),
   };
-  const exportCopies = async (): Promise<void> => {
-    if ((await driverOf(started.state)).exportCopies === undefined) return;
-    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, () => exportNewCopies(started.state, paths, options));
-  };
-  const leader = await untilReady(started, options, shared).catch(async (error: unknown) => {
-    if (isNotReady(error)) await waitForSurvivors({ ...started, state: shared.current() }, deadlineMs, options).then(exportCopies);
+  let leader: string;
+  try {
+    leader = await untilReady(started, options, shared);
+  } catch (error) {
+    if (isNotReady(error)) {
+      await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);
+      await exportCopies();
+    }
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
-    if (!(options.purge && options.force && error instanceof KvctlError && error.detail.is_leaderless === true)) throw error;
-    return null;
-  });
-  if (leader === null) return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+    const isLeaderless = error instanceof KvctlError && error.detail.is_leaderless === true;
+    if (options.purge && options.force && isLeaderless) return restartedNodes;
+    throw error;
+  }
+
   options.onLeader?.(leader);
-  await sendSettingsAfterStart(loadState(name, paths.home), started.wanted);
+  await sendSettingsAfterStart(currentState(), started.wanted);
   await exportCopies();
-  if (started.state.born_at === null)
-    await withLock(paths.lock, { ...options, doing: 'kvctl restart' }, async () => recordReady(loadState(name, paths.home), leader, paths));
-  return started.state.nodes.filter(({ id }) => started.wanted.includes(id));
+  const isFirstStart = started.state.born_at === null;
+  if (isFirstStart) await whileLocked(async () => recordReady(currentState(), leader, paths));
+  return restartedNodes;
+}
+
+/** The part of `restart` that needs the cluster's lock. Returns null if there is nothing to restart. */
+async function stopAndStart(
+  state: ClusterState,
+  ids: readonly string[] | null,
+  paths: ClusterPaths,
+  options: RestartOptions,
+): Promise<Started | null> {
+  const observed = await observeForChange(state);
+  const stopped = idsIn(observed, 'stopped');
+  const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
+  if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
+
+  const driver = await driverOf(state);
+  driver.requireStartable?.(state, paths);
+  if (options.purge) {
+    await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
+    // This check comes last, because it offers --force, which lifts no other refusal.
+    await checkDataLoss(state, wanted, options);
+    await driver.exportCopies?.(state, paths, wanted);
+    await stopNodes(state, wanted, options);
+    await purgeNodes(state, wanted, options);
+    return startNodes(state, wanted, paths, options);
+  }
+
+  // A restart empties a running node that has its data in memory.
+  const emptied = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
+  if (emptied.length > 0) await checkDataLoss(state, emptied, options);
+  const restarted = observed.filter(({ node }) => wanted.includes(node.id));
+  const stuck = (await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? [];
+  if (stuck.length < wanted.length) warnOfNoCopy(state, options);
+  await driver.exportCopies?.(state, paths, stuck);
+  await stopNodes(state, wanted, options);
+  if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
+  return options.force ? startWithDamagedData(state, wanted, paths, options) : startNodes(state, wanted, paths, options);
 }
 
 async function purgeNodes(state: ClusterState, ids: readonly string[], { onLoss }: RestartOptions): Promise<void> {
-  const directories = state.nodes.filter(({ id }) => ids.includes(id)).flatMap(({ data_dir: directory }) => directory ?? []);
+  const purged = state.nodes.filter(({ id }) => ids.includes(id));
+  const directories = purged.map((node) => node.data_dir).filter((directory) => directory !== null);
   const leftPaths = state.target === 'local' ? directories.flatMap(linkedPaths) : [];
   const driver = await driverOf(state);
   await driver.removeData(state, ids);

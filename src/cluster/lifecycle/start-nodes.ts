@@ -1,3 +1,4 @@
+/** The steps that `up` and `restart` share: to start nodes, to wait until they are ready, and to record the result in the state file. */
 import { traitsOf } from '../../databases/traits.ts';
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisMachine } from '../../io/process.ts';
@@ -47,7 +48,8 @@ export async function startNodes(
   // The last moment at which the nodes were still stopped. What the leader heard from them earlier came from their old processes.
   const stoppedAt = performance.now();
   const timeoutMs = stepTimeoutOf(options);
-  const started = await (await driverOf(planned)).start({ state: planned, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
+  const driver = await driverOf(planned);
+  const started = await driver.start({ state: planned, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
   return { state, wanted, started, stoppedAt };
 }
 
@@ -58,10 +60,12 @@ export async function startGateway(
   paths: ClusterPaths,
   options: LaunchOptions,
 ): Promise<Started> {
-  return { ...(await startNodes(state, [], paths, options)), wanted: idsIn(observed, 'running') };
+  // The driver starts a missing gateway with any start of nodes, even of none.
+  const started = await startNodes(state, [], paths, options);
+  return { ...started, wanted: idsIn(observed, 'running') };
 }
 
-/** Returns the id of the leader. */
+/** Waits until the started nodes are ready, and returns the id of the leader. */
 export function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
   const { waitTimeoutMs, signal, onStep } = options;
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
@@ -107,10 +111,14 @@ export function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): 
   return awakeNow() + waitTimeoutMs;
 }
 
-/** A failure does not undo the start, because the copies are safe where they are. */
+/**
+ * Moves the copies of old data, which nodes have made in their Docker volumes while they started, to the cluster's directory. A failure is
+ * only a warning, because the copies are safe in the volumes.
+ */
 export async function exportNewCopies(state: ClusterState, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
   const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
-  await (await driverOf(state)).exportCopies?.(state, paths, nodeIdsOf(state)).catch(warn);
+  const driver = await driverOf(state);
+  await driver.exportCopies?.(state, paths, nodeIdsOf(state)).catch(warn);
 }
 
 export function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {

@@ -1,3 +1,4 @@
+/** Stops nodes with a clean shutdown, for `down` and `restart`. */
 import { traitsOf } from '../../databases/traits.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -22,7 +23,8 @@ export async function stopNodes(
   const alive = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
   const ended = alive.map(({ node }) => node.id);
   if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
-  await (await driverOf(state)).stop(alive, DOWN_GRACE_MS, options.purge);
+  const driver = await driverOf(state);
+  await driver.stop(alive, DOWN_GRACE_MS, options.purge);
   // The ports of a database's nodes belong to its gateway, which keeps running.
   if (!traitsOf(state.spec.store).hasGateway) {
     const ports = alive.map(({ node }) => node.port);

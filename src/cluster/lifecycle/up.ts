@@ -41,7 +41,7 @@ export interface UpOutcome {
   readonly paused: readonly string[];
 }
 
-/** The same for a cluster that never became ready and so has no client requests to finish, in ms. */
+/** How long the nodes may take to end after a failed start, in ms. It is short, because they have no client requests to finish. */
 const ABORT_GRACE_MS = 1_000;
 /** How often to choose ports again when another program took them between the choice and the start. */
 const PORT_ATTEMPTS = 5;
@@ -70,22 +70,28 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
       return reuseRunning(running, paths, options);
     }
     const reused = await reusableState(spec, paths);
-    await (await driverOf(spec)).prepare(spec, options);
+    const driver = await driverOf(spec);
+    await driver.prepare(spec, options);
     if (reused !== null) warnOfNoCopy(reused, options);
     const shouldPurge = reused === null;
-    if (existing !== null) await (await driverOf(existing)).release(existing, paths, shouldPurge);
+    if (existing !== null) {
+      const previousDriver = await driverOf(existing);
+      await previousDriver.release(existing, paths, shouldPurge);
+    }
     if (shouldPurge) discard(paths);
+    // A temporary cluster stays with the command that made it, if that command owns it exclusively and still runs.
     const owner = existing?.owner?.is_exclusive && isOwnerAlive(existing) ? existing.owner : options.owner;
-    const state = await startCluster(
-      { spec, reused: reused && withRequestedBackup(reused, spec, isQuorumExplicit), paths, isQuorumExplicit, deadlineMs },
-      { ...options, owner },
-    );
+    const updated = reused === null ? null : updateSettingsBackup(reused, spec, isQuorumExplicit);
+    const state = await startCluster({ spec, reused: updated, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
 }
 
-/** The options of this start outlast a benchmark that has not restored its backup yet. */
-function withRequestedBackup(state: ClusterState, spec: ClusterSpec, isQuorumExplicit: boolean): ClusterState {
+/**
+ * A benchmark that has not restored the user's settings yet has left a backup of them in `run`. This writes the options of the present
+ * start into the backup, so that a later restore does not undo them: after `up --quorum 2`, it restores quorum 2.
+ */
+function updateSettingsBackup(state: ClusterState, spec: ClusterSpec, isQuorumExplicit: boolean): ClusterState {
   if (state.run === undefined) return state;
   const quorum = isQuorumExplicit ? spec.quorum : state.run.quorum;
   const isSameDelay = spec.delay === state.spec.delay;
@@ -121,7 +127,7 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
           options,
         );
         await exportNewCopies(planned, paths, options);
-        // The error of the start says more than one of this attempt.
+        // A failure to set the quorum is ignored, because the error of the start explains more.
         if (request.isQuorumExplicit) await setQuorumIfOpen(loadState(spec.name, paths.home), options).catch(() => undefined);
         throw error;
       }

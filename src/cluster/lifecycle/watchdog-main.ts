@@ -1,4 +1,7 @@
-/** The process of watchdog.ts. It runs Node with its own arguments when its stdin closes, which is when the owner has ended. */
+/**
+ * The watchdog process of a temporary cluster (watchdog.ts). Its stdin is a pipe from the kvctl that owns the cluster, and closes when that
+ * kvctl ends. The watchdog then runs its arguments, which are `kvctl down --purge`.
+ */
 import { once } from 'node:events';
 import { retryUntilSuccess } from '../../io/wait.ts';
 

@@ -1,4 +1,7 @@
-/** Removes a temporary cluster if the kvctl that owns it is killed. */
+/**
+ * Removes a temporary cluster if the kvctl that owns it is killed. A second process, the watchdog (watchdog-main.ts), waits for the end of
+ * the owner and then runs `kvctl down --purge`. It runs the installed command, because an upgrade may have removed the owner's build.
+ */
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { packageRoot, resolveEntry } from '#entry';
@@ -6,7 +9,7 @@ import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisProcess } from '../../io/process.ts';
 import { stateHome } from '../state/paths.ts';
 
-/** Makes `kvctl down` remove only a cluster of this process. The watchdog runs that command, because an upgrade may remove its own build. */
+/** The variable with the pid and start time of the owner. With it, `kvctl down` removes the cluster only if that process still owns it. */
 const OWNER = 'KVCTL_WATCHED_OWNER';
 
 /** Returns the process whose watchdog has started this command; null for any other command. */
