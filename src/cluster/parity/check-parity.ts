@@ -1,6 +1,12 @@
 /**
- * Compares the replicas while other clients may write. `ParityCheck.#compare` takes the readings, and model/key-verdict.ts decides from
- * them. The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again.
+ * Compares the followers with their leader while other clients may write, for `kvctl parity` and after each load of an experiment.
+ * `ParityCheck.#compare` has the steps:
+ * 1. The first reading takes the leader's data, which are called the checkpoint, and then the data of each follower.
+ * 2. The followers that differ get time to apply the writes up to the checkpoint.
+ * 3. The second reading takes the keys that differed again, and model/key-verdict.ts decides whether each is wrong or only lags.
+ *
+ * The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again. A native
+ * client is one that writes to a database directly, and not through kvctl.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -73,13 +79,14 @@ interface Start {
 }
 
 /** The result of a wait for the checkpoint. */
-interface Progress {
+interface CheckpointProgress {
+  /** The followers that have applied everything up to the checkpoint. */
   readonly reached: ReadonlySet<string>;
   /** Null unless a database was asked for its log. */
   readonly logs: readonly FollowerLog[] | null;
 }
 
-interface Wait {
+interface CheckpointWait {
   readonly waitMs: Ms;
   /** The shortest wait for the log of a database. */
   readonly graceMs: Ms;
@@ -106,7 +113,7 @@ export async function checkParity(cluster: ComparedCluster, query: ParityQuery):
       return await check.run();
     } catch (error) {
       if (!(error instanceof KvctlError) || leaders === MAX_LEADERS) throw error;
-      const next = await check.withNextLeader();
+      const next = await check.findNextLeader();
       if (next === null) throw error;
       check = new ParityCheck(next, query, startMs);
     }
@@ -162,7 +169,10 @@ class ParityCheck {
     }
   }
 
-  /** A gateway can only wait for its log as it is now, so that wait begins at once. Without time to wait, the checkpoint is the start. */
+  /**
+   * Records what the followers must have. A gateway can only wait for its log as it is at the time of the request, so that wait begins
+   * here. Without time to wait there is no such request, and the checkpoint counts as the start.
+   */
   #startAt({ head, store }: NodeStatus, ended: AbortSignal): Start {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
@@ -179,10 +189,10 @@ class ParityCheck {
     const firstReadAtMs = this.#elapsedMs;
     const first = await read(this.#cluster);
 
-    const suspects = suspectsOf(first, status);
+    const suspects = findSuspectFollowers(first, status);
     const unproven = new Set(first.followers.filter(isUnproven).map(({ node }) => node));
-    const awaited = status.replicas.filter((each) => unproven.has(each.node) && this.#isAwaited(each, waitMs, suspects));
-    const endWatch = await watchInPlaceWrites(this.#cluster, status.store, rowsOf(first, awaited));
+    const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#isAwaited(replica, waitMs, suspects));
+    const endWatch = await watchInPlaceWrites(this.#cluster, status.store, selectReadings(first, awaited));
     // Only a native client's write or a fault explains a suspect row, and only the log tells them apart.
     const graceMs = waitsForAll || suspects.size > 0 ? LOG_GRACE_MS : 0;
     const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, { waitMs, graceMs });
@@ -190,7 +200,7 @@ class ParityCheck {
     const secondReadAtMs = this.#elapsedMs;
     const hasFailed = (node: string): boolean => logs?.some((log) => log.node === node && log.state === 'failed') === true;
     const arrived = awaited.filter(({ node }) => reached.has(node) || hasFailed(node));
-    const second = await readAgain(this.#cluster, rowsOf(first, arrived));
+    const second = await readAgain(this.#cluster, selectReadings(first, arrived));
     const inPlaceWrites = await endWatch();
     const last = await this.#leaderStatus();
 
@@ -232,20 +242,24 @@ class ParityCheck {
     status: NodeStatus,
     head: string,
     awaited: readonly ReplicaStatus[],
-    { waitMs, graceMs }: Wait,
-  ): Promise<Progress> {
+    { waitMs, graceMs }: CheckpointWait,
+  ): Promise<CheckpointProgress> {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
       // The gateway waits for every follower, also for those that an experiment has given up.
       const isLimited = !waitsForAll && !status.replicas.every((replica) => this.#mayCatchUp(replica));
-      const logs = await waitForLog(client, leader, Math.max(graceMs, isLimited ? Math.min(waitMs, LOG_GRACE_MS) : waitMs), signal);
-      if (logs !== null) return { reached: new Set(logs.filter(({ state }) => state === 'applied').map(({ node }) => node)), logs };
+      const limitMs = isLimited ? Math.min(waitMs, LOG_GRACE_MS) : waitMs;
+      const logs = await waitForLog(client, leader, Math.max(graceMs, limitMs), signal);
+      if (logs !== null) {
+        const applied = logs.filter(({ state }) => state === 'applied');
+        return { reached: new Set(applied.map(({ node }) => node)), logs };
+      }
     }
     if (awaited.length === 0) return { reached: new Set(), logs: null };
     const isComing = (replica: ReplicaStatus): boolean => this.#mayCatchUp(replica) && awaited.some(({ node }) => node === replica.node);
     const { replicas } = await this.#pollLeader(waitMs, (now) =>
-      now.replicas.filter(isComing).every((each) => hasAcknowledged(each, head)),
+      now.replicas.filter(isComing).every((replica) => hasAcknowledged(replica, head)),
     );
     return { reached: new Set(replicas.filter((replica) => hasAcknowledged(replica, head)).map(({ node }) => node)), logs: null };
   }
@@ -279,7 +293,7 @@ class ParityCheck {
   }
 
   /** Returns the cluster after a change of the leader; null if `run` has failed for another reason. */
-  async withNextLeader(): Promise<ComparedCluster | null> {
+  async findNextLeader(): Promise<ComparedCluster | null> {
     const { leader: last, followers, isRemote } = this.#cluster;
     const { gone, signal, waitsForAll } = this.#query;
     if (gone?.has(last.id) || (isRemote && this.#lineage === null)) return null;
@@ -303,16 +317,16 @@ class ParityCheck {
     this.#lineage ??= status.lineage;
     if (status.phase === 'looking' || status.phase === 'fencing') {
       this.#wasLeaderless = true;
-      throw noLeader(id, `waits: ${status.waiting_for}`);
+      throw noLeaderError(id, `waits: ${status.waiting_for}`);
     }
-    if (status.role !== 'leader' || status.epoch !== (this.#initial ?? status).epoch) throw noLeader(id, 'no longer leads');
+    if (status.role !== 'leader' || status.epoch !== (this.#initial ?? status).epoch) throw noLeaderError(id, 'no longer leads');
     return status;
   }
 
   /** A leader that is cut off does not detect its successor. */
   async #requireNotReplaced({ node, epoch }: NodeStatus): Promise<void> {
     const { leader } = await this.#findLeader();
-    if (leader !== null && leader.epoch > epoch) throw noLeader(node, 'no longer leads');
+    if (leader !== null && leader.epoch > epoch) throw noLeaderError(node, 'no longer leads');
   }
 
   #findLeader(): Promise<Leadership> {
@@ -331,22 +345,25 @@ class ParityCheck {
   }
 }
 
+/** Returns true if the first reading has not shown that the follower is in sync. */
 function isUnproven(follower: FollowerReading): boolean {
   return isParityRow(follower) ? follower.status !== 'match' : follower.differences.size > 0;
 }
 
 /** Returns the readings of those of the replicas whose rows were read. */
-function rowsOf({ followers }: FirstReading, replicas: readonly ReplicaStatus[]): FollowerRows[] {
-  return followers.flatMap((each) => (!isParityRow(each) && replicas.some(({ node }) => node === each.node) ? [each] : []));
+function selectReadings({ followers }: FirstReading, replicas: readonly ReplicaStatus[]): FollowerRows[] {
+  const withRows = followers.filter((follower): follower is FollowerRows => !isParityRow(follower));
+  return withRows.filter((follower) => replicas.some(({ node }) => node === follower.node));
 }
 
-/** Returns the followers that have a suspect row. */
-function suspectsOf(first: FirstReading, { store, replicas }: NodeStatus): ReadonlySet<string> {
-  const [head, { keepsTombstones }] = [versionOf(first.checkpoint.head), traitsOf(store)];
+/** Returns the followers that have a suspect row: one that kvctl's own writes cannot explain, however far the follower lags. */
+function findSuspectFollowers(first: FirstReading, { store, replicas }: NodeStatus): ReadonlySet<string> {
+  const head = versionOf(first.checkpoint.head);
+  const { keepsTombstones } = traitsOf(store);
   const hasSuspectRow = ({ differences }: FollowerRows): boolean =>
     differences.values().some((pair) => isSuspect(pair, head, keepsTombstones));
   return new Set(
-    rowsOf(first, replicas)
+    selectReadings(first, replicas)
       .filter(hasSuspectRow)
       .map(({ node }) => node),
   );
@@ -360,6 +377,6 @@ function isBehindAgain({ node, log }: LogParityRow, { replicas }: NodeStatus): b
   return log === 'applied' && replicas.some((replica) => replica.node === node && replica.is_behind);
 }
 
-function noLeader(node: string, reason: string): KvctlError {
+function noLeaderError(node: string, reason: string): KvctlError {
   return new KvctlError('node_failed', `there is no leader to compare with, because ${node} ${reason}`, { node });
 }

@@ -33,7 +33,7 @@ export interface FollowerRows extends Pick<ParityRow, 'node' | 'url' | 'altered'
   readonly differences: ReadonlyMap<string, RowPair>;
 }
 
-/** A follower has its final row at once if its digest is the leader's, or if it cannot be read. */
+/** The differing keys of a follower, or already its result (a `ParityRow`) if its digest equals the leader's or it cannot be read. */
 export type FollowerReading = FollowerRows | ParityRow;
 
 export interface FirstReading {
@@ -68,7 +68,8 @@ export async function readDigestsFirst(replicas: Replicas): Promise<FirstReading
   const unproven = followers.filter(({ id }) => !rows.has(id));
   const byRows = unproven.length === 0 ? null : await readAllRows({ ...replicas, followers: unproven });
   for (const read of byRows?.followers ?? []) rows.set(read.node, read);
-  return { checkpoint: byRows?.checkpoint ?? header, followers: followers.flatMap(({ id }) => rows.get(id) ?? []) };
+  const readings = followers.map(({ id }) => rows.get(id)).filter((reading) => reading !== undefined);
+  return { checkpoint: byRows?.checkpoint ?? header, followers: readings };
 }
 
 export async function readAllRows(replicas: Replicas): Promise<FirstReading> {
@@ -113,7 +114,7 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
         for (const { key, version, digest } of batch) pairing.add('follower', key, { version, content: digest });
       });
       await leaderIsRead;
-      const altered = [leaderDump, dump].filter((each) => !each.isIntact()).map(({ node }) => node);
+      const altered = [leaderDump, dump].filter((side) => !side.isIntact()).map(({ node }) => node);
       return { node: follower.id, url: follower.url, watermark: dump.watermark, differences: pairing.differences, altered };
     } catch (error) {
       return rowForReadFailure(follower, error as KvctlError);

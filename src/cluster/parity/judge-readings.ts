@@ -1,4 +1,7 @@
-/** Passes the readings of each key to `judgeKey`, and collects the verdicts. It reads nothing itself. */
+/**
+ * The last step of a comparison of replicas (check-parity.ts). It passes the two readings of each differing key to `judgeKey`, and collects
+ * the verdicts into one row for each follower. It sends no request.
+ */
 import { traitsOf } from '../../databases/traits.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { type Circumstances, isNewer, isSameRow, judgeKey, versionOf } from '../model/key-verdict.ts';
@@ -30,9 +33,10 @@ export interface Judgement {
 
 export function judgeReadings(readings: Readings): Judgement {
   const { first, second, inPlaceWrites } = readings;
-  let [hasNewerWrites, mayBeRestored] = [false, false];
+  let hasNewerWrites = false;
+  let mayBeRestored = false;
   const rows = first.followers.map((follower) => {
-    if (isParityRow(follower)) return withAcknowledgements(follower, readings);
+    if (isParityRow(follower)) return judgeIfUnreached(follower, readings);
     const judged = judgeFollower(follower, readings);
     const isWritten = ({ key, leader }: JudgedKey): boolean =>
       inPlaceWrites(key).wasWrittenInPlace === true || !isSameRow(leader, second.leader.get(key));
@@ -41,7 +45,7 @@ export function judgeReadings(readings: Readings): Judgement {
     const row = judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
     const failure = second.failures.get(follower.node);
     // A fault that the first reading has proven needs no second one.
-    return failure === undefined || row.status === 'mismatch' ? row : withAcknowledgements(failure, readings);
+    return failure === undefined || row.status === 'mismatch' ? row : judgeIfUnreached(failure, readings);
   });
   return { rows, hasNewerWrites, mayBeRestored };
 }
@@ -50,21 +54,21 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
   const { startVersion, first, reached, second, inPlaceWrites, last } = readings;
   const { hasGateway, keepsTombstones, locksRows } = traitsOf(last.store);
   const head = versionOf(first.checkpoint.head);
-  const again = second.followers.get(node);
-  const hasStart = last.replicas.some((replica) => replica.node === node && hasAcknowledged(replica, startVersion));
+  const secondRows = second.followers.get(node);
+  const hasAcknowledgedStart = last.replicas.some((replica) => replica.node === node && hasAcknowledged(replica, startVersion));
   const circumstances: Circumstances = {
     checkpoint: { epoch: first.checkpoint.epoch, head },
-    acknowledgedStart: hasStart ? versionOf(startVersion) : null,
+    acknowledgedStart: hasAcknowledgedStart ? versionOf(startVersion) : null,
     lastHead: versionOf(last.head),
     watermark: hasGateway ? null : versionOf(watermark),
-    isStuckBehind: !reached.has(node) && !isComplete(again),
+    isStuckBehind: !reached.has(node) && !isComplete(secondRows),
     keepsTombstones,
-    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(again),
+    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(secondRows),
   };
   // A node of kvctl's store that has lost its data since the wait has a lower watermark again.
-  const isUsable = again !== undefined && (hasGateway || !isNewer(head, versionOf(again.watermark)));
+  const isUsable = secondRows !== undefined && (hasGateway || !isNewer(head, versionOf(secondRows.watermark)));
   return [...differences].map(([key, pair]) => {
-    const secondPair = isUsable ? { leader: second.leader.get(key), follower: again.rows.get(key) } : null;
+    const secondPair = isUsable ? { leader: second.leader.get(key), follower: secondRows.rows.get(key) } : null;
     const verdict = judgeKey({ first: pair, second: secondPair, ...inPlaceWrites(key) }, circumstances);
     return { key, ...pair, verdict };
   });
@@ -76,7 +80,7 @@ function isComplete(dump: PickedRows | undefined): boolean {
 }
 
 /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
-function withAcknowledgements(row: ParityRow, { startVersion, last, isRemote }: Readings): ParityRow {
+function judgeIfUnreached(row: ParityRow, { startVersion, last, isRemote }: Readings): ParityRow {
   const replica = last.replicas.find(({ node }) => node === row.node);
   if (!isRemote || row.status !== 'unreachable' || !replica?.is_up) return row;
   return unreadRow(row.node, row.url, hasAcknowledged(replica, startVersion));

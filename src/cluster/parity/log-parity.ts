@@ -39,24 +39,32 @@ export function waitForLog(
   });
 }
 
-/** Returns the states, in which a follower that is behind counts as `applied` if an earlier wait has found it so. */
+/**
+ * A comparison waits for the log twice: as it was at the start, and as it was at the checkpoint. Only the first is required, because other
+ * clients may keep writing. So this returns `logs`, in which a follower that is `behind` counts as `applied` if the earlier wait found it
+ * so.
+ */
 export async function orAppliedEarlier(
   logs: readonly FollowerLog[] | null,
   earlierWait: Promise<readonly FollowerLog[] | null> | null,
 ): Promise<readonly FollowerLog[] | null> {
   if (!logs?.some(({ state }) => state === 'behind')) return logs;
   const applied = (await earlierWait)?.filter(({ state }) => state === 'applied') ?? [];
-  return logs.map((log) => (log.state === 'behind' ? (applied.find(({ node }) => node === log.node) ?? log) : log));
-}
-
-export function withLog(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
-  return rows.map((row) => {
-    const log = logs?.find(({ node }) => node === row.node);
-    return log === undefined ? row : { ...row, ...statusOf(row, log), log: log.state, log_error: log.error };
+  return logs.map((log) => {
+    if (log.state !== 'behind') return log;
+    return applied.find(({ node }) => node === log.node) ?? log;
   });
 }
 
-function statusOf({ status }: ParityRow, { state }: FollowerLog): Pick<ParityRow, 'status' | 'why'> {
+/** Adds the state of each follower's log to its row. A follower whose keys match is in sync only if it has also applied the log. */
+export function withLog(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
+  return rows.map((row) => {
+    const log = logs?.find(({ node }) => node === row.node);
+    return log === undefined ? row : { ...row, ...combinedStatus(row, log), log: log.state, log_error: log.error };
+  });
+}
+
+function combinedStatus({ status }: ParityRow, { state }: FollowerLog): Pick<ParityRow, 'status' | 'why'> {
   if (state === 'failed') return { status: 'mismatch' };
   if (status !== 'match' || state === 'applied') return { status };
   return state === 'behind' ? { status: 'lag' } : { status: 'unknown', why: 'its position in the log could not be read' };

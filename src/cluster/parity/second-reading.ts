@@ -59,7 +59,10 @@ async function pickRows(client: KvClient, url: string, keys: ReadonlySet<string>
 /** Returns what the leader has shown of a key between the readings. */
 export type InPlaceWrites = (key: string) => Pick<KeyReadings, 'wasWrittenInPlace' | 'wasAbsent'>;
 
-/** The stamp of a key without a row in PostgreSQL. It is the same after a client has inserted the row and deleted it again. */
+/**
+ * A stamp is a text that changes with every write of a row, even if the version stays. This is the stamp of a key without a row in
+ * PostgreSQL. It is the same after a client has inserted the row and deleted it again.
+ */
 const NO_ROW = '';
 
 /**
@@ -71,12 +74,16 @@ export async function watchInPlaceWrites(
   store: NodeStatus['store'],
   followers: readonly FollowerRows[],
 ): Promise<() => Promise<InPlaceWrites>> {
-  if (!traitsOf(store).writesInPlace) return async () => () => ({ wasWrittenInPlace: false });
+  if (!traitsOf(store).writesInPlace) {
+    const noWrites: InPlaceWrites = () => ({ wasWrittenInPlace: false });
+    return async () => noWrites;
+  }
   const before = await readStamps(replicas, differingKeys(followers));
   return async () => {
     const after = await readStamps(replicas, before.keys());
     return (key) => {
-      const [first, last] = [before.get(key), after.get(key)];
+      const first = before.get(key);
+      const last = after.get(key);
       const canTell = [first, last].some((stamp) => stamp !== undefined && stamp !== NO_ROW);
       return { wasWrittenInPlace: canTell ? first !== last : null, wasAbsent: first === NO_ROW };
     };
@@ -105,7 +112,8 @@ function* batchesOf(keys: Iterable<string>): Generator<readonly string[]> {
     bytes += Buffer.byteLength(JSON.stringify(key)) + 1;
     if (bytes < MAX_REQUEST_BYTES) continue;
     yield batch;
-    [batch, bytes] = [[], 0];
+    batch = [];
+    bytes = 0;
   }
   if (batch.length > 0) yield batch;
 }

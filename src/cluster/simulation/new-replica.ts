@@ -1,4 +1,7 @@
-/** A node as it starts, on what its disk holds: the core, set up as the cluster's settings say. */
+/**
+ * Creates the replication core (`Replica`) of a simulated node at each of its starts, from the cluster's settings and the node's simulated
+ * disk.
+ */
 
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -12,14 +15,14 @@ import type { Version } from '../../store/core/version.ts';
 export interface ReplicaSettings {
   readonly quorum: number;
   readonly seed: number;
-  /** Of replication to each node, in their order. */
+  /** The replication delay to each node, in the order of the nodes. */
   readonly delays: readonly Distribution[];
   readonly limits: LeaderLimits;
   readonly failoverMs: Ms;
 }
 
 export interface OnDisk {
-  /** A data directory keeps it for life. Without a directory, every start has a new one. */
+  /** Identifies the node's data directory. Without a directory, every start has a new incarnation. */
   readonly incarnation: string;
   readonly hard: HardState | null;
   readonly store: { position(): Position; head(): Version };

@@ -1,10 +1,11 @@
 /**
- * A whole run as a short text, for links and lessons: the cluster, what was done to it and when, and until when. Pure.
+ * Converts a session of the playground to and from a short text, for links and lessons. The first line has the settings, and each further
+ * line an action with its time in ms:
  *
  *   followers=5 quorum=3 delay=0-400 failover=0 rate=12 seed=1 until=12000
  *   5000 kill n1
  *
- * The lines of a text from outside become numbers and known commands, or a sentence that says what is wrong.
+ * The text may come from any link, so the parser checks every number and command, and returns a message for the first mistake.
  */
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -35,9 +36,9 @@ const NUMBERS = {
   seed: [0, Number.MAX_SAFE_INTEGER],
   until: [0, LONGEST_MS],
 } as const;
-type Name = keyof typeof NUMBERS;
+type NumberName = keyof typeof NUMBERS;
 const TIMES: readonly string[] = ['failover', 'until'];
-const USUAL: Readonly<Record<Name, number>> = { followers: 5, quorum: 3, failover: 0, rate: 12, seed: 1, until: 0 };
+const DEFAULTS: Readonly<Record<NumberName, number>> = { followers: 5, quorum: 3, failover: 0, rate: 12, seed: 1, until: 0 };
 
 export function formatRun({ settings, actions, untilMs }: VirtualRun): string {
   const { followers, quorum, delays, failoverMs, rate, seed } = settings;
@@ -49,36 +50,63 @@ export function formatRun({ settings, actions, untilMs }: VirtualRun): string {
 export function parseRun(text: string): Result<VirtualRun> {
   if (text.length > MAX_LENGTH) return fail(`expected a run of at most ${MAX_LENGTH.toLocaleString('en')} characters, got ${text.length}`);
   const [first = '', ...lines] = text.trim().split('\n');
-  const numbers: Record<Name, number> = { ...USUAL };
+  const header = parseHeader(first);
+  if (!header.ok) return header;
+  const actions = parseActions(lines, header.value.settings.followers);
+  if (!actions.ok) return actions;
+  return ok({ settings: header.value.settings, actions: actions.value, untilMs: header.value.untilMs });
+}
+
+function parseHeader(line: string): Result<Omit<VirtualRun, 'actions'>> {
+  const numbers: Record<NumberName, number> = { ...DEFAULTS };
   let delay = '0-400';
-  for (const word of first.split(' ').filter((each) => each !== '')) {
+  for (const word of line.split(' ')) {
+    if (word === '') continue;
     const [name = '', value = ''] = word.split(/=(.*)/s);
-    if (name === 'delay') delay = value;
-    else if (Object.hasOwn(NUMBERS, name)) {
-      const [least, most] = NUMBERS[name as Name];
-      const number = Number(value);
-      if (value === '' || !(number >= least && number <= most) || (name !== 'until' && !Number.isInteger(number)))
-        return fail(
-          `expected ${name}${TIMES.includes(name) ? ' in ms,' : ''} from ${least} to ${most}, got ${JSON.stringify(value.slice(0, 20))}`,
-        );
-      numbers[name as Name] = number;
-    } else return fail(`expected ${Object.keys(NUMBERS).join(', ')} or delay, got ${JSON.stringify(name.slice(0, 20))}`);
+    if (name === 'delay') {
+      delay = value;
+      continue;
+    }
+    if (!isNumberName(name)) return fail(`expected ${Object.keys(NUMBERS).join(', ')} or delay, got ${JSON.stringify(name.slice(0, 20))}`);
+    const number = parseNumber(name, value);
+    if (!number.ok) return number;
+    numbers[name] = number.value;
   }
   const delays = parseDelays(delay);
   if (!delays.ok) return delays;
   const { followers, failover, rate, seed, until } = numbers;
   for (const node of delays.value.perNode.keys()) {
-    const mistake = mistakeOf(node, followers);
+    const mistake = mistakeInNodeId(node, followers);
     if (mistake !== null) return fail(mistake);
   }
-  // Without a number of its own the quorum fits a small cluster, too.
-  const quorum = /\bquorum=/.test(first) ? numbers.quorum : Math.min(numbers.quorum, followers);
+  // The default quorum is lowered to fit a small cluster.
+  const quorum = /\bquorum=/.test(line) ? numbers.quorum : Math.min(numbers.quorum, followers);
   if (quorum > followers) return fail(`expected a quorum from 0 to ${followers}, got ${quorum}`);
+  return ok({ settings: { followers, quorum, delays: delays.value, failoverMs: failover, rate, seed }, untilMs: until });
+}
+
+function isNumberName(name: string): name is NumberName {
+  return Object.hasOwn(NUMBERS, name);
+}
+
+function parseNumber(name: NumberName, text: string): Result<number> {
+  const [least, most] = NUMBERS[name];
+  const number = Number(text);
+  const isInRange = text !== '' && number >= least && number <= most;
+  const mayHaveFraction = name === 'until';
+  if (isInRange && (mayHaveFraction || Number.isInteger(number))) return ok(number);
+  const unit = TIMES.includes(name) ? ' in ms,' : '';
+  return fail(`expected ${name}${unit} from ${least} to ${most}, got ${JSON.stringify(text.slice(0, 20))}`);
+}
+
+function parseActions(lines: readonly string[], followers: number): Result<SessionAction[]> {
   const actions: SessionAction[] = [];
   for (const line of lines) {
     const [, time = '', command = ''] = /^(\S+) (.+)$/.exec(line.trim()) ?? [];
     const atMs = Number(time);
-    if (time === '' || !(atMs >= (actions.at(-1)?.atMs ?? 0) && atMs <= LONGEST_MS))
+    const previousMs = actions.at(-1)?.atMs ?? 0;
+    const isInOrder = time !== '' && atMs >= previousMs && atMs <= LONGEST_MS;
+    if (!isInOrder)
       return fail(`expected a time in ms, in order, and a command, like "5000 kill n1", got ${JSON.stringify(line.slice(0, 50))}`);
     const action = parseAction(command);
     if (!action.ok) return action;
@@ -86,7 +114,7 @@ export function parseRun(text: string): Result<VirtualRun> {
     if (mistake !== null) return fail(mistake);
     actions.push({ atMs, action: action.value });
   }
-  return ok({ settings: { followers, quorum, delays: delays.value, failoverMs: failover, rate, seed }, actions, untilMs: until });
+  return ok(actions);
 }
 
 /** Says why a cluster with this many followers cannot do this; null if it can. */
@@ -94,10 +122,11 @@ export function mistakeIn(action: PageAction, followers: number): string | null 
   if (action.kind === 'quorum' && action.quorum > followers) return `expected a quorum from 0 to ${followers}, got ${action.quorum}`;
   if (action.kind === 'rate' && action.rate > MAX_WRITES) return `expected at most ${MAX_WRITES} writes per second, got ${action.rate}`;
   const nodes = namedNodes(action).filter((node) => node !== 'leader');
-  return nodes.flatMap((node) => mistakeOf(node, followers) ?? [])[0] ?? null;
+  const mistakes = nodes.map((node) => mistakeInNodeId(node, followers));
+  return mistakes.find((mistake) => mistake !== null) ?? null;
 }
 
-function mistakeOf(node: string, followers: number): string | null {
+function mistakeInNodeId(node: string, followers: number): string | null {
   const number = /^n([1-9]\d?)$/.exec(node)?.[1];
   return Number(number) <= followers + 1 ? null : `expected a node from n1 to n${followers + 1}, got ${JSON.stringify(node.slice(0, 20))}`;
 }

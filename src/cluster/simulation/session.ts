@@ -1,9 +1,10 @@
 /**
- * The actions on a cluster in a page, with their times. They determine the whole run, so a user can go back, and a link can
- * contain a run (session-text.ts).
+ * A session of the playground: a simulated cluster, and the actions on it with their times. The actions determine the whole run, so a user
+ * can go back in time, and a link can contain a run (session-text.ts).
  *
- * Going back computes the past again. Other clusters of the same run follow the present one at a distance, and one of them takes
- * its place. So going back takes no longer after an hour than after a minute.
+ * A simulation cannot run backwards, so going back computes the past again. To keep that quick, three more clusters replay the same actions
+ * 70, 140 and 210 s behind the present. To go back, the nearest of them becomes the present one. So going back takes no longer after an
+ * hour than after a minute.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { PageAction } from '../model/action.ts';
@@ -37,7 +38,7 @@ interface Track {
 
 export class Session {
   readonly settings: Simulation;
-  /** Called before anything is done to the present cluster, so that what it takes with it can still be seen. */
+  /** Called before each action on the present cluster, so that the page can read what the action will destroy, as a kill does. */
   onAction: () => void = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
   actions: readonly SessionAction[];
@@ -48,8 +49,8 @@ export class Session {
   constructor(settings: Simulation, actions: readonly SessionAction[] = []) {
     this.settings = settings;
     this.actions = actions;
-    this.#present = this.#begin();
-    this.#fill();
+    this.#present = this.#newTrack();
+    this.#addFollowingTracks();
   }
 
   get cluster(): TimedCluster {
@@ -83,7 +84,7 @@ export class Session {
     }
   }
 
-  /** Does it now, and forgets what would have been done later. */
+  /** Performs the action now, and discards the actions that were planned for later. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
     this.onAction();
     this.actions = [...this.actions.slice(0, this.#present.done), { atMs: this.now, action }];
@@ -91,7 +92,7 @@ export class Session {
     this.cluster.act(action, done);
   }
 
-  /** Does this later instead of what would have been done. Each time counts from now, and the earliest comes first. */
+  /** Replaces the actions that were planned for later. Each time counts from now, and the earliest comes first. */
   plan(actions: readonly SessionAction[]): void {
     const { now } = this;
     this.actions = [
@@ -103,17 +104,17 @@ export class Session {
   /** Goes to a moment at or before `atMs`, from where `advanceTo` leads there. */
   rewind(atMs: Ms): void {
     const [nearest, ...others] = this.#following.filter(({ cluster }) => cluster.now <= atMs);
-    this.#present = nearest ?? this.#begin();
+    this.#present = nearest ?? this.#newTrack();
     this.#following = others;
-    this.#fill();
+    this.#addFollowingTracks();
   }
 
-  #fill(): void {
+  #addFollowingTracks(): void {
     const missing = FOLLOWING - this.#following.length;
-    this.#following = [...this.#following, ...Array.from({ length: missing }, () => this.#begin())];
+    this.#following = [...this.#following, ...Array.from({ length: missing }, () => this.#newTrack())];
   }
 
-  #begin(): Track {
+  #newTrack(): Track {
     return { cluster: new TimedCluster(this.settings), done: 0 };
   }
 

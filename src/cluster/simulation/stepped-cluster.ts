@@ -131,7 +131,7 @@ export class CoreCluster {
   }
 
   node(id: NodeId): CoreNode {
-    const node = this.nodes.find((each) => each.id === id);
+    const node = this.nodes.find((candidate) => candidate.id === id);
     assert(node !== undefined, `${id} is a node of this cluster`);
     return node;
   }
@@ -207,8 +207,9 @@ export class CoreCluster {
     node.isRunning = false;
     node.paused = null;
     node.wakeAt = Number.POSITIVE_INFINITY;
-    const broken: VirtualCall[] = this.pool.filter((each) => each.to === node.id && each.body.t === 'request').map((each) => each.call);
-    this.pool = this.pool.filter((each) => each.to !== node.id);
+    const requestsUnderWay = this.pool.filter(({ to, body }) => to === node.id && body.t === 'request');
+    const broken: VirtualCall[] = requestsUnderWay.map(({ call }) => call);
+    this.pool = this.pool.filter(({ to }) => to !== node.id);
     for (const [id, { by, call }] of this.#pendingRequests) {
       if (by !== node) continue;
       this.#pendingRequests.delete(id);
@@ -247,7 +248,7 @@ export class CoreCluster {
     return new Drive(replica, (effect) => {
       const node = this.node(id);
       const done = this.#execute(node, effect);
-      // Only an input has the member `t`.
+      // Only an input has the field `t`.
       const isInput = done !== null && 't' in done;
       const message = isInput ? null : done;
       const result = isInput ? done : null;
@@ -309,9 +310,9 @@ export class CoreCluster {
   #newReplica(node: Pick<CoreNode, 'id' | 'life' | 'store' | 'hard' | 'markedChanges'>, environment?: ReplicaEnvironment): Replica {
     const { id, life, store, hard, markedChanges = 0 } = node;
     const { delays, quorum, seed, failoverMs = 0 } = this.options;
-    const each = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? PROMPT.delay);
+    const nodeDelays = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? PROMPT.delay);
     const disk = { incarnation: hard?.incarnation ?? `${id}-life${life}`, hard, store, markedChanges };
-    const settings = { quorum, seed, delays: each, limits: this.limits, failoverMs };
+    const settings = { quorum, seed, delays: nodeDelays, limits: this.limits, failoverMs };
     return newReplica(settings, this.members, disk, { id, life, rows: store, environment });
   }
 }

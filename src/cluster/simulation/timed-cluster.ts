@@ -61,7 +61,11 @@ const KEYS = ['a', 'b', 'c', 'd', 'e'];
 /** Minimum number of recent acknowledged writes that are kept, to detect which of them a new leader lacks. */
 const RECENT_WRITES = 2_000;
 
-interface Write {
+/** An action on a single node. */
+type NodeAction = Exclude<PageAction, { readonly kind: 'write' | 'rate' | 'quorum' | 'network' }>;
+
+/** A write whose client still waits for the response. `at` is the node to which it was sent. */
+interface PendingWrite {
   readonly atMs: Ms;
   readonly at: CoreNode;
   readonly key: string;
@@ -81,7 +85,7 @@ export class TimedCluster {
   readonly candidacies = new Map<NodeId, Candidacy>();
   /** Acknowledged writes that the node which leads now does not have. */
   readonly lost: ClientWrite[] = [];
-  /** How many of them were lost before this node led. */
+  /** How many entries of `lost` are from before the present leader. */
   lostBefore = 0;
   /** Writes that no leader accepted. The reader empties this list. */
   refused: RefusedWrite[] = [];
@@ -92,7 +96,7 @@ export class TimedCluster {
   readonly #labels = new Map<string, string>();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
-  readonly #writes = new Map<number, Write>();
+  readonly #writes = new Map<number, PendingWrite>();
   readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
   #acknowledged: ClientWrite[] = [];
   /** The acknowledged write with the highest version. */
@@ -124,7 +128,7 @@ export class TimedCluster {
     return open.reduce<CoreNode | null>((best, node) => (best !== null && best.replica.epoch > node.replica.epoch ? best : node), null);
   }
 
-  /** Of a delay without an upper end, the 99.9th percentile counts. */
+  /** The 99.9th percentile counts as the maximum, because a delay may have no upper limit. */
   get longestDelayMs(): Ms {
     return Math.max(...[...this.#delays.values()].map((delay) => quantileOf(delay, 0.999)));
   }
@@ -190,7 +194,12 @@ export class TimedCluster {
         return succeed();
       }
     }
-    const node = this.core.node(nodesOf(action) ?? '');
+    this.#executeOnNode(this.core.node(nodesOf(action) ?? ''), action, done);
+  }
+
+  #executeOnNode(node: CoreNode, action: NodeAction, done: (outcome: ActionOutcome) => void): void {
+    const refuse = (message: string) => done({ ok: false, error: 'usage', message });
+    const succeed = () => done({ ok: true, version: null });
     switch (action.kind) {
       case 'read':
         if (processOf(node) !== 'running') return refuse(`${node.id} is ${stateName(processOf(node))}, so it does not respond to a read`);
@@ -215,7 +224,7 @@ export class TimedCluster {
       case 'heal':
         if (action.kind === 'heal') this.#cut.delete(node.id);
         else this.#cut.add(node.id);
-        for (const each of nodes) this.#sendNetworkSettings(each);
+        for (const member of this.core.nodes) this.#sendNetworkSettings(member);
         return succeed();
       case 'promote': {
         if (!node.isRunning || node.paused !== null) return refuse(`expected a node that can answer, but ${node.id} cannot`);
@@ -272,7 +281,7 @@ export class TimedCluster {
   #startOperation(node: CoreNode, inputOf: (id: number) => Input, done: (outcome: ActionOutcome) => void): void {
     const id = ++this.#lastId;
     this.#operations.set(id, (result) =>
-      done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: this.#messageOf(result) }),
+      done(result.ok ? { ok: true, version: null } : { ok: false, error: result.code, message: this.#describeFailure(result) }),
     );
     this.core.drive(node, inputOf(id));
     this.#after(CLIENT_TIMEOUT_MS, () =>
@@ -281,7 +290,7 @@ export class TimedCluster {
   }
 
   /** A node advises a restart of every node that it does not reach. The page names the button that this node needs. */
-  #messageOf({ message, finding = message, next = [] }: WriteFailure): string {
+  #describeFailure({ message, finding = message, next = [] }: WriteFailure): string {
     if (next.length === 0) return message;
     const nodes = this.core.nodes.map((node) => ({
       id: node.id,
@@ -367,9 +376,9 @@ export class TimedCluster {
     const write = this.#writes.get(id);
     if (write === undefined) return;
     // A write that missed its quorum does not count as refused: the leader accepted it, and has it in its trace.
-    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, this.#messageOf(result));
+    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, this.#describeFailure(result));
     this.#writes.delete(id);
-    if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#messageOf(result) });
+    if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#describeFailure(result) });
     const acknowledged = { key: write.key, version: result.version };
     if (isNewer(result.version, this.#lastAcknowledged?.version ?? ZERO)) this.#lastAcknowledged = { ...acknowledged, value: write.value };
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
@@ -399,14 +408,14 @@ export class TimedCluster {
       if (!node.isRunning || node.paused !== null) this.candidacies.delete(node.id);
       else {
         const promotion = { isDryRun: true, isForced: false, gathers: true, quorum: null, timeoutMs: ASK_MS };
-        const recordCandidacy = (outcome: ActionOutcome) => void this.candidacies.set(node.id, candidacyOf(outcome));
+        const recordCandidacy = (outcome: ActionOutcome) => void this.candidacies.set(node.id, toCandidacy(outcome));
         this.#startOperation(node, (id) => ({ t: 'promote', id, ...promotion }), recordCandidacy);
       }
     }
   }
 }
 
-function candidacyOf(outcome: ActionOutcome): Candidacy {
+function toCandidacy(outcome: ActionOutcome): Candidacy {
   if (outcome.ok) return { kind: 'safe' };
   return { kind: outcome.error === 'not_lossless' ? 'unsafe' : 'impossible', why: outcome.message };
 }

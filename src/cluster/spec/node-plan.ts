@@ -62,20 +62,22 @@ export function planCluster(
       };
       return { ...node, environment: { ENGINE: store, ...ports, CLUSTER_TOKEN: token } };
     }
+    const addressVariables: Record<string, string> = isLocal
+      ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: published }
+      : { PORT: `${CONTAINER_PORT}`, NODES: named, PUBLIC_URLS: published };
+    const storageVariables: Record<string, string> = { STORE: store };
+    if (spec.fsync === false) storageVariables['UNSAFE_NO_FSYNC'] = 'on';
+    if (isLocal && node.data_dir !== null) storageVariables['DATA_DIR'] = node.data_dir;
     const environment = {
       ROLE: role,
       NODE_ID: id,
-      ...(isLocal
-        ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: published }
-        : { PORT: `${CONTAINER_PORT}`, NODES: named, PUBLIC_URLS: published }),
+      ...addressVariables,
       // WRITE_QUORUM follows the state file, which may be out of date. With this variable, nodes use it at their first start only.
       MANAGED_CLUSTER: name,
       WRITE_QUORUM: `${spec.quorum}`,
       DELAY: spec.delay,
       SEED: `${spec.seed}`,
-      STORE: store,
-      ...(spec.fsync === false && { UNSAFE_NO_FSYNC: 'on' }),
-      ...(isLocal && node.data_dir !== null ? { DATA_DIR: node.data_dir } : {}),
+      ...storageVariables,
       CLUSTER_TOKEN: token,
       ...spec.settings,
     };

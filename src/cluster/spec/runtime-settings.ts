@@ -29,7 +29,7 @@ type LinkUpdates = ReadonlyMap<string, Partial<Link>>;
 /** The same, as `POST /admin/network` takes them. These may also cut links. */
 export type LinkChanges = NonNullable<NetworkRequest['nodes']>;
 
-/** The faults of a node's clock and disk. An absent member was never changed. */
+/** The faults of a node's clock and disk. An absent field was never changed. */
 export interface NodeFaults {
   readonly clockOffsetMs?: number;
   readonly diskDelay?: Distribution | null;
@@ -199,7 +199,15 @@ export function pairsOf(all: readonly string[], groups: readonly (readonly strin
   const named = groups.flat();
   const twice = named.find((id, index) => named.indexOf(id) !== index);
   if (twice !== undefined) throw new KvctlError('usage', `expected each node in one group, got ${twice} in two`);
-  const rest = groups.length === 1 ? [all.filter((id) => !named.includes(id))] : [];
-  const sides = groups.length === 0 ? all.map((id) => [id]) : [...groups, ...rest];
-  return sides.flatMap((side, index) => sides.slice(index + 1).flatMap((other) => side.flatMap((a) => other.map((b) => [a, b] as const))));
+  let sides = groups;
+  if (groups.length === 0) sides = all.map((id) => [id]);
+  if (groups.length === 1) sides = [named, all.filter((id) => !named.includes(id))];
+
+  const pairs: Pair[] = [];
+  for (const [index, side] of sides.entries()) {
+    for (const otherSide of sides.slice(index + 1)) {
+      for (const from of side) pairs.push(...otherSide.map((to): Pair => [from, to]));
+    }
+  }
+  return pairs;
 }

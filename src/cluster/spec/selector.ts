@@ -23,7 +23,7 @@ export function namesGroup(selector: string): boolean {
  * every node counts as a follower.
  */
 export function selectNodes(selector: string, ids: readonly string[], leader: string | null): Result<string[]> {
-  const words = listItems(selector).map((word) => named(word, ids));
+  const words = listItems(selector).map((word) => correctCapitals(word, ids));
   const wrong = words.find((word) => !ids.includes(word) && !ROLES.includes(word));
   if (wrong !== undefined) {
     const guess = ids.includes(`n${wrong}`) ? ` (Did you mean n${wrong}?)` : '';
@@ -42,7 +42,7 @@ export interface SelectableNodes {
   readonly leader: { readonly id: string };
 }
 
-/** The same for a cluster whose leader is known. Throws `usage` for a selector that names a node that there is not. */
+/** Like `selectNodes`, for a cluster whose leader is known. Throws `usage` if the selector names an unknown node. */
 export function idsOf({ nodes, leader }: SelectableNodes, selector: string): string[] {
   const ids = nodes.map(({ id }) => id);
   const selected = selectNodes(selector, ids, leader.id);
@@ -50,8 +50,9 @@ export function idsOf({ nodes, leader }: SelectableNodes, selector: string): str
   throw new KvctlError('usage', selected.message);
 }
 
-/** Returns the id that the word is, or the only one that it is but for capitals. */
-function named(word: string, ids: readonly string[]): string {
-  const alike = ids.filter((id) => id.toLowerCase() === word.toLowerCase());
-  return alike.length === 1 && !ids.includes(word) ? (alike[0] as string) : word;
+/** Corrects the capitals of an id, as in `N2`, if exactly one node fits. Returns any other word as it is. */
+function correctCapitals(word: string, ids: readonly string[]): string {
+  if (ids.includes(word)) return word;
+  const [match, ...others] = ids.filter((id) => id.toLowerCase() === word.toLowerCase());
+  return match !== undefined && others.length === 0 ? match : word;
 }

@@ -82,7 +82,8 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
  * its nodes do not sync their files: they share one disk, whose queue would hide the cost of the quorum.
  */
 export function parseTemporarySpec(input: ClusterSpecInput): ClusterSpec {
-  return { ...parseSpec(input), ...(input.store === undefined && { fsync: false as const }) };
+  const spec = parseSpec(input);
+  return input.store === undefined ? { ...spec, fsync: false } : spec;
 }
 
 /**
@@ -127,7 +128,7 @@ export function differences(existing: ClusterSpec, existingPort: number | null, 
     current.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
   const compared = [
     ...options.filter((name) => !isReset(name)).map((name) => [name, current[name], wanted[name]]),
-    ...SETTINGS.map((name) => [name, settingOf(existing, name), settingOf(wanted, name)]),
+    ...SETTINGS.map((name) => [name, comparableSetting(existing, name), comparableSetting(wanted, name)]),
   ];
   return compared
     .filter(([, actual, requested]) => actual !== requested)
@@ -135,7 +136,7 @@ export function differences(existing: ClusterSpec, existingPort: number | null, 
 }
 
 /** Returns the same text for a setting that is absent and for one that is given with its default. */
-function settingOf({ settings }: ClusterSpec, name: string): string {
+function comparableSetting({ settings }: ClusterSpec, name: string): string {
   const text = settings[name];
   const defaultValue = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS].default : null;
   return text === undefined || (defaultValue !== null && Number(text) === defaultValue) ? 'its default' : text;
@@ -204,7 +205,12 @@ function parseSettings(settings: Readonly<Record<string, string>>): Readonly<Rec
     const expected = expectedOfSetting(name, text);
     if (expected !== null) throw usage('--set', `${name}: expected ${expected}, got ${JSON.stringify(text)}`, name);
   }
-  return Object.fromEntries(SETTINGS.flatMap((name) => (settings[name] === undefined ? [] : [[name, settings[name]]])));
+  const ordered: Record<string, string> = {};
+  for (const name of SETTINGS) {
+    const text = settings[name];
+    if (text !== undefined) ordered[name] = text;
+  }
+  return ordered;
 }
 
 function integer(option: string, value: number, min: number, max: number): number {
@@ -219,5 +225,6 @@ function oneOf<T extends string>(option: string, value: string, allowed: readonl
 }
 
 function usage(option: string, finding: string, setting?: string): KvctlError {
-  return new KvctlError('usage', { finding, message: `${option}: ${finding}` }, { option, ...(setting && { setting }) });
+  const detail = setting ? { option, setting } : { option };
+  return new KvctlError('usage', { finding, message: `${option}: ${finding}` }, detail);
 }

@@ -78,7 +78,7 @@ export const clusterState = z.object({
   asked: z.optional(z.object({ delay: z.string(), seed: z.int() })),
   /** The lowest quorum that was forced on this leader since its last unforced change. The other nodes may not have stored it. */
   forced: z.optional(z.object({ leader: z.string(), quorum: z.int() })),
-  /** The share of messages to a node that get lost, by its id, as `kvctl network` has set it; absent if none do. */
+  /** The fraction of messages to a node that get lost, by its id, as `kvctl network` has set it; absent if none do. */
   loss: z.optional(z.record(z.string(), z.number())),
   /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),

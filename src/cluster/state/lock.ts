@@ -47,21 +47,21 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
 export function holderOf(dataDir: string): number | null {
   const path = join(dataDir, LOCK_FILE);
   if (!existsSync(path)) return null;
-  const lock = take(path);
+  const lock = tryLock(path);
   lock?.close();
   return lock === null ? notedPid(path) : null;
 }
 
 async function acquire(path: string, { doing, timeoutMs = DEFAULT_TIMEOUT_MS, signal, onStep }: LockOptions): Promise<FileLock> {
-  const takeFree = () => behindGate(path, () => take(path));
-  const takeLater = () => {
+  const tryNow = () => behindGate(path, () => tryLock(path));
+  const tryAgain = () => {
     if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted while waiting for another kvctl command');
-    return takeFree();
+    return tryNow();
   };
-  let lock = takeFree();
+  let lock = tryNow();
   if (lock === null) {
     onStep?.(`waiting for ${readHolder(path)}`);
-    lock = await until(takeLater, { withinMs: timeoutMs, everyMs: POLL_MS });
+    lock = await until(tryAgain, { withinMs: timeoutMs, everyMs: POLL_MS });
   }
   if (lock === null)
     throw new KvctlError('io', `expected ${path} to be free in time, but ${readHolder(path)} holds it: let that command end, or stop it`);
@@ -70,13 +70,13 @@ async function acquire(path: string, { doing, timeoutMs = DEFAULT_TIMEOUT_MS, si
 }
 
 /** Returns null if another process holds the lock. Throws `io`. */
-function take(path: string, waitMs = 0): FileLock | null {
+function tryLock(path: string, waitMs = 0): FileLock | null {
   return attempt(`expected to lock ${path}`, () => takeLock(path, { waitMs, isPidNoted: false }), ANOTHER_HOME);
 }
 
 function behindGate<T>(path: string, work: () => T): T {
   const gatePath = join(dirname(path), '.gate');
-  const gate = take(gatePath, GATE_MS);
+  const gate = tryLock(gatePath, GATE_MS);
   if (gate === null)
     throw new KvctlError(
       'io',

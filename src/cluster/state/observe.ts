@@ -6,7 +6,7 @@ import type { ClusterState, NodeState } from './cluster-state.ts';
 /** elsewhere: not found here, but started by another machine, where it may still run, or by another container engine. */
 export type ProcessState = 'running' | 'paused' | 'stopped' | 'elsewhere';
 
-/** Follows the name of a cluster of this machine whose nodes are `elsewhere`. */
+/** The end of the error for a cluster that another container engine of this machine runs. It follows `cluster "NAME"`. */
 export const ON_OTHER_ENGINE =
   'responds, but this container engine does not list it: use the DOCKER_HOST, the Docker context and the user that started it';
 
@@ -29,7 +29,7 @@ export interface ObservedNode {
 
 /** Looks once, and neither signals nor asks the processes. For containers, see drivers/driver.ts. */
 export function observe({ nodes, machine }: ClusterState): ObservedNode[] {
-  const found = findProcesses(nodes.flatMap((node) => node.pid ?? []));
+  const found = findProcesses(nodes.map(({ pid }) => pid).filter((pid) => pid !== null));
   const processes = nodes.map(({ pid, start_time }) => {
     const process = pid === null ? undefined : found.get(pid);
     return process?.start_time === start_time ? process : undefined;

@@ -38,11 +38,12 @@ export interface ClusterPaths {
 
 /** Returns the absolute state directory: `$KVCTL_HOME`, else `kvctl` in that of the system. Empty variables count as unset. */
 export function stateHome(environment: NodeJS.ProcessEnv = process.env): string {
-  const own = environment['KVCTL_HOME'];
+  const configured = environment['KVCTL_HOME'];
   try {
-    if (!own) return join(host.stateDirectory(environment), 'kvctl');
+    if (!configured) return join(host.stateDirectory(environment), 'kvctl');
     // Shells expand `~` only without quotes, and other programs not at all.
-    return resolve(/^~(?:[/\\]|$)/.test(own) ? `${host.homeDirectory(environment)}${own.slice(1)}` : own);
+    const beginsWithTilde = /^~(?:[/\\]|$)/.test(configured);
+    return resolve(beginsWithTilde ? `${host.homeDirectory(environment)}${configured.slice(1)}` : configured);
   } catch (error) {
     throw new KvctlError(
       'io',

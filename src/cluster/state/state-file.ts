@@ -43,7 +43,8 @@ export function noClusterError(name: string, home = stateHome()): KvctlError {
  */
 export function readState(paths: ClusterPaths): ClusterState | null {
   const found = readWithOriginal(paths);
-  if (found === null || found.original === null) return found?.state ?? null;
+  if (found === null) return null;
+  if (found.original === null) return found.state;
   const { name } = found.state;
   const option = nameOption(name);
   throw new KvctlError(
@@ -124,7 +125,10 @@ function throwUnreadable(paths: ClusterPaths, text: string, cause: unknown): nev
   throw new KvctlError('io', `the state file ${stateFile} is damaged: ${advice}`, { damaged: stateFile }, cause);
 }
 
-/** Returns true if the state file is damaged or missing, although nodes of kvctl have stored data. lifecycle/rebuild-state-file.ts writes it again. */
+/**
+ * Returns true if the state file is damaged or missing, although nodes of kvctl have stored data. lifecycle/rebuild-state-file.ts then
+ * writes it again.
+ */
 export function isStateLost(paths: ClusterPaths): boolean {
   requirePrivateHome(paths.home);
   if (!hasNodeData(paths)) return false;
@@ -144,13 +148,16 @@ export function hasNodeData({ dataRoot }: ClusterPaths): boolean {
 
 /** Returns all states that can be read, by name. Broken files are left out, so that they do not block work on the other clusters. */
 export function readableStates(home = stateHome()): ClusterState[] {
-  return listNames(home).flatMap((name) => {
+  const states: ClusterState[] = [];
+  for (const name of listNames(home)) {
     try {
-      return readState(clusterPaths(name, home)) ?? [];
+      const state = readState(clusterPaths(name, home));
+      if (state !== null) states.push(state);
     } catch {
-      return [];
+      // Commands for that cluster report the error.
     }
-  });
+  }
+  return states;
 }
 
 /** Returns the names of clusters that were made for a run whose process was killed before it could remove them. */
