@@ -17,7 +17,7 @@ import {
 } from '../cluster/inspect/cluster-ref.ts';
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
-import { askNodes, type Leadership, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
+import { askNodes, type LeaderSearch, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { describeTooFewFollowers } from '../cluster/model/quorum-limit.ts';
 import { selectNodes } from '../cluster/spec/selector.ts';
@@ -162,7 +162,7 @@ function clientOf(cluster: Cluster, timeoutMs: number | undefined): KvClient {
 }
 
 /** Waits for a slow leader, or for an automatic failover that is under way, and says so. */
-export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: number, withinMs = timeoutMs): Promise<Leadership> {
+export function awaitFailover(context: Context, cluster: Cluster, timeoutMs?: number, withinMs = timeoutMs): Promise<LeaderSearch> {
   return waitForLeader(cluster, {
     during: 'failover',
     withinMs: withinMs ?? failoverTimeoutMs(cluster),

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, type TestContext } from 'vitest';
 import { z } from 'zod';
 import { primaryOf, requireRefill, startRefilled, termFileOf } from '../../src/cluster/drivers/database/reseed.ts';
-import type { StartOptions } from '../../src/cluster/drivers/driver.ts';
+import type { NodeStartOptions } from '../../src/cluster/drivers/driver.ts';
 import { type NodePlan, planCluster } from '../../src/cluster/spec/node-plan.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
@@ -49,7 +49,7 @@ export async function startBehindGateway(name: EngineName) {
   const [ports, linkPorts] = [portsOf('PORT'), portsOf('LINK_PORT')];
   const dataOf = (id: string) => join(paths.dataRoot, id);
   const processes = new Map<string, ChildProcess>();
-  const spawnAll = async ({ nodes: wanted, state: { born_at } }: StartOptions) => {
+  const spawnAll = async ({ nodes: wanted, state: { born_at } }: NodeStartOptions) => {
     await server.prepare(wanted, primaryOf(state, paths), { isManagedServer: () => true, isTemporary: true });
     for (const node of wanted) {
       const { file, args, user, stdin } = server.commandOf(node, nodes, born_at === null);

@@ -10,7 +10,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { Session } from '../../src/cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../src/cluster/simulation/session.ts';
 import { parseRun } from '../../src/cluster/simulation/session-text.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { randomHistory } from '../history/histories.ts';
@@ -78,7 +78,7 @@ try {
 function costOfGoingBack(afterMs: number): Cost {
   const run = parseRun('followers=5 rate=12');
   if (!run.ok) throw new Error(run.message);
-  const session = new Session(run.value.settings);
+  const session = new PlaygroundSession(run.value.settings);
   session.advanceTo(afterMs);
   session.follow(() => true);
   const before = process.cpuUsage();

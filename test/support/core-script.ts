@@ -3,7 +3,7 @@
  * All other lines are kept as they are. test/store/core/testdata/README.md explains the commands.
  */
 
-import type { CoreNode, Message } from '../../src/cluster/simulation/stepped-cluster.ts';
+import type { CoreNode, VirtualMessage } from '../../src/cluster/simulation/stepped-cluster.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { parseDelays } from '../../src/lib/delay-plan.ts';
 import { parseDistribution } from '../../src/lib/distribution.ts';
@@ -307,7 +307,7 @@ class Player {
   }
 
   /** `1->2` selects the oldest message from node 1 to node 2, `1->2 last` the newest, `1->2 all` all of them, and `1->2,3` the oldest to each. */
-  #each([way = '', which]: readonly string[], act: (message: Message) => void): void {
+  #each([way = '', which]: readonly string[], act: (message: VirtualMessage) => void): void {
     const [senders = [], receivers = []] = way.split('->').map((numbers) => this.#nodes(numbers));
     for (const [sender, receiver] of senders.flatMap((from) => receivers.map((to) => [from, to] as const))) {
       const found = this.#on.pool.filter(({ from, to }) => from === sender.id && to === receiver.id);

@@ -1,6 +1,6 @@
 /** Prints what happens in a core cluster in lines that can be read without knowing the code. */
 
-import type { CoreNode, Message } from '../../src/cluster/simulation/stepped-cluster.ts';
+import type { CoreNode, VirtualMessage } from '../../src/cluster/simulation/stepped-cluster.ts';
 import type { Link } from '../../src/store/core/link.ts';
 import type { Effect, PeerRequest, PeerResponse, WriteFailure } from '../../src/store/core/message.ts';
 import type { KvRecord, OpenedEpochs, Position } from '../../src/store/core/record.ts';
@@ -11,7 +11,7 @@ export function formatRecords(records: Iterable<KvRecord>): string {
   return [...records].map(({ key, value, version }) => `${key}=${value ?? 'gone'}@${formatVersion(version)}`).join(' ') || 'nothing';
 }
 
-function formatMessage({ id, from, to, body }: Message): string {
+function formatMessage({ id, from, to, body }: VirtualMessage): string {
   return `${from.slice(1)}->${to.slice(1)} #${id} ${body.t === 'request' ? formatRequest(body.message) : formatAnswer(body.message)}`;
 }
 
@@ -77,7 +77,7 @@ export function formatAnswer(message: PeerResponse): string {
 const NOTE_VERBS = { info: 'notes', warn: 'warns', error: 'reports an error' } as const;
 
 /** Returns null for effects that tell a reader nothing. */
-export function formatEffect(node: Pick<CoreNode, 'id' | 'replica'>, effect: Effect, message: Message | null): string | null {
+export function formatEffect(node: Pick<CoreNode, 'id' | 'replica'>, effect: Effect, message: VirtualMessage | null): string | null {
   const { id } = node;
   switch (effect.t) {
     case 'persist': {

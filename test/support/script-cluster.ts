@@ -6,7 +6,7 @@ import {
   type CoreClusterOptions,
   type CoreNode,
   digestOf,
-  type Message,
+  type VirtualMessage,
 } from '../../src/cluster/simulation/stepped-cluster.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Input, PeerRequest } from '../../src/store/core/message.ts';
@@ -60,17 +60,17 @@ export class ScriptCluster extends CoreCluster {
   }
 
   /** Breaks the connection: the message is lost, and the caller notices. */
-  drop(message: Message): void {
+  drop(message: VirtualMessage): void {
     this.removeFromPool(message);
     this.timeOut(message);
   }
 
-  duplicate(message: Message): void {
+  duplicate(message: VirtualMessage): void {
     this.pool.push({ ...message, id: ++this.messages });
   }
 
   /** Adds a request that no replica made. Its response is discarded. */
-  send(from: CoreNode, to: CoreNode, request: PeerRequest): Message {
+  send(from: CoreNode, to: CoreNode, request: PeerRequest): VirtualMessage {
     const call = { from: from.id, fromLife: from.life, to: to.id, request: 0, isOver: true };
     const message = { id: ++this.messages, from: from.id, to: to.id, call, body: { t: 'request', message: request } as const };
     this.pool.push(message);

@@ -3,7 +3,7 @@
  * the time from `kill n2` to `restart n2`. Reports draw the marks on their timelines, and divide a load into phases at them.
  */
 import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
-import type { Pair } from '../../cluster/spec/runtime-settings.ts';
+import type { NodePair } from '../../cluster/spec/runtime-settings.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Mark } from '../analysis/schemas/result-schema.ts';
@@ -15,7 +15,7 @@ interface MarkedAction {
   readonly kind: MarkKind;
   readonly text: string;
   readonly nodes: readonly string[];
-  readonly pairs?: readonly Pair[];
+  readonly pairs?: readonly NodePair[];
   /** Absent for a failover, which is no action of the run. */
   readonly action?: Action;
   readonly beganMs?: Ms;
@@ -98,6 +98,6 @@ function applyRecovery(fault: NodeFault, { kind, nodes, pairs = [] }: MarkedActi
   return fault.separatedFrom.size === 0;
 }
 
-function peersIn(node: string, pairs: readonly Pair[]): Set<string> {
+function peersIn(node: string, pairs: readonly NodePair[]): Set<string> {
   return new Set(pairs.filter((pair) => pair.includes(node)).map(([a, b]) => (a === node ? b : a)));
 }

@@ -8,12 +8,12 @@
  */
 
 import type { Action } from '../../cluster/model/action.ts';
-import { type Link, pairsOf, type Settings, withCuts } from '../../cluster/spec/runtime-settings.ts';
+import { type LinkConditions, pairsOf, type RuntimeSettings, withCuts } from '../../cluster/spec/runtime-settings.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 
 export interface ClusterCondition {
-  readonly settings: Settings;
+  readonly settings: RuntimeSettings;
   readonly leader: string;
   readonly unavailable: ReadonlyMap<string, 'down' | 'paused'>;
 }
@@ -122,7 +122,7 @@ function setQuorum(now: ClusterCondition, { settings: { quorum } }: ClusterCondi
 /** Nodes that need the same delay and loss share an action. Only a running leader can take it. */
 function setNetwork(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   if (now.unavailable.has(now.leader)) return [];
-  const linkOf = ({ settings }: ClusterCondition, id: string): Link => settings.links.get(id) as Link;
+  const linkOf = ({ settings }: ClusterCondition, id: string): LinkConditions => settings.links.get(id) as LinkConditions;
   const ids = idsOf(wanted);
   const changed = ids.filter((id) => !isSameLink(linkOf(now, id), linkOf(wanted, id)));
   const groups = groupNodes(changed, (id) => linkOf(wanted, id), isSameLink);
@@ -161,7 +161,7 @@ function groupNodes<Shared>(ids: readonly string[], propertyOf: (id: string) => 
   return groups;
 }
 
-function isSameLink(a: Link, b: Link): boolean {
+function isSameLink(a: LinkConditions, b: LinkConditions): boolean {
   return a.loss === b.loss && isSameDelay(a.delay, b.delay);
 }
 
@@ -169,14 +169,14 @@ function isSameDelay(a: Distribution | null, b: Distribution | null): boolean {
   return a === null || b === null ? a === b : formatDistribution(a) === formatDistribution(b);
 }
 
-function isCut({ cut }: Settings, from: string, to: string): boolean {
+function isCut({ cut }: RuntimeSettings, from: string, to: string): boolean {
   return cut.get(`${from} ${to}`) === true;
 }
 
-function cutLinks({ cut }: Settings): string[] {
+function cutLinks({ cut }: RuntimeSettings): string[] {
   return [...cut.keys()].filter((link) => cut.get(link));
 }
 
-function diskDelayOf({ faults }: Settings, id: string): Distribution | null {
+function diskDelayOf({ faults }: RuntimeSettings, id: string): Distribution | null {
   return faults.get(id)?.diskDelay ?? null;
 }

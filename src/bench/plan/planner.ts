@@ -8,7 +8,7 @@
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
 import { failoverWarning } from '../../cluster/model/failover-warning.ts';
-import { applyAction, linksFrom, pairsOf, type Settings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
+import { applyAction, linksFrom, pairsOf, type RuntimeSettings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
 import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
@@ -65,7 +65,7 @@ export class Planner {
   readonly #setupMs: Ms;
   #leader = 'n1';
   /** The settings after all steps so far. */
-  #settings: Settings = settingsWith(0, new Map());
+  #settings: RuntimeSettings = settingsWith(0, new Map());
   /** The nodes that are down or paused after all steps so far, or that the leader of a running cluster does not reach. */
   #unavailable = new Map<string, 'down' | 'paused'>();
   #hasFailover = false;

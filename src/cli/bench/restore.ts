@@ -1,6 +1,6 @@
 /** `kvctl bench --restore`: restores the quorum and the delays of a cluster after a run was killed. */
 import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
-import { benchmarkOf, describeSuspended, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
+import { describeSuspended, findBenchmark, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -22,7 +22,7 @@ async function restoreSettings(context: Context): Promise<number> {
 }
 
 function whyNothingIsRestored(cluster: Cluster): string {
-  const benchmark = benchmarkOf(cluster);
+  const benchmark = findBenchmark(cluster);
   if (benchmark === null && !keepsBackupOfKilledRun(cluster)) {
     const finding = `nothing was restored, because kvctl keeps the settings of a killed run only for clusters of ${suggest('up', '')}`;
     return `${finding}: check and correct them with ${suggest('quorum')} and ${suggest('network')}`;

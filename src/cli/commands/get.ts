@@ -5,7 +5,7 @@
 
 import { type Command, Option } from 'commander';
 import { accessTo } from '../../cluster/inspect/cluster-ref.ts';
-import { type Copy, freshnessOf, readCopies } from '../../cluster/inspect/read-copies.ts';
+import { freshnessOf, type KeyCopy, readCopies } from '../../cluster/inspect/read-copies.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import { jsonText } from '../../lib/deep-json.ts';
@@ -85,7 +85,7 @@ function printValue(context: Context, response: ReadResponse): void {
 }
 
 /** Returns the exit code. As with one node, it is an error if no value was found. */
-function printCopies(context: Context, key: string, copies: readonly Copy[]): number {
+function printCopies(context: Context, key: string, copies: readonly KeyCopy[]): number {
   context.out.result(showCopies(context.out, key, copies));
   for (const copy of copies) {
     warnOfAge(context.out, copy.node, freshnessOf(copy));

@@ -5,7 +5,7 @@
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal, readCuts } from '../../cluster/faults/partitions.ts';
-import { adviceFor, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { nodeUrlAdvice, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { describeStopped, isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -51,7 +51,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     const ids = outcome.unreached.join(',');
     const why =
       cluster.target === 'remote'
-        ? `out of reach: ${adviceFor(outcome.unreached)}`
+        ? `out of reach: ${nodeUrlAdvice(outcome.unreached)}`
         : `paused: ${suggest(`resume ${ids}`, optionOf(cluster))}`;
     const who =
       outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;

@@ -3,7 +3,7 @@
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import { conditionsOf, diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
-import { adviceFor, commandsFor, describeUnusedQuorumVariable, memberWarnings, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { commandsFor, describeUnusedQuorumVariable, memberWarnings, nodeUrlAdvice, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
@@ -380,8 +380,8 @@ function unreachedLines({ leader, nodes }: ClusterStatus): string[] {
   const unreachable = idsOf((row) => row.state === 'unreachable' && !isLost(row));
   return [
     ...lineOf(idsOf(isLost), `neither kvctl nor the leader, ${leader}, gets a response`),
-    ...lineOf(reported, `running, as ${reporter} reports, but unreachable from here; ${adviceFor(reported)}`),
-    ...lineOf(unreachable, `down, or unreachable from here; ${adviceFor(unreachable)}`),
+    ...lineOf(reported, `running, as ${reporter} reports, but unreachable from here; ${nodeUrlAdvice(reported)}`),
+    ...lineOf(unreachable, `down, or unreachable from here; ${nodeUrlAdvice(unreachable)}`),
   ];
 }
 

@@ -1,6 +1,6 @@
 /** Reports a benchmark that has replaced the settings, for commands that show or change them. */
 
-import { benchmarkOf, describeSuspended } from '../../cluster/admin/backup-store.ts';
+import { describeSuspended, findBenchmark } from '../../cluster/admin/backup-store.ts';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import type { Context } from '../context.ts';
@@ -11,7 +11,7 @@ export async function warnOfKilledRun({ out }: Context, cluster: Cluster): Promi
 }
 
 export function noteRunningBenchmark({ out }: Context, cluster: Cluster): void {
-  const benchmark = benchmarkOf(cluster);
+  const benchmark = findBenchmark(cluster);
   if (benchmark === null) return;
   out.note(`a benchmark (pid ${benchmark.pid}) sets its own values for now; your last ones apply when it ends`);
   if (benchmark.isSuspended) out.note(describeSuspended(benchmark));

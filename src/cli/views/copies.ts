@@ -1,5 +1,5 @@
 /** The value and version of one key on several nodes, in each format of the command line. */
-import { type Copy, freshnessOf } from '../../cluster/inspect/read-copies.ts';
+import { freshnessOf, type KeyCopy } from '../../cluster/inspect/read-copies.ts';
 import { jsonText } from '../../lib/deep-json.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 
@@ -7,7 +7,7 @@ import type { CommandResult, Output } from '../output/output.ts';
 const OTHER_COLUMNS = 36;
 const MIN_VALUE_WIDTH = 20;
 
-export function showCopies(out: Output, key: string, copies: readonly Copy[]): CommandResult {
+export function showCopies(out: Output, key: string, copies: readonly KeyCopy[]): CommandResult {
   const rows = copies.map((copy) => {
     const { version = null, value = null } = copy.status === 'found' ? copy.response : {};
     return { node: copy.node, status: copy.status, version, value };

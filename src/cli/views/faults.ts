@@ -3,7 +3,7 @@
 import type { PartitionOutcome } from '../../cluster/faults/partitions.ts';
 import type { FaultOutcome } from '../../cluster/faults/process-faults.ts';
 import { stateName } from '../../cluster/model/diagnosis.ts';
-import type { CutChange, Pair } from '../../cluster/spec/runtime-settings.ts';
+import type { CutChange, NodePair } from '../../cluster/spec/runtime-settings.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { CommandResult } from '../output/output.ts';
 
@@ -38,7 +38,7 @@ export function partitionResult(name: string, outcome: PartitionOutcome, change:
  */
 export function healResult(name: string, outcome: PartitionOutcome, cuts: ReadonlySet<string>): CommandResult {
   const { pairs, unreached, reconnected } = outcome;
-  const isRequested = (link: Pair): boolean => pairs.some((pair) => pair.every((id) => link.includes(id)));
+  const isRequested = (link: NodePair): boolean => pairs.some((pair) => pair.every((id) => link.includes(id)));
   const links = cutLinksOf(cuts);
   const healed = links.filter(({ pair }) => isRequested(pair)).map(({ pair }) => pair);
   const left = links.filter(({ pair }) => !isRequested(pair)).map(({ pair, change }) => formatLinks([pair], change));
@@ -57,15 +57,15 @@ export function hasHealedAny({ pairs, reconnected }: PartitionOutcome, cuts: Rea
 }
 
 /** Joins the two directions of a link, and sorts the links by their nodes. */
-function cutLinksOf(cuts: ReadonlySet<string>): { readonly pair: Pair; readonly change: CutChange }[] {
+function cutLinksOf(cuts: ReadonlySet<string>): { readonly pair: NodePair; readonly change: CutChange }[] {
   const ids = [...new Set([...cuts].flatMap((direction) => direction.split(' ')))].sort(compareNodeIds);
-  const directions = ids.flatMap((from) => ids.map((to): Pair => [from, to])).filter((pair) => cuts.has(pair.join(' ')));
+  const directions = ids.flatMap((from) => ids.map((to): NodePair => [from, to])).filter((pair) => cuts.has(pair.join(' ')));
   return directions
     .map((pair) => ({ pair, change: cuts.has(pair.toReversed().join(' ')) ? ('cut' as const) : ('one-way' as const) }))
     .filter(({ pair, change }) => change === 'one-way' || compareNodeIds(...pair) < 0);
 }
 
-function formatLinks(pairs: readonly Pair[], change: CutChange): string {
+function formatLinks(pairs: readonly NodePair[], change: CutChange): string {
   return pairs.map(([a, b]) => `${a} ${ARROWS[change]} ${b}`).join(', ');
 }
 

@@ -1,5 +1,5 @@
 /** The output of `kvctl parity`. */
-import { adviceFor, type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, nodeUrlAdvice, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ParityReason } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import type { ParityAtVersion } from '../../cluster/parity/check-parity.ts';
@@ -24,7 +24,7 @@ export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityA
         'which looks like a mismatch: if clients write them, stop them and compare again',
     );
   const unread = rows.filter(isUnread).map(({ node }) => node);
-  if (unread.length > 0) out.note(`${unread.join(', ')} cannot be reached from here: ${adviceFor(unread)}`);
+  if (unread.length > 0) out.note(`${unread.join(', ')} cannot be reached from here: ${nodeUrlAdvice(unread)}`);
   for (const row of rows) {
     if (row.why !== undefined && !isUnread(row)) out.warn(`${row.node} answers, but could not be compared: ${row.why}`);
     if (row.log_error) out.warn(row.log_error);

@@ -4,7 +4,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../inspect/leader.ts';
-import { type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
+import { type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isRunning, stoppedError } from '../inspect/liveness.ts';
 import { retryUntilLeading } from '../inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
@@ -28,7 +28,7 @@ const POLL_MS = 50;
  * Returns the function that runs work at the present leader. If no node leads any more, the work goes to the last leader, whose error says
  * what has happened to that node.
  */
-export function atLeaderOf(opened: Cluster, query?: LeaderQuery): AtLeader {
+export function createAtLeader(opened: Cluster, query?: LeaderQuery): AtLeader {
   let lastLeader: NodeAddress | null = null;
   return (work) =>
     retryUntilLeading(async () => {
@@ -51,7 +51,7 @@ function reload(cluster: Cluster): Cluster {
 
 /** Returns the leader once it accepts writes, and waits for a node that is about to lead. Throws `not_ready` if there is none. */
 export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): Promise<NodeAddress> {
-  const hasCandidate = ({ leader }: Leadership): boolean => leader !== null;
+  const hasCandidate = ({ leader }: LeaderSearch): boolean => leader !== null;
   const found = await waitForOpenLeader(
     () => findLeader(cluster, query),
     { withinMs: LEADER_CHANGE_TIMEOUT_MS, everyMs: POLL_MS },

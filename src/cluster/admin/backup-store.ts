@@ -68,7 +68,7 @@ export interface Benchmark {
 }
 
 /** Returns the benchmark that uses the cluster; null if none does. */
-export function benchmarkOf(cluster: Cluster): Benchmark | null {
+export function findBenchmark(cluster: Cluster): Benchmark | null {
   const backup = readBackup(cluster);
   const found = backup === null ? null : sameProcess(backup);
   return found === null ? null : { pid: found.pid, isSuspended: found.isPaused };

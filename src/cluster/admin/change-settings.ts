@@ -17,14 +17,14 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
-import { decodeLinks, encodeLinks, type Settings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
+import { decodeLinks, encodeLinks, type RuntimeSettings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
 import { specDelays } from '../spec/spec.ts';
 import { type ClusterState, type NodeAddress, type SettingsBackup, withLeader } from '../state/cluster-state.ts';
 import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
-import { benchmarkOf, updateBackup, withLockForChange } from './backup-store.ts';
+import { findBenchmark, updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState } from './change-state.ts';
-import { forcedQuorumWarning, refuseReplacedLeader, withVerdictOfOlderNode } from './promotion-checks.ts';
+import { correctVerdictOfOlderNode, forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
 /** The cluster, the node that the change is made at, and a client for both. */
@@ -72,12 +72,12 @@ export function stateAfterQuorumChange(state: ClusterState, leader: string, { qu
   return changed;
 }
 
-export interface Recorded {
+export interface RecordedChange {
   /** Null if the change was recorded in the state file; otherwise the consequence and the cause. */
   readonly warning: string | null;
 }
 
-interface ChangedNetwork extends Recorded {
+interface ChangedNetwork extends RecordedChange {
   readonly answer: NetworkResponse;
 }
 
@@ -131,12 +131,12 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
   const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
-    const { withRefinedSteps } = await import('../inspect/advice.ts');
-    throw await withRefinedSteps(error, cluster);
+    const { refineNextSteps } = await import('../inspect/advice.ts');
+    throw await refineNextSteps(error, cluster);
   });
   const wasLeader = before.phase === 'open';
   const isVerdictReliable = wasLeader || isDatabase(before.store);
-  const response = isVerdictReliable ? received : withVerdictOfOlderNode(received, request);
+  const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 
   let recordingFailure: string | null = null;
   if (!request.dry_run) {
@@ -177,7 +177,7 @@ function stateAfterPromotion(state: ClusterState, { id, before, request, respons
 async function sendLinksToNewLeader(cluster: ClusterState, leader: string): Promise<void> {
   if (isDatabase(cluster.spec.store)) return;
   await withLockForChange(cluster, async () => {
-    if (benchmarkOf(cluster) === null) await sendRecorded(loadState(cluster.name), [leader], ['links']);
+    if (findBenchmark(cluster) === null) await sendRecorded(loadState(cluster.name), [leader], ['links']);
   });
 }
 
@@ -285,7 +285,7 @@ async function sendRecorded(state: ClusterState, ids: readonly string[], parts: 
 export async function settingsInForce(
   { leader, nodes }: { readonly leader: NodeAddress; readonly nodes: readonly NodeAddress[] },
   client: KvClient,
-): Promise<Settings> {
+): Promise<RuntimeSettings> {
   const followers = nodes.filter(({ id }) => id !== leader.id);
   const [{ write_quorum: quorum }, ofLeader, ofFollower] = await Promise.all([
     client.quorum(leader.url),
@@ -297,14 +297,14 @@ export async function settingsInForce(
 }
 
 /** Returns the settings of the state file, for nodes that are started again. */
-export function recordedSettings({ spec, nodes, loss = {}, cut = [] }: ClusterState): Settings {
+export function recordedSettings({ spec, nodes, loss = {}, cut = [] }: ClusterState): RuntimeSettings {
   const ids = nodes.map(({ id }) => id);
   const losses = Object.fromEntries(Object.entries(loss).map(([id, fraction]) => [id, { loss: fraction }]));
   const settings = withLinks(settingsWith(spec.quorum, delaysByNode(specDelays(spec), ids)), losses);
   return { ...settings, cut: new Map(cut.map((direction) => [direction, true])) };
 }
 
-function stateWithNetwork({ loss: _, ...state }: ClusterState, settings: Settings, seed: number): ClusterState {
+function stateWithNetwork({ loss: _, ...state }: ClusterState, settings: RuntimeSettings, seed: number): ClusterState {
   const links = Object.entries(encodeLinks(settings.links));
   const delay = formatDelaysByNode(new Map(links.map(([id, link]) => [id, link.delay])));
   const lossy = links.filter(([, link]) => link.loss > 0);

@@ -6,7 +6,15 @@
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
-import { applyAction, encodeFaults, linkChanges, linksFrom, type NodeFaults, type Settings, selectedBy } from '../spec/runtime-settings.ts';
+import {
+  applyAction,
+  encodeFaults,
+  linkChanges,
+  linksFrom,
+  type NodeFaults,
+  type RuntimeSettings,
+  selectedBy,
+} from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { setMeasuredQuorum } from './change-settings.ts';
@@ -22,15 +30,15 @@ const NO_FAULTS: NodeFaults = { clockOffsetMs: 0, diskDelay: null };
 export class DesiredSettings {
   readonly #cluster: ControlledCluster;
   readonly #client: KvClient;
-  #settings: Settings;
+  #settings: RuntimeSettings;
 
-  constructor(cluster: ControlledCluster, client: KvClient, settings: Settings) {
+  constructor(cluster: ControlledCluster, client: KvClient, settings: RuntimeSettings) {
     this.#cluster = cluster;
     this.#client = client;
     this.#settings = settings;
   }
 
-  get current(): Settings {
+  get current(): RuntimeSettings {
     return this.#settings;
   }
 
@@ -132,7 +140,7 @@ export class DesiredSettings {
     }
   }
 
-  #settingsAfter(action: Action): Settings {
+  #settingsAfter(action: Action): RuntimeSettings {
     return applyAction(this.#settings, action, (selector) => idsOf(this.#cluster, selector));
   }
 }

@@ -43,7 +43,7 @@ export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse)
  * promotion is unsafe if it collects no data from the other nodes, or if it keeps only the writes of a higher quorum
  * (`lossless_for_quorum`) than the lowest one that was in use (`k_min`).
  */
-export function withVerdictOfOlderNode(response: PromoteResponse, request: PromoteRequest): PromoteResponse {
+export function correctVerdictOfOlderNode(response: PromoteResponse, request: PromoteRequest): PromoteResponse {
   if (!request.dry_run || !request.force) return response;
   const lowestQuorumInUse = response.k_min ?? Number.POSITIVE_INFINITY;
   const isUnsafe = request.gather === 'none' || response.lossless_for_quorum > lowestQuorumInUse;

@@ -9,7 +9,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
-import { decodeLinks, type Settings } from '../spec/runtime-settings.ts';
+import { decodeLinks, type RuntimeSettings } from '../spec/runtime-settings.ts';
 import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
 import { readBackup } from './backup-store.ts';
 import { settingsInForce } from './change-settings.ts';
@@ -47,7 +47,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   };
 }
 
-async function currentSettings(cluster: Cluster): Promise<Settings | null> {
+async function currentSettings(cluster: Cluster): Promise<RuntimeSettings | null> {
   const { leader } = await findLeader(cluster, { timeoutMs: ANSWER_MS });
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (node === undefined) return null;

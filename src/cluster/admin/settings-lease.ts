@@ -17,7 +17,7 @@ import { rethrowWithHint } from '../inspect/liveness.ts';
 import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
 import type { SettingsBackup } from '../state/cluster-state.ts';
 import type { AtLeader, ClusterWithLeader } from './at-leader.ts';
-import { type Benchmark, benchmarkOf, describeSuspended, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
+import { type Benchmark, describeSuspended, findBenchmark, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
 import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
 import { backupOfKilledRun } from './settings-backup.ts';
 
@@ -46,7 +46,7 @@ export async function waitForOtherBenchmark(cluster: Cluster, signal: AbortSigna
 }
 
 function otherBenchmark(cluster: Cluster): Benchmark | null {
-  const benchmark = benchmarkOf(cluster);
+  const benchmark = findBenchmark(cluster);
   return benchmark?.pid === process.pid ? null : benchmark;
 }
 
@@ -99,7 +99,7 @@ export class SettingsLease {
 
   /** False if only this process has the backup, for example on a full disk. */
   get isStored(): boolean {
-    return benchmarkOf(this.#cluster)?.pid === process.pid;
+    return findBenchmark(this.#cluster)?.pid === process.pid;
   }
 
   /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */

@@ -26,7 +26,7 @@ export interface DriverOptions {
   readonly onStep?: ((text: string) => void) | undefined;
 }
 
-export interface StartOptions extends DriverOptions {
+export interface NodeStartOptions extends DriverOptions {
   readonly state: ClusterState;
   readonly paths: ClusterPaths;
   /** The nodes to start. None of them runs, and their ports are free. */
@@ -69,7 +69,7 @@ export interface Driver {
   hasData(state: ClusterState, paths: ClusterPaths): Promise<boolean>;
 
   /** Starts the nodes. Returns when they are started, which is before they are ready. */
-  start(options: StartOptions): Promise<readonly StartedNode[]>;
+  start(options: NodeStartOptions): Promise<readonly StartedNode[]>;
 
   /**
    * Sends SIGTERM to all nodes, paused ones too, and SIGKILL to those that are still there after `graceMs`. Returns when all are gone.

@@ -10,13 +10,13 @@ import { damageInOldMessage } from '../../store/api/older-messages.ts';
 import type { NodeState } from '../state/cluster-state.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
-export type LogSource = Pick<NodeState, 'id' | 'log'>;
+export type NodeLogFile = Pick<NodeState, 'id' | 'log'>;
 
 const POLL_MS = 100;
 const CHUNK_BYTES = 64 * 1024;
 
 /** Returns the last `count` lines, oldest first, and the size of the file that they end at. A missing file has no lines. */
-export function tailLog(source: LogSource, count: number): { lines: LogLine[]; size: number } {
+export function tailLog(source: NodeLogFile, count: number): { lines: LogLine[]; size: number } {
   const file = openLog(source.log);
   if (file === null) return { lines: [], size: 0 };
   try {
@@ -41,19 +41,19 @@ export function tailLog(source: LogSource, count: number): { lines: LogLine[]; s
 }
 
 /** Why a node has failed, or could not start. */
-export interface Failure {
+export interface NodeFailure {
   readonly message: string;
   /** Null if the cause is not damaged data. */
   readonly damage: DamageReport | null;
 }
 
 /** Returns why a node could not start, from the last line of its log; null if it was stopped, or its log is not here. */
-export function refusalIn(source: LogSource): Failure | null {
+export function refusalIn(source: NodeLogFile): NodeFailure | null {
   return refusalInLines(tailLog(source, 2).lines);
 }
 
 /** Like `refusalIn`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damaged data, as JSON. */
-export function refusalInLines(lines: readonly LogLine[]): Failure | null {
+export function refusalInLines(lines: readonly LogLine[]): NodeFailure | null {
   const [last = '', before = ''] = lines.map(({ text }) => text).toReversed();
   const message = /^kvctl node: (.+)$/.exec(last)?.[1];
   if (message === undefined) return null;
@@ -66,7 +66,7 @@ export function refusalInLines(lines: readonly LogLine[]): Failure | null {
  * Passes on whole lines that are appended after `fromSize` (bytes by node id), until aborted. A file that shrank is read from its start.
  */
 export async function followLogs(
-  sources: readonly LogSource[],
+  sources: readonly NodeLogFile[],
   fromSize: ReadonlyMap<string, number>,
   onLines: (lines: LogLine[]) => void,
   signal: AbortSignal,
@@ -81,7 +81,7 @@ export async function followLogs(
   }
 }
 
-function readAppended(position: { source: LogSource; size: number; rest: Buffer }): LogLine[] {
+function readAppended(position: { source: NodeLogFile; size: number; rest: Buffer }): LogLine[] {
   const file = openLog(position.source.log);
   if (file === null) {
     // A new file may be longer than the removed one by the next poll.

@@ -10,7 +10,7 @@ import { ADMIN_TIMEOUT_MS, type ControlledCluster } from '../admin/controlled-cl
 import { DesiredSettings } from '../admin/desired-settings.ts';
 import { LeaderTracker } from '../admin/leader-tracker.ts';
 import { type Action, describeAction } from '../model/action.ts';
-import type { Settings } from '../spec/runtime-settings.ts';
+import type { RuntimeSettings } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
 import { type ActionResult, FaultInjector } from './injector.ts';
 
@@ -27,7 +27,7 @@ export class ClusterControl {
     return new ClusterControl(cluster, client, signal, await settingsInForce(cluster, client));
   }
 
-  private constructor(cluster: ControlledCluster, client: KvClient, signal: AbortSignal, initial: Settings) {
+  private constructor(cluster: ControlledCluster, client: KvClient, signal: AbortSignal, initial: RuntimeSettings) {
     const settings = new DesiredSettings(cluster, client, initial);
     const responsiveNodes = () => this.faults.responsive(cluster.nodes);
     this.settings = settings;

@@ -1,6 +1,6 @@
 /** Counts the messages that links have dropped while they were cut, which shows that a partition had an effect. */
 import type { KvClient } from '../../store/client/kv-client.ts';
-import type { CutChange, Pair } from '../spec/runtime-settings.ts';
+import type { CutChange, NodePair } from '../spec/runtime-settings.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 
 export class DroppedMessages {
@@ -17,7 +17,7 @@ export class DroppedMessages {
    * (`open`), it returns how many messages these links have dropped since their cut.
    * @param present the nodes that can be asked
    */
-  async count(change: CutChange, pairs: readonly Pair[], present: readonly NodeAddress[]): Promise<number> {
+  async count(change: CutChange, pairs: readonly NodePair[], present: readonly NodeAddress[]): Promise<number> {
     const answers = await Promise.all(present.map(async ({ id, url }) => [id, await this.#client.network(url).catch(() => null)] as const));
     const networks = new Map(answers);
     const countAt = (id: string, other: string): number => networks.get(id)?.nodes[other]?.blocked ?? 0;

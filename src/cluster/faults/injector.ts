@@ -17,13 +17,13 @@ import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { mayElectLeader, withRefinedSteps } from '../inspect/advice.ts';
+import { mayElectLeader, refineNextSteps } from '../inspect/advice.ts';
 import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
 import { stateName } from '../model/diagnosis.ts';
-import { cutChangeOf, type Pair, pairsOf } from '../spec/runtime-settings.ts';
+import { cutChangeOf, type NodePair, pairsOf } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { idsIn } from '../state/observe.ts';
@@ -44,7 +44,7 @@ export interface ActionResult {
   /** Ids of the affected nodes. */
   readonly nodes: readonly string[];
   /** The links that were cut or healed. */
-  readonly pairs: readonly Pair[];
+  readonly pairs: readonly NodePair[];
   /** True if an effect was observed. For a partition, that is the count of dropped messages when it is healed. */
   readonly isObserved: boolean;
   /** The old primary of a database, if a promotion has stopped it. */
@@ -179,7 +179,7 @@ export class FaultInjector {
     const state = loadState(this.#cluster.name);
     const observed = await observeNodes(state);
     const candidate = observed.filter(({ node }) => node.id === id);
-    return notRunningError(state.name, candidate, observed) ?? withRefinedSteps(refusal, state);
+    return notRunningError(state.name, candidate, observed) ?? refineNextSteps(refusal, state);
   }
 
   /** Returns true if each node of the action responds and reports the fault of its clock or disk. */

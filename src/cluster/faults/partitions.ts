@@ -11,11 +11,11 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { recordedSettings } from '../admin/change-settings.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { accessTo, adviceFor, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
+import { accessTo, type Cluster, nodeUrlAdvice, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
-import { type CutChange, cutsAt, type Pair, pairsOf, type Settings, withCuts } from '../spec/runtime-settings.ts';
+import { type CutChange, cutsAt, type NodePair, pairsOf, type RuntimeSettings, withCuts } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -26,7 +26,7 @@ export type NetworkConnection = 'connected' | 'disconnected';
 
 export interface PartitionOutcome {
   /** Nodes that can no longer talk to each other, or after `heal` can again. */
-  readonly pairs: readonly Pair[];
+  readonly pairs: readonly NodePair[];
   /** Nodes that could not be told because they are paused, off the network or out of reach. Their partners were told. */
   readonly unreached: readonly string[];
   /** Nodes that `heal` put back on the network. */
@@ -150,7 +150,7 @@ async function setLinks(
 }
 
 /** Records the cut links in the state file, for nodes that are started again. */
-function recordCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly Pair[], change: CutChange): void {
+function recordCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly NodePair[], change: CutChange): void {
   const { cut: _, ...otherFields } = state;
   // `kvctl partition` replaces what was cut between these nodes before.
   const healed = withCuts(recordedSettings(state), 'open', pairs);
@@ -168,7 +168,7 @@ function without(ids: readonly string[], away: readonly string[]): string[] {
 }
 
 /** Tells the nodes with these ids which of their links are cut. */
-async function sendCuts(cluster: Cluster, ids: readonly string[], links: Pick<Settings, 'cut'>, timeoutMs: number): Promise<void> {
+async function sendCuts(cluster: Cluster, ids: readonly string[], links: Pick<RuntimeSettings, 'cut'>, timeoutMs: number): Promise<void> {
   const client = new KvClient({ ...accessTo(cluster), timeoutMs });
   const told = cluster.nodes.filter(({ id }) => ids.includes(id));
   await Promise.all(told.map(({ id, url }) => client.setNetwork(url, { nodes: cutsAt(links, id) })));
@@ -188,7 +188,7 @@ function findAwayNodes({ name }: ClusterState, observed: readonly ObservedNode[]
 async function findUnreachedNodes(
   cluster: RemoteCluster,
   affected: readonly string[],
-  pairs: readonly Pair[],
+  pairs: readonly NodePair[],
   change: CutChange,
 ): Promise<string[]> {
   const reached = await Promise.all(affected.map((id) => isReached(cluster, id)));
@@ -197,7 +197,7 @@ async function findUnreachedNodes(
   if (unreachablePair === undefined) return unreached;
   const purpose = `whose link is to be ${change === 'open' ? 'healed' : 'cut'}`;
   const what = `expected to reach ${unreachablePair.join(' or ')}, ${purpose}, but neither answers`;
-  throw new KvctlError('unreachable', `${what}: ${adviceFor(unreachablePair)}`, { nodes: unreachablePair });
+  throw new KvctlError('unreachable', `${what}: ${nodeUrlAdvice(unreachablePair)}`, { nodes: unreachablePair });
 }
 
 /** Returns whether the node responds. Throws other errors, for example if another node responds at its address. */

@@ -41,8 +41,8 @@ import {
 import { driftWarnings } from '../model/drift-text.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { lacksGateway } from '../state/observe.ts';
-import { accessTo, areProcessesKnown, type Cluster, commandsFor, notedLeaderOf, storeOf } from './cluster-ref.ts';
-import { type DryRun, dryRunAt } from './node-reports.ts';
+import { accessTo, areProcessesKnown, type Cluster, commandsFor, recordedLeaderOf, storeOf } from './cluster-ref.ts';
+import { dryRunAt, type PromotionDryRun } from './node-reports.ts';
 import { type ClusterStatus, clusterStatus, conditionOfRow, type NodeRow } from './status.ts';
 
 /** The timeout of a dry run of a promotion, in ms. Nodes that have not responded to the candidate by then count as missing. */
@@ -195,7 +195,7 @@ async function readDamage({ damage, data_dir }: NodeRow, epoch: number, isChange
 }
 
 /** Returns a node's error with the next steps that fit the present state of the cluster. */
-export async function withRefinedSteps(error: KvctlError, cluster: Cluster, next: Plans = error.next): Promise<KvctlError> {
+export async function refineNextSteps(error: KvctlError, cluster: Cluster, next: Plans = error.next): Promise<KvctlError> {
   if (next.length === 0) return error;
   // Force cannot replace the votes of a majority in etcd.
   const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
@@ -256,7 +256,7 @@ async function inspectCluster(
   const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
   const damages = await Promise.all(nodes.map((row) => readDamage(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
-  const dryRuns = leading === null && !skipsDryRuns ? await askCandidates(cluster, nodes) : new Map<string, DryRun>();
+  const dryRuns = leading === null && !skipsDryRuns ? await askCandidates(cluster, nodes) : new Map<string, PromotionDryRun>();
   const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
   const seenNodes = conditionsOf(cluster, status).map((availability, index) => {
     const row = nodes[index] as NodeRow;
@@ -270,7 +270,7 @@ async function inspectCluster(
       isOutdated: row.is_outdated ?? false,
       isEmpty: row.is_empty ?? false,
       hasDiverged: row.has_diverged ?? false,
-      isNotedLeader: row.node === notedLeaderOf(cluster),
+      isNotedLeader: row.node === recordedLeaderOf(cluster),
       logPosition: row.log_position,
       connectingMs: row.connecting_ms,
       repair: row.stuck ? decodePlans(row.stuck.next) : undefined,
@@ -280,7 +280,7 @@ async function inspectCluster(
   return omitUndefined<SeenCluster>({
     nodes: seenNodes,
     leader: leading?.node ?? null,
-    lastLeader: last_leader ?? notedLeaderOf(cluster),
+    lastLeader: last_leader ?? recordedLeaderOf(cluster),
     quorum: quorum ?? (cluster.target === 'remote' ? 0 : cluster.spec.quorum),
     kMin: kMin ?? undefined,
     store: storeOf(cluster),
@@ -307,7 +307,7 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
   return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
 }
 
-async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, DryRun>> {
+async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, PromotionDryRun>> {
   const dryRunMs = nodes.some(mayStaySilent) ? SHORT_DRY_RUN_MS : DRY_RUN_MS;
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: dryRunMs + GRACE_MS });
   const running = nodes.filter(({ state, reported_by }) => state === 'running' && reported_by === undefined);

@@ -150,15 +150,15 @@ export async function reach(cluster: RemoteCluster, id: string, timeoutMs = resp
     ]);
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
   const answer = await fetchStatus(url, timeoutMs).catch((error: unknown) => {
-    throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${adviceFor([id])}`);
+    throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${nodeUrlAdvice([id])}`);
   });
   if (isNodeOf(cluster.lineage, id, answer)) return answer;
   const found = answer.node === id ? `${id} of another cluster (lineage ${answer.lineage}, not ${cluster.lineage})` : answer.node;
-  throw new KvctlError('usage', `expected ${id} at ${url}, got ${found}: ${adviceFor([id])}`);
+  throw new KvctlError('usage', `expected ${id} at ${url}, got ${found}: ${nodeUrlAdvice([id])}`);
 }
 
 /** Returns the advice for nodes that are not reached at the addresses known for them. */
-export function adviceFor(ids: readonly string[]): string {
+export function nodeUrlAdvice(ids: readonly string[]): string {
   return `say where ${ids.length === 1 ? 'it is' : 'they are'} reached from here by --node-url ${ids.map((id) => `${id}=URL`).join(',')}`;
 }
 
@@ -215,7 +215,7 @@ export function failoverMsOf(cluster: Cluster): number {
 }
 
 /** Returns the leader that the state file records. A failover does not update it. */
-export function notedLeaderOf(cluster: Cluster): string | null {
+export function recordedLeaderOf(cluster: Cluster): string | null {
   return cluster.target === 'remote' ? null : (cluster.nodes.find(({ role }) => role === 'leader')?.id ?? null);
 }
 

@@ -59,9 +59,9 @@ interface ProjectQuery {
 export async function findComposeProjects(directory: string | null, { onRefusal, timeoutMs }: ProjectQuery = {}): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
   if (file === null || containerProgram() === null) return [];
-  const { projectsOf } = await import('../drivers/compose/user-project.ts');
+  const { listProjectsOfFile } = await import('../drivers/compose/user-project.ts');
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
-  const projects = await projectsOf(file, timeoutMs).catch((error: unknown) => {
+  const projects = await listProjectsOfFile(file, timeoutMs).catch((error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
     if (!isEngineDown(error)) onRefusal?.(error);
     return [];

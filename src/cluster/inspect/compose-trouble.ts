@@ -4,7 +4,7 @@ import { parseEnv } from 'node:util';
 import { readText } from '../../io/read-text.ts';
 import { isAtLeast } from '../../lib/program-version.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { lastErrorOf } from '../drivers/compose/logs.ts';
+import { readLastError } from '../drivers/compose/logs.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { readableStates } from '../state/state-file.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
@@ -25,7 +25,7 @@ export async function explainFailure(project: UserProject): Promise<string | nul
     const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
     return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;
   }
-  const cause = (await lastErrorOf(failed.id, failed)) ?? `exit code ${failed.exitCode}`;
+  const cause = (await readLastError(failed.id, failed)) ?? `exit code ${failed.exitCode}`;
   return `${finding}: ${cause}\n${remedyFor(failed)}, and run \`${command} up -d\`.`;
 }
 

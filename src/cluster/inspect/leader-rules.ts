@@ -34,7 +34,7 @@ export interface StatusQuery {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Leadership {
+export interface LeaderSearch {
   readonly leader: NodeStatus | null;
   /** The nodes that had answered when the leader was certain. Without a leader, all nodes that answer. */
   readonly answers: readonly NodeStatus[];
@@ -45,7 +45,7 @@ export interface Leadership {
 /** A leader sends heartbeats at least twice a second. */
 const RECENT_CONTACT_MS: Ms = 1_200;
 
-export async function findLeaderAmong(nodes: readonly NodeAddress[], query: StatusQuery): Promise<Leadership> {
+export async function findLeaderAmong(nodes: readonly NodeAddress[], query: StatusQuery): Promise<LeaderSearch> {
   const answers = await askNodes(nodes, query, (some) => certainLeader(some, query.isRemote) !== null);
   return { leader: leaderOf(answers), answers };
 }
@@ -55,11 +55,11 @@ export async function findLeaderAmong(nodes: readonly NodeAddress[], query: Stat
  * last result.
  */
 export async function waitForOpenLeader(
-  find: () => Promise<Leadership>,
+  find: () => Promise<LeaderSearch>,
   pollOptions: PollOptions,
-  keepsWaiting: (found: Leadership) => boolean | Promise<boolean> = () => true,
-): Promise<Leadership> {
-  const attempt = async (): Promise<{ readonly found: Leadership; readonly isFinal: boolean }> => {
+  keepsWaiting: (found: LeaderSearch) => boolean | Promise<boolean> = () => true,
+): Promise<LeaderSearch> {
+  const attempt = async (): Promise<{ readonly found: LeaderSearch; readonly isFinal: boolean }> => {
     const found = await find();
     return { found, isFinal: found.leader?.phase === 'open' || !(await keepsWaiting(found)) };
   };

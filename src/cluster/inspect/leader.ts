@@ -15,11 +15,11 @@ import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
 import { lacksGateway, ON_OTHER_ENGINE } from '../state/observe.ts';
 import {
-  adviceFor,
   areProcessesKnown,
   type Cluster,
   commandsFor,
   failoverMsOf,
+  nodeUrlAdvice,
   optionOf,
   REMOTE_RESPONSE_TIMEOUT_MS,
   type RemoteCluster,
@@ -30,7 +30,7 @@ import {
   certainLeader,
   explainMissingFailover,
   findLeaderAmong,
-  type Leadership,
+  type LeaderSearch,
   newestOf,
   reportedLeaderOf,
   waitForOpenLeader,
@@ -51,7 +51,7 @@ export interface LeaderQuery {
 }
 
 /** Asks the running nodes which one leads, and again while the result depends on one that is slow or still starting. */
-export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Promise<Leadership> {
+export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Promise<LeaderSearch> {
   const { timeoutMs = responseTimeoutOf(cluster), signal, onRetry } = query;
   const firstTimeoutMs = cluster.target === 'remote' ? REMOTE_RESPONSE_TIMEOUT_MS : STATUS_TIMEOUT_MS;
   const startMs = awakeNow();
@@ -70,7 +70,7 @@ export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Pro
 }
 
 /** `silent` has the nodes that have not responded, but may do so later. */
-async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): Promise<Leadership & { readonly silent: string[] }> {
+async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): Promise<LeaderSearch & { readonly silent: string[] }> {
   const running = await runningNodes(cluster);
   const errors = new Map<string, KvctlError>();
   let query: StatusQuery = { timeoutMs, signal, onError: (id, error) => errors.set(id, error) };
@@ -87,7 +87,7 @@ async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): P
 }
 
 /** Returns the silent nodes that may lead, or whose votes a candidate may need. */
-function awaitedNodes({ leader, answers }: Leadership, silent: readonly string[]): readonly string[] {
+function awaitedNodes({ leader, answers }: LeaderSearch, silent: readonly string[]): readonly string[] {
   if (leader !== null) return leader.phase === 'open' ? [] : silent;
   const lastLeader = newestOf(answers)?.leader ?? null;
   return silent.filter((id) => lastLeader === null || id === lastLeader);
@@ -113,14 +113,14 @@ export interface LeaderWait extends PollOptions, LeaderQuery {
 const MIN_ATTEMPT_MS: Ms = 200;
 
 /** Returns when a leader accepts writes, when none can be expected any more, or when the time is over. */
-export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leadership> {
+export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<LeaderSearch> {
   const startMs = awakeNow();
   const timeoutMs = wait.timeoutMs ?? Math.max(wait.withinMs, responseTimeoutOf(cluster));
   let current = cluster;
   let attemptBegunMs = startMs;
   let firstMissMs: Ms | null = null;
   let onWait = wait.onWait;
-  const find = (): Promise<Leadership> => {
+  const find = (): Promise<LeaderSearch> => {
     if (firstMissMs !== null) current = wait.reload?.() ?? cluster;
     attemptBegunMs = awakeNow();
     return findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(attemptBegunMs - startMs) });
@@ -141,7 +141,7 @@ export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leade
   });
 }
 
-async function isLeaderExpected(cluster: Cluster, { leader, answers }: Leadership, during: LeaderWait['during']): Promise<boolean> {
+async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSearch, during: LeaderWait['during']): Promise<boolean> {
   const hasFailover = failoverMsOf(cluster) > 0;
   if (during === 'failover' && !hasFailover) return false;
   // The processes of a cluster elsewhere cannot be observed.
@@ -202,7 +202,7 @@ export function watchLeader(nodes: readonly NodeAddress[], watch: WatchOptions, 
 }
 
 /** Returns the id of the leader. Throws `node_failed` if there is none, and `unreachable` for a leader elsewhere that does not answer. */
-export async function requireLeader(cluster: Cluster, { leader, answers, timedOut }: Leadership): Promise<string> {
+export async function requireLeader(cluster: Cluster, { leader, answers, timedOut }: LeaderSearch): Promise<string> {
   if (leader !== null) return leader.node;
   if (areProcessesKnown(cluster)) {
     if (timedOut !== undefined) throw noResponseError(cluster, 'node_failed', timedOut);
@@ -220,8 +220,8 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
     const reported = reportedLeaderOf(answers);
     const message =
       reported?.node === silent.id
-        ? `${silent.id} leads, as ${reported.follower.node} reports, but kvctl cannot reach it at ${silent.url}: ${adviceFor([silent.id])}`
-        : `the last leader, ${silent.id}, does not respond at ${silent.url}: start it if it is down, or ${adviceFor([silent.id])}`;
+        ? `${silent.id} leads, as ${reported.follower.node} reports, but kvctl cannot reach it at ${silent.url}: ${nodeUrlAdvice([silent.id])}`
+        : `the last leader, ${silent.id}, does not respond at ${silent.url}: start it if it is down, or ${nodeUrlAdvice([silent.id])}`;
     throw new KvctlError('unreachable', message, { node: silent.id });
   }
   const asked = cluster.nodes.map(({ id }) => id).filter((id) => answers.some(({ node }) => node === id));
@@ -230,7 +230,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
 }
 
 /** Returns the error for running nodes that have not responded. It advises no change, because they may only be slow. */
-export function noResponseError(cluster: Cluster, code: ErrorCode, { nodes, afterMs }: NonNullable<Leadership['timedOut']>): KvctlError {
+export function noResponseError(cluster: Cluster, code: ErrorCode, { nodes, afterMs }: NonNullable<LeaderSearch['timedOut']>): KvctlError {
   const finding = `${nodes.join(', ')} ${nodes.length === 1 ? 'runs' : 'run'}, but did not respond within ${formatMs(afterMs)}`;
   return new KvctlError(code, finding, { missing: nodes }).shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
 }

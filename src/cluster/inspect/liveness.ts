@@ -76,6 +76,6 @@ export async function rethrowWithHint(error: unknown, cluster: Cluster, quorum: 
     throw new KvctlError(error.code, `${error.message}: ${again}`, error.detail, error);
   }
   if (!(error instanceof KvctlError) || error.code !== 'quorum_not_met') throw error;
-  const { withRefinedSteps } = await import('./advice.ts');
-  throw await withRefinedSteps(error, cluster, [[{ kind: 'quorum', quorum, isForced: true }]]);
+  const { refineNextSteps } = await import('./advice.ts');
+  throw await refineNextSteps(error, cluster, [[{ kind: 'quorum', quorum, isForced: true }]]);
 }

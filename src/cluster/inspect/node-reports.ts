@@ -8,9 +8,9 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { FailedContainer } from '../drivers/compose/logs.ts';
-import type { Failure } from '../drivers/log-files.ts';
+import type { NodeFailure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import type { Candidacy } from '../model/diagnosis.ts';
+import type { NodeCandidacy } from '../model/diagnosis.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import type { ProcessState } from '../state/observe.ts';
 import { type Cluster, remoteProcessOf } from './cluster-ref.ts';
@@ -49,7 +49,7 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
 }
 
 /** Returns why each of these nodes has failed, by its id: only a restart helps it. Nodes that are well, or do not answer, are left out. */
-export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readonly NodeAddress[]): Promise<ReadonlyMap<string, string>> {
+export async function fetchFailures(client: Pick<KvClient, 'health'>, nodes: readonly NodeAddress[]): Promise<ReadonlyMap<string, string>> {
   const messages = await Promise.all(nodes.map(({ url }) => client.health(url).then(() => null, failureIn)));
   const failures = new Map<string, string>();
   for (const [index, { id }] of nodes.entries()) {
@@ -60,10 +60,10 @@ export async function failuresOf(client: Pick<KvClient, 'health'>, nodes: readon
 }
 
 /** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
-export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, Failure>> {
+export async function readStartFailures(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, NodeFailure>> {
   const stopped = nodes.filter(({ process }) => process === 'stopped');
   const refusals = await Promise.all(stopped.map(readStartFailure));
-  const byId = new Map<string, Failure>();
+  const byId = new Map<string, NodeFailure>();
   for (const [index, { id }] of stopped.entries()) {
     const refusal = refusals[index];
     if (refusal) byId.set(id, refusal);
@@ -71,10 +71,10 @@ export async function refusalsOf(nodes: readonly InspectedNode[]): Promise<Reado
   return byId;
 }
 
-async function readStartFailure({ id, log, failedContainer }: InspectedNode): Promise<Failure | null> {
+async function readStartFailure({ id, log, failedContainer }: InspectedNode): Promise<NodeFailure | null> {
   if (failedContainer !== null) {
-    const { lastErrorOf } = await import('../drivers/compose/logs.ts');
-    const message = await lastErrorOf(id, failedContainer);
+    const { readLastError } = await import('../drivers/compose/logs.ts');
+    const message = await readLastError(id, failedContainer);
     return message === null ? null : { message, damage: null };
   }
   if (log === null) return null;
@@ -92,14 +92,14 @@ function failureIn(error: unknown): string | null {
 const RETRY_PAUSE_MS: Ms = 50;
 const RETRY_TIMEOUT_MS: Ms = 700;
 
-export interface DryRun {
-  readonly candidacy: Candidacy;
+export interface PromotionDryRun {
+  readonly candidacy: NodeCandidacy;
   /** The nodes that have responded to the candidate, whether or not kvctl reaches them. */
   readonly responders: readonly string[];
 }
 
 /** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
-export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<DryRun> {
+export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<PromotionDryRun> {
   let responders: readonly string[] = [];
   let isDoubtful = false;
   /** Returns the node's refusal; null if it could lead. */
@@ -127,6 +127,6 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
   // Force does not help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await findRefusal(true)) === null;
   const why = refusal.finding;
-  const candidacy: Candidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };
+  const candidacy: NodeCandidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };
   return { candidacy, responders };
 }

@@ -12,7 +12,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
-import { holderOf } from '../state/lock.ts';
+import { findDataHolder } from '../state/lock.ts';
 import { type ObservedNode, ON_OTHER_ENGINE } from '../state/observe.ts';
 import { findLeader } from './leader.ts';
 
@@ -35,7 +35,7 @@ function requireStopped(cluster: ClusterState, { node, state }: ObservedNode): v
   // A process of kvctl's own store locks its data directory, and every machine can test that lock. Containers and databases take none.
   const takesLock = cluster.target === 'local' && !traitsOf(cluster.spec.store).hasGateway;
   if (takesLock && node.data_dir !== null) {
-    const holder = holderOf(node.data_dir);
+    const holder = findDataHolder(node.data_dir);
     if (holder !== null) throw mayStillRunError(cluster, node, holder);
   } else if (wasStartedElsewhere) {
     throw mayStillRunError(cluster, node, null);

@@ -5,13 +5,13 @@ import { type Cluster, reach } from './cluster-ref.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
 /** What one node has of the key. */
-export type Copy = { readonly node: string } & (
+export type KeyCopy = { readonly node: string } & (
   | { readonly status: 'found'; readonly response: ReadResponse }
   | { readonly status: 'down' | 'paused' }
   | { readonly status: 'missing' | 'unreachable' | 'failed'; readonly error: KvctlError }
 );
 
-export function freshnessOf(copy: Copy): ReadFreshness {
+export function freshnessOf(copy: KeyCopy): ReadFreshness {
   if (copy.status === 'found') return copy.response;
   return copy.status === 'missing' ? copy.error.detail : {};
 }
@@ -19,12 +19,12 @@ export function freshnessOf(copy: Copy): ReadFreshness {
 type ReadAt = (url: string) => Promise<ReadResponse>;
 
 /** Returns one copy per id, in the order of the cluster. `timeoutMs` limits the check of a remote node's identity. */
-export async function readCopies(cluster: Cluster, ids: readonly string[], timeoutMs: number, read: ReadAt): Promise<Copy[]> {
+export async function readCopies(cluster: Cluster, ids: readonly string[], timeoutMs: number, read: ReadAt): Promise<KeyCopy[]> {
   const nodes = await inspectNodes(cluster);
   return Promise.all(nodes.filter(({ id }) => ids.includes(id)).map((node) => readCopy(cluster, node, timeoutMs, read)));
 }
 
-async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, timeoutMs: number, read: ReadAt): Promise<Copy> {
+async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedNode, timeoutMs: number, read: ReadAt): Promise<KeyCopy> {
   if (process === 'stopped') return { node, status: 'down' };
   if (process === 'paused') return { node, status: 'paused' };
   try {

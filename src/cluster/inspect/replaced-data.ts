@@ -13,7 +13,7 @@ import type { Cluster } from './cluster-ref.ts';
 /** The name of an empty file that is created in a copy once a command has warned of that copy. */
 const REPORTED = '.reported';
 
-export interface Copy {
+export interface DataCopy {
   readonly node: string;
   readonly directory: string;
   /** Null if the files cannot be read. */
@@ -26,12 +26,12 @@ export function copyDirectories(cluster: Cluster, node: string): string[] {
   return listCopies(join(clusterPaths(cluster.name).dataRoot, node));
 }
 
-export function findCopies(cluster: Cluster): Promise<Copy[]> {
+export function findCopies(cluster: Cluster): Promise<DataCopy[]> {
   const copies = cluster.nodes.flatMap(({ id: node }) => copyDirectories(cluster, node).map((directory) => ({ node, directory })));
   return Promise.all(copies.map(async (copy) => ({ ...copy, bytes: await bytesIn(copy.directory).catch(() => null) })));
 }
 
-export function formatCopies(copies: readonly Copy[]): string[] {
+export function formatCopies(copies: readonly DataCopy[]): string[] {
   if (copies.length === 0) return [];
   const size = (bytes: number): string => (bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`);
   return [

@@ -15,7 +15,7 @@ import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-m
 import { KvClient } from '../../store/client/kv-client.ts';
 import { writesBetween } from '../../store/core/progress.ts';
 import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
-import type { Failure } from '../drivers/log-files.ts';
+import type { NodeFailure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';
 import { omitUndefined, trueOrAbsent } from '../model/omit-undefined.ts';
@@ -36,7 +36,7 @@ import {
   type ReportedLeader,
   reportedLeaderOf,
 } from './leader-rules.ts';
-import { failuresOf, type InspectedNode, inspectNodes, refusalsOf } from './node-reports.ts';
+import { fetchFailures, type InspectedNode, inspectNodes, readStartFailures } from './node-reports.ts';
 import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
@@ -143,7 +143,7 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_TIMEOUT_MS });
-  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running, isBrief), refusalsOf(inspected)]);
+  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running, isBrief), readStartFailures(inspected)]);
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
@@ -293,12 +293,12 @@ async function completeReport(client: KvClient, node: InspectedNode, status: Nod
   if (status.cut_from !== undefined) return { status, failure: toFailure(status.failure, status.damage), cutFrom: status.cut_from };
   // Databases get no health check, because the state of their process already shows a failure.
   const checked = traitsOf(status.store).hasGateway ? [] : [node];
-  const [failures, cutFrom] = await Promise.all([failuresOf(client, checked), client.network(node.url).then(cutsIn, () => null)]);
+  const [failures, cutFrom] = await Promise.all([fetchFailures(client, checked), client.network(node.url).then(cutsIn, () => null)]);
   return { status, failure: toFailure(failures.get(node.id), status.damage), cutFrom };
 }
 
 /** @param damage undefined for a node of an older kvctl */
-function toFailure(message: string | null | undefined, damage: NodeStatus['damage']): Failure | null {
+function toFailure(message: string | null | undefined, damage: NodeStatus['damage']): NodeFailure | null {
   if (message === null || message === undefined) return null;
   return { message, damage: damage === undefined ? damageInOldMessage(message) : damage };
 }
@@ -307,7 +307,7 @@ function toFailure(message: string | null | undefined, damage: NodeStatus['damag
 export async function crashedNodes(state: ClusterState, observed: readonly ObservedNode[]): Promise<string[]> {
   if (traitsOf(state.spec.store).hasGateway) return [];
   const running = observed.filter((item) => item.state === 'running').map(({ node }) => node);
-  const failures = await failuresOf(new KvClient({ timeoutMs: SLOW_TIMEOUT_MS }), running);
+  const failures = await fetchFailures(new KvClient({ timeoutMs: SLOW_TIMEOUT_MS }), running);
   return [...failures.keys()];
 }
 
@@ -386,7 +386,7 @@ function failoverStatus(
 /** What a node says of itself. What it did not report is null. */
 interface NodeReport {
   readonly status: NodeStatus | null;
-  readonly failure: Failure | null;
+  readonly failure: NodeFailure | null;
   readonly cutFrom: readonly string[] | null;
 }
 
@@ -453,7 +453,7 @@ function whyWaitingWithoutAdvice({ status, failure }: NodeReport): string | unde
   return status.waiting_finding ?? findingInOldMessage(status.waiting_for);
 }
 
-function nodeState(state: ProcessState, status: NodeStatus | null, failure: Failure | null): NodeRow['state'] {
+function nodeState(state: ProcessState, status: NodeStatus | null, failure: NodeFailure | null): NodeRow['state'] {
   if (state !== 'running') return state;
   if (status === null) return 'unreachable';
   return failure === null ? state : 'failed';

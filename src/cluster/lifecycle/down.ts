@@ -13,7 +13,7 @@ import { driverOf } from '../drivers/select-driver.ts';
 import { isLink, linkedPaths } from '../inspect/data-files.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { type ClusterState, nodeIdsOf, withoutProcesses } from '../state/cluster-state.ts';
-import { holderOf, withLock } from '../state/lock.ts';
+import { findDataHolder, withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, requirePrivateHome } from '../state/paths.ts';
 import { readCopy, readState, writeState } from '../state/state-file.ts';
 import type { LifecycleOptions } from './options.ts';
@@ -99,7 +99,7 @@ function recordStop(state: ClusterState, paths: ClusterPaths): void {
  */
 function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): Pick<DownOutcome, 'isPurged' | 'leftPaths'> {
   for (const id of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
-    const holder = holderOf(join(dataRoot, id));
+    const holder = findDataHolder(join(dataRoot, id));
     if (holder === null) continue;
     throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
   }

@@ -1,6 +1,6 @@
 /** The options that `up`, `down` and `restart` share. */
 
-import type { DriverOptions, StartOptions } from '../drivers/driver.ts';
+import type { DriverOptions, NodeStartOptions } from '../drivers/driver.ts';
 import type { PortOptions } from '../drivers/ports.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
@@ -9,7 +9,7 @@ export interface LifecycleOptions extends DriverOptions {
   readonly home?: string | undefined;
 }
 
-export interface LaunchOptions extends LifecycleOptions, Pick<StartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
+export interface LaunchOptions extends LifecycleOptions, Pick<NodeStartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {
   /** How long the nodes may take to become ready once they are started, in ms. By default, 30 s from the last progress of a catch-up. */
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */

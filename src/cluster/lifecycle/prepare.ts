@@ -16,7 +16,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
-import { notedLeaderOf } from '../inspect/cluster-ref.ts';
+import { recordedLeaderOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
@@ -69,7 +69,7 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
   const hardStates = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
   const [newest] = hardStates.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
   const { leader: runningLeader } = await findLeader(state);
-  const leader = runningLeader?.node ?? newest?.promisedTo ?? notedLeaderOf(state);
+  const leader = runningLeader?.node ?? newest?.promisedTo ?? recordedLeaderOf(state);
   return { ...plan, nodes: plan.nodes.map((node) => ({ ...node, role: node.id === leader ? 'leader' : 'follower' })) };
 }
 

@@ -22,7 +22,7 @@ import { planCluster } from '../spec/node-plan.ts';
 import { parseSpec } from '../spec/spec.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { inodeOf } from '../state/location.ts';
-import { holderOf, withLock } from '../state/lock.ts';
+import { findDataHolder, withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, suggestMoveAside } from '../state/paths.ts';
 import { isStateLost, readState, writeState } from '../state/state-file.ts';
 import { stoppedNodes } from './prepare.ts';
@@ -76,7 +76,7 @@ function isSpareOutdated(paths: ClusterPaths): boolean {
   if (existsSync(paths.stateFile)) return false;
   const nodes = readState(paths)?.nodes ?? [];
   return nodes.some(({ id, pid }) => {
-    const holder = holderOf(join(paths.dataRoot, id));
+    const holder = findDataHolder(join(paths.dataRoot, id));
     return holder !== null && holder !== pid;
   });
 }
@@ -95,7 +95,7 @@ async function storedMembers(paths: ClusterPaths): Promise<readonly NodeAddress[
 
 /** Stops the process that has the data open, if it answers at the node's address on this machine. */
 async function stopHolder(dataDir: string, { id, url }: NodeAddress): Promise<void> {
-  const holder = holderOf(dataDir);
+  const holder = findDataHolder(dataDir);
   if (holder === null) return;
   const answer = await new KvClient({}).status(url).catch(() => null);
   const found = answer?.node === id && answer.pid === holder ? findProcess(holder) : null;

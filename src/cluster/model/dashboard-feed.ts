@@ -13,7 +13,7 @@ import { type Distribution, formatDistribution, parseDistribution, quantileOf } 
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
-import type { ClusterLine, DashboardLine, MarkLine, RefusedWrite, ShownCluster, ShownNode, ShownWrite } from './dashboard-protocol.ts';
+import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
 import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 import { toWriteTrace } from './write-trace.ts';
@@ -32,7 +32,7 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
 }
 
 /** What the leader says of itself and its followers. */
-export interface LeaderSnapshot
+export interface LeaderReport
   extends Pick<NodeStatus, 'node' | 'epoch' | 'forced_epoch' | 'head' | 'write_quorum' | 'k_min' | 'is_unreplicated'> {
   /** When the leader responded. If it is slow, several snapshots contain the same response. */
   readonly answeredMs: Ms;
@@ -55,7 +55,7 @@ export interface ClusterSnapshot
     | 'hasForcedQuorum'
   > {
   /** The node that takes writes; null if none does. */
-  readonly leader: LeaderSnapshot | null;
+  readonly leader: LeaderReport | null;
   /** What the other nodes report about the last leader. */
   readonly reported?: Pick<ShownCluster, 'lastLeader' | 'epoch' | 'quorum'> | undefined;
   /** The network of the leader, or of the last one that was seen; null before the first. */
@@ -84,7 +84,7 @@ interface KeptWrite {
 export class DashboardFeed {
   #clusters: ClusterLine[] = [];
   #marks: MarkLine[] = [];
-  #refused: RefusedWrite[] = [];
+  #refused: ShownRefusal[] = [];
   /** By version, the oldest first. */
   readonly #writes = new Map<string, KeptWrite>();
   /** The version of the newest write that was seen. */
@@ -121,7 +121,7 @@ export class DashboardFeed {
   }
 
   /** Returns what to ask the leader's trace for: every write that is new or may still change, but not more of them than are shown. */
-  traceQuery({ head }: Pick<LeaderSnapshot, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
+  traceQuery({ head }: Pick<LeaderReport, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
     const { stride = 1, nodes = [] } = this.#last?.cluster ?? {};
     const { epoch, seq: headSeq } = versionOf(head);
     const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
@@ -180,7 +180,7 @@ export class DashboardFeed {
   }
 
   /** Records writes of the dashboard that no leader accepted, up to `SHOWN_PER_SECOND`. */
-  recordRefused(refused: readonly RefusedWrite[], atMs: Ms): DashboardLine[] {
+  recordRefused(refused: readonly ShownRefusal[], atMs: Ms): DashboardLine[] {
     const since = atMs - 1_000;
     const room = SHOWN_PER_SECOND - this.#refused.filter((write) => write.atMs + write.endedMs > since).length;
     const shown = refused.slice(0, Math.max(0, room));
@@ -318,7 +318,7 @@ function withCuts(nodes: readonly ShownNode[], snapshot: ClusterSnapshot): Shown
 }
 
 /** If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. */
-function isCutFromAll(leader: LeaderSnapshot | null, network: ClusterSnapshot['network']): boolean {
+function isCutFromAll(leader: LeaderReport | null, network: ClusterSnapshot['network']): boolean {
   if (leader === null || network === null) return false;
   const links = Object.entries(network.nodes).filter(([id]) => id !== leader.node);
   return links.length > 1 && links.every(([, link]) => link.is_partitioned);
@@ -328,7 +328,7 @@ function isCutFromAll(leader: LeaderSnapshot | null, network: ClusterSnapshot['n
 function signalsOf(
   { process, isDisconnected, isAnswering }: NodeSnapshot,
   link: NetworkResponse['nodes'][string] | undefined,
-  replica: LeaderSnapshot['replicas'][number] | undefined,
+  replica: LeaderReport['replicas'][number] | undefined,
 ): NodeSignals {
   const isCut = isDisconnected || link?.is_partitioned === true || (link?.one_way ?? null) !== null;
   return {

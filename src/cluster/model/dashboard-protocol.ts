@@ -103,7 +103,7 @@ export interface WritesLine {
   readonly atMs: Ms;
   readonly writes: readonly ShownWrite[];
   /** Writes of the dashboard itself that no leader took, and which therefore have no version. */
-  readonly refused: readonly RefusedWrite[];
+  readonly refused: readonly ShownRefusal[];
 }
 
 /** It extends `WriteTrace`, so that the functions of src/bench/analysis accept it. */
@@ -118,7 +118,7 @@ export interface ShownWrite extends WriteTrace {
   readonly lostMs?: Ms;
 }
 
-export interface RefusedWrite {
+export interface ShownRefusal {
   /** When it was sent. */
   readonly atMs: Ms;
   /** Time until it was refused, or given up. */

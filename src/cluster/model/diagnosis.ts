@@ -58,7 +58,7 @@ export function conditionOf({ process, isCut, isConnecting, isAnswering, isStrea
 }
 
 /** The result of a dry run of promoting a node. */
-export type Candidacy =
+export type NodeCandidacy =
   /** It could lead, and no acknowledged write would be lost. */
   | { readonly kind: 'safe' }
   /** It could lead without force, but a setting of a database's replica may have changed its data. */
@@ -72,7 +72,7 @@ export interface SeenNode {
   readonly id: string;
   readonly condition: NodeCondition;
   /** Null while there is a leader, and if the node has not reported it yet. */
-  readonly candidacy: Candidacy | null;
+  readonly candidacy: NodeCandidacy | null;
   /** True for a node that lost its data and has not been refilled by a leader. It cannot store a write yet, and counts for no majority. */
   readonly isBlank?: boolean;
   /** True for a node that lost the end of its log. It counts for no majority, but can be forced to lead. */
@@ -567,7 +567,7 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
 function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
-  const select = (kind: Candidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
+  const select = (kind: NodeCandidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('doubtful') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: [next.id], isForced: next.candidacy?.kind === 'unsafe' }];
   const filled = cluster.nodes.filter(({ isEmpty }) => !isEmpty);

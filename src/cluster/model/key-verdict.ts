@@ -38,7 +38,7 @@ export interface KeyReadings {
 }
 
 /** What holds for all keys of one follower. */
-export interface Circumstances {
+export interface FollowerContext {
   /** The leader's epoch and newest version in the first reading. */
   readonly checkpoint: { readonly epoch: number; readonly head: DumpedVersion };
   /**
@@ -76,7 +76,7 @@ export type KeyVerdict =
   /** Wrong, unless a native client (such as psql) changed or removed the row, and it was written again between the readings. */
   | 'wrong unless restored';
 
-export function judgeKey(readings: KeyReadings, circumstances: Circumstances): KeyVerdict {
+export function judgeKey(readings: KeyReadings, circumstances: FollowerContext): KeyVerdict {
   const { first, second } = readings;
   if (isSameRow(first.follower, first.leader)) return 'verified';
   if (contradictsWatermark(first, circumstances)) return 'wrong';
@@ -86,7 +86,7 @@ export function judgeKey(readings: KeyReadings, circumstances: Circumstances): K
 }
 
 /** Judges a key that differed in the first reading, by the row that the follower has in the second. */
-function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }, circumstances: Circumstances): KeyVerdict {
+function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }, circumstances: FollowerContext): KeyVerdict {
   const { first, second, wasWrittenInPlace, wasAbsent } = readings;
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
@@ -116,7 +116,7 @@ export function isSuspect({ leader, follower }: RowPair, head: DumpedVersion, ke
 }
 
 /** In kvctl's store, one reading can prove a fault, because a version has only one value and a watermark is a promise. */
-function contradictsWatermark({ leader, follower }: RowPair, circumstances: Circumstances): boolean {
+function contradictsWatermark({ leader, follower }: RowPair, circumstances: FollowerContext): boolean {
   const { watermark, checkpoint } = circumstances;
   if (watermark === null) return false;
   const order = compareRowVersions(follower, leader);
@@ -127,19 +127,23 @@ function contradictsWatermark({ leader, follower }: RowPair, circumstances: Circ
 }
 
 /** Returns true if a write during the comparison explains why the rows of the first reading differ. */
-function isWrittenSinceStart({ leader, follower }: RowPair, circumstances: Circumstances): boolean {
+function isWrittenSinceStart({ leader, follower }: RowPair, circumstances: FollowerContext): boolean {
   const { acknowledgedStart: start } = circumstances;
   return isWrittenSinceCheckpoint(follower, circumstances) || (leader !== undefined && start !== null && isNewer(leader.version, start));
 }
 
 /** Returns true if the leader gave out the version of this row during the comparison. */
-function isWrittenSinceCheckpoint(row: ComparedRow | undefined, { checkpoint, lastHead }: Circumstances): boolean {
+function isWrittenSinceCheckpoint(row: ComparedRow | undefined, { checkpoint, lastHead }: FollowerContext): boolean {
   if (row === undefined || row.version.epoch !== lastHead.epoch) return false;
   return isNewer(row.version, checkpoint.head) && !isNewer(row.version, lastHead);
 }
 
 /** Returns true if the leader's row has got a new version, and none of kvctl's writes can have removed it meanwhile. */
-function isRewrittenByKvctl(before: ComparedRow | undefined, after: ComparedRow | undefined, { keepsTombstones }: Circumstances): boolean {
+function isRewrittenByKvctl(
+  before: ComparedRow | undefined,
+  after: ComparedRow | undefined,
+  { keepsTombstones }: FollowerContext,
+): boolean {
   return keepsTombstones && before !== undefined && compareRowVersions(before, after) < 0;
 }
 

@@ -17,25 +17,25 @@ import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { findLeaderAmong, type Leadership, waitForOpenLeader } from '../inspect/leader-rules.ts';
+import { findLeaderAmong, type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isSuspect, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { hasCaughtUp } from '../model/replica-diff.ts';
 import {
+  type ComparedNodes,
   type FirstReader,
   type FirstReading,
   type FollowerReading,
   type FollowerRows,
   isParityRow,
-  type Replicas,
   readRowsIfFew,
   rowForReadFailure,
 } from './first-reading.ts';
-import { hasAcknowledged, type Judgement, judgeReadings } from './judge-readings.ts';
-import { LOG_GRACE_MS, type LogParityRow, orAppliedEarlier, waitForLog, withLog } from './log-parity.ts';
+import { hasAcknowledged, judgeReadings, type ParityJudgement } from './judge-readings.ts';
+import { addLogStates, LOG_GRACE_MS, type LogParityRow, orAppliedEarlier, waitForLog } from './log-parity.ts';
 import { readAgain, watchInPlaceWrites } from './second-reading.ts';
 
-export interface ComparedCluster extends Replicas {
+export interface ComparedCluster extends ComparedNodes {
   /** True if followers may be unreachable from here although they run. The leader then reports on them. */
   readonly isRemote?: boolean | undefined;
 }
@@ -61,7 +61,7 @@ export interface Parity {
   readonly settleMs: Ms | null;
 }
 
-export interface ParityAtVersion extends Parity, Omit<Judgement, 'rows'> {
+export interface ParityAtVersion extends Parity, Omit<ParityJudgement, 'rows'> {
   /** The leader's newest version when the comparison began. */
   readonly version: string;
   /** True if the log of a database has grown since: by the writes of native clients, or by records of the database itself. */
@@ -207,7 +207,7 @@ class ParityCheck {
     const { version } = start;
     const isRemote = this.#cluster.isRemote === true;
     const judgement = judgeReadings({ startVersion: version, first, reached, second, inPlaceWrites, last, isRemote });
-    const rows = withLog(judgement.rows, waitsForAll ? await orAppliedEarlier(logs, start.logs) : null);
+    const rows = addLogStates(judgement.rows, waitsForAll ? await orAppliedEarlier(logs, start.logs) : null);
     const comparedAtMs = unproven.size === 0 ? firstReadAtMs : secondReadAtMs;
     return {
       ...judgement,
@@ -329,7 +329,7 @@ class ParityCheck {
     if (leader !== null && leader.epoch > epoch) throw noLeaderError(node, 'no longer leads');
   }
 
-  #findLeader(): Promise<Leadership> {
+  #findLeader(): Promise<LeaderSearch> {
     const { leader, followers, isRemote } = this.#cluster;
     const { gone, signal } = this.#query;
     const nodes = [leader, ...followers].filter(({ id }) => !gone?.has(id));

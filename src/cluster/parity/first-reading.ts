@@ -14,15 +14,15 @@ import { haveSameContent, RowPairing, sameRow, unknownRow, unreachableRow } from
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { Lockstep } from './lockstep-reader.ts';
 
-export interface Replica extends NodeAddress {
+export interface ComparedNode extends NodeAddress {
   /** True if its process was seen to run. It is then not paused, and gets the whole timeout of a request. */
   readonly isRunning?: boolean;
 }
 
-export interface Replicas {
+export interface ComparedNodes {
   readonly client: KvClient;
-  readonly leader: Replica;
-  readonly followers: readonly Replica[];
+  readonly leader: ComparedNode;
+  readonly followers: readonly ComparedNode[];
   /** Called while the leader's rows are read, with the number of values so far and in all. */
   readonly onRows?: ((read: number, total: number) => void) | undefined;
 }
@@ -42,7 +42,7 @@ export interface FirstReading {
 }
 
 /** Throws if the leader cannot be read. */
-export type FirstReader = (replicas: Replicas) => Promise<FirstReading>;
+export type FirstReader = (replicas: ComparedNodes) => Promise<FirstReading>;
 
 /** An experiment reads all rows up to this number of keys, because its result should prove that replication worked. */
 const FEW_KEYS = 10_000;
@@ -54,11 +54,11 @@ const FEW_KEYS = 10_000;
 const HEALTH_TIMEOUT_MS = 3_000;
 
 /** Reads the rows of only those followers whose digest proves nothing. */
-export async function readDigestsFirst(replicas: Replicas): Promise<FirstReading> {
+export async function readDigestsFirst(replicas: ComparedNodes): Promise<FirstReading> {
   const { client, leader, followers } = replicas;
   const leaderHeader = client.dumpHeader(leader.url);
   const rows = new Map<string, FollowerReading>();
-  const compare = async (follower: Replica): Promise<void> => {
+  const compare = async (follower: ComparedNode): Promise<void> => {
     const read = await readFollower(follower, leaderHeader, () => client.dumpHeader(follower.url));
     const header = await leaderHeader;
     if (isParityRow(read)) rows.set(follower.id, read);
@@ -72,12 +72,12 @@ export async function readDigestsFirst(replicas: Replicas): Promise<FirstReading
   return { checkpoint: byRows?.checkpoint ?? header, followers: readings };
 }
 
-export async function readAllRows(replicas: Replicas): Promise<FirstReading> {
+export async function readAllRows(replicas: ComparedNodes): Promise<FirstReading> {
   const dump = await replicas.client.openDump(replicas.leader.url);
   return pairDumps(dump, replicas);
 }
 
-export async function readRowsIfFew(replicas: Replicas): Promise<FirstReading> {
+export async function readRowsIfFew(replicas: ComparedNodes): Promise<FirstReading> {
   const dump = await replicas.client.openDump(replicas.leader.url);
   if (dump.count <= FEW_KEYS) return pairDumps(dump, replicas);
   dump.end();
@@ -85,7 +85,7 @@ export async function readRowsIfFew(replicas: Replicas): Promise<FirstReading> {
 }
 
 /** Reads all dumps at the same pace, so that few unpaired rows are in memory. Ends the leader's dump, too. */
-async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }: Replicas): Promise<FirstReading> {
+async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }: ComparedNodes): Promise<FirstReading> {
   const dumps = [leaderDump];
   let isOver = false;
   const openDump = async ({ url }: NodeAddress): Promise<ReceivedDump> => {
@@ -106,7 +106,7 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
     }
     onRows?.(values, leaderDump.count);
   });
-  const pair = async ([follower, pairing]: [Replica, RowPairing]): Promise<FollowerReading> => {
+  const pair = async ([follower, pairing]: [ComparedNode, RowPairing]): Promise<FollowerReading> => {
     try {
       const dump = await readFollower(follower, leaderDump, () => openDump(follower));
       if (isParityRow(dump)) return dump;
@@ -133,7 +133,7 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
 
 /** Returns what `read` finds, or the row of a follower that is not a replica of this leader or cannot be read. */
 async function readFollower<Read extends DumpHeader>(
-  follower: Replica,
+  follower: ComparedNode,
   leader: DumpHeader | Promise<DumpHeader>,
   read: () => Promise<Read>,
 ): Promise<Read | ParityRow> {

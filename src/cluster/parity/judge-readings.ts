@@ -4,13 +4,13 @@
  */
 import { traitsOf } from '../../databases/traits.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
-import { type Circumstances, isNewer, isSameRow, judgeKey, versionOf } from '../model/key-verdict.ts';
+import { type FollowerContext, isNewer, isSameRow, judgeKey, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { type JudgedKey, judgedRow, unreadRow } from '../model/replica-diff.ts';
 import { type FirstReading, type FollowerRows, isParityRow } from './first-reading.ts';
 import type { InPlaceWrites, PickedRows, SecondReading } from './second-reading.ts';
 
-export interface Readings {
+export interface ParityReadings {
   /** The leader's newest version when the comparison began. */
   readonly startVersion: string;
   readonly first: FirstReading;
@@ -23,7 +23,7 @@ export interface Readings {
   readonly isRemote: boolean;
 }
 
-export interface Judgement {
+export interface ParityJudgement {
   readonly rows: readonly ParityRow[];
   /** True if the leader has shown a write since the comparison began. */
   readonly hasNewerWrites: boolean;
@@ -31,7 +31,7 @@ export interface Judgement {
   readonly mayBeRestored: boolean;
 }
 
-export function judgeReadings(readings: Readings): Judgement {
+export function judgeReadings(readings: ParityReadings): ParityJudgement {
   const { first, second, inPlaceWrites } = readings;
   let hasNewerWrites = false;
   let mayBeRestored = false;
@@ -50,13 +50,13 @@ export function judgeReadings(readings: Readings): Judgement {
   return { rows, hasNewerWrites, mayBeRestored };
 }
 
-function judgeFollower({ node, watermark, differences }: FollowerRows, readings: Readings): JudgedKey[] {
+function judgeFollower({ node, watermark, differences }: FollowerRows, readings: ParityReadings): JudgedKey[] {
   const { startVersion, first, reached, second, inPlaceWrites, last } = readings;
   const { hasGateway, keepsTombstones, locksRows } = traitsOf(last.store);
   const head = versionOf(first.checkpoint.head);
   const secondRows = second.followers.get(node);
   const hasAcknowledgedStart = last.replicas.some((replica) => replica.node === node && hasAcknowledged(replica, startVersion));
-  const circumstances: Circumstances = {
+  const circumstances: FollowerContext = {
     checkpoint: { epoch: first.checkpoint.epoch, head },
     acknowledgedStart: hasAcknowledgedStart ? versionOf(startVersion) : null,
     lastHead: versionOf(last.head),
@@ -80,7 +80,7 @@ function isComplete(dump: PickedRows | undefined): boolean {
 }
 
 /** A follower that only kvctl cannot reach is judged by what it has acknowledged to the leader. */
-function judgeIfUnreached(row: ParityRow, { startVersion, last, isRemote }: Readings): ParityRow {
+function judgeIfUnreached(row: ParityRow, { startVersion, last, isRemote }: ParityReadings): ParityRow {
   const replica = last.replicas.find(({ node }) => node === row.node);
   if (!isRemote || row.status !== 'unreachable' || !replica?.is_up) return row;
   return unreadRow(row.node, row.url, hasAcknowledged(replica, startVersion));

@@ -57,7 +57,7 @@ export async function orAppliedEarlier(
 }
 
 /** Adds the state of each follower's log to its row. A follower whose keys match is in sync only if it has also applied the log. */
-export function withLog(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
+export function addLogStates(rows: readonly ParityRow[], logs: readonly FollowerLog[] | null): LogParityRow[] {
   return rows.map((row) => {
     const log = logs?.find(({ node }) => node === row.node);
     return log === undefined ? row : { ...row, ...combinedStatus(row, log), log: log.state, log_error: log.error };

@@ -5,7 +5,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { ComparedRow, KeyReadings } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
-import { type FollowerRows, type Replicas, rowForReadFailure } from './first-reading.ts';
+import { type ComparedNodes, type FollowerRows, rowForReadFailure } from './first-reading.ts';
 
 export interface PickedRows {
   readonly watermark: string;
@@ -23,7 +23,7 @@ export interface SecondReading {
 const MAX_REQUEST_BYTES = 50_000;
 
 /** Throws if the leader cannot be read. */
-export async function readAgain({ client, leader }: Replicas, followers: readonly FollowerRows[]): Promise<SecondReading> {
+export async function readAgain({ client, leader }: ComparedNodes, followers: readonly FollowerRows[]): Promise<SecondReading> {
   const read = new Map<string, PickedRows>();
   const failures = new Map<string, ParityRow>();
   const readFollower = async (follower: FollowerRows): Promise<void> => {
@@ -70,7 +70,7 @@ const NO_ROW = '';
  * function ends the watch.
  */
 export async function watchInPlaceWrites(
-  replicas: Replicas,
+  replicas: ComparedNodes,
   store: NodeStatus['store'],
   followers: readonly FollowerRows[],
 ): Promise<() => Promise<InPlaceWrites>> {
@@ -91,7 +91,7 @@ export async function watchInPlaceWrites(
 }
 
 /** Returns no stamps for MariaDB, and for the gateway of an earlier version. */
-async function readStamps({ client, leader }: Replicas, keys: Iterable<string>): Promise<ReadonlyMap<string, string | undefined>> {
+async function readStamps({ client, leader }: ComparedNodes, keys: Iterable<string>): Promise<ReadonlyMap<string, string | undefined>> {
   const stamps = new Map<string, string | undefined>();
   try {
     for (const batch of batchesOf(keys)) {

@@ -39,7 +39,7 @@ export interface ReplicaEnvironment {
 }
 
 /** A link without delay or loss. */
-export const PROMPT: LinkSetting = { delay: { kind: 'constant', value: 0 }, loss: 0, cut: null };
+export const INSTANT_LINK: LinkSetting = { delay: { kind: 'constant', value: 0 }, loss: 0, cut: null };
 
 /** One start of a node. */
 interface NodeStart {
@@ -59,7 +59,7 @@ export function newReplica(
   { incarnation, hard, store, markedChanges = 0 }: OnDisk,
   { id: nodeId, life, rows, environment = { quorum, members: nodes } }: NodeStart,
 ): Replica {
-  const network = new Map(nodes.map(({ id }, index) => [id, { ...PROMPT, delay: delays[index] as Distribution }] as const));
+  const network = new Map(nodes.map(({ id }, index) => [id, { ...INSTANT_LINK, delay: delays[index] as Distribution }] as const));
   const config = {
     nodeId,
     incarnation,
@@ -68,7 +68,7 @@ export function newReplica(
     newLineage: `lineage-${nodeId}-${life}`,
     seed,
     network,
-    defaultLink: PROMPT,
+    defaultLink: INSTANT_LINK,
     start: seed + life,
     limits,
     failoverMs,

@@ -36,7 +36,7 @@ interface Track {
   done: number;
 }
 
-export class Session {
+export class PlaygroundSession {
   readonly settings: Simulation;
   /** Called before each action on the present cluster, so that the page can read what the action will destroy, as a kill does. */
   onAction: () => void = () => undefined;

@@ -16,7 +16,7 @@ import type { HardState, Member } from '../../store/core/record.ts';
 import type { Replica } from '../../store/core/replica.ts';
 import type { Hash } from '../../store/node/store/digest.ts';
 import { MemoryStore } from '../../store/node/store/memory.ts';
-import { newReplica, PROMPT, type ReplicaEnvironment } from './new-replica.ts';
+import { INSTANT_LINK, newReplica, type ReplicaEnvironment } from './new-replica.ts';
 
 export interface CoreClusterOptions {
   readonly followers: number;
@@ -82,7 +82,7 @@ interface VirtualCall {
 }
 
 /** A request on its way to a node, or the response on its way back. */
-export interface Message {
+export interface VirtualMessage {
   readonly id: number;
   readonly from: NodeId;
   readonly to: NodeId;
@@ -91,14 +91,14 @@ export interface Message {
 }
 
 /** Called with everything that a node does. `message` is the one that a `send` or `respond` put into the pool, or null if there is none. */
-export type Watcher = (node: CoreNode, effect: Effect, message: Message | null) => void;
+export type Watcher = (node: CoreNode, effect: Effect, message: VirtualMessage | null) => void;
 
 export class CoreCluster {
   now: Ms = 0;
   readonly nodes: readonly CoreNode[];
   readonly options: CoreClusterOptions;
   /** The messages under way, oldest first. */
-  pool: Message[] = [];
+  pool: VirtualMessage[] = [];
   readonly watchers: Watcher[] = [];
   readonly members: readonly Member[];
   readonly limits: LeaderLimits;
@@ -180,7 +180,7 @@ export class CoreCluster {
     if (paused !== null) this.drive(node, ...paused);
   }
 
-  deliver(message: Message): void {
+  deliver(message: VirtualMessage): void {
     this.removeFromPool(message);
     const { call, body } = message;
     const to = this.node(message.to);
@@ -196,7 +196,7 @@ export class CoreCluster {
   }
 
   /** Times out the call at its sender. The message stays in the pool, and may still be delivered. */
-  timeOut(message: Message): void {
+  timeOut(message: VirtualMessage): void {
     this.#finishCall(message.call, { t: 'failed', request: message.call.request, reason: 'timed out' });
   }
 
@@ -229,7 +229,7 @@ export class CoreCluster {
   }
 
   /** Removes a message from the pool without delivering it. */
-  removeFromPool(message: Message): void {
+  removeFromPool(message: VirtualMessage): void {
     const at = this.pool.indexOf(message);
     assert(at !== -1, `message #${message.id} is in the pool`);
     this.pool.splice(at, 1);
@@ -258,7 +258,7 @@ export class CoreCluster {
   }
 
   /** Returns the message that the effect put into the pool, or the input for a call that failed at once; else null. */
-  #execute(node: CoreNode, effect: Effect): Message | Input | null {
+  #execute(node: CoreNode, effect: Effect): VirtualMessage | Input | null {
     switch (effect.t) {
       case 'persist':
       case 'saveHard':
@@ -310,7 +310,7 @@ export class CoreCluster {
   #newReplica(node: Pick<CoreNode, 'id' | 'life' | 'store' | 'hard' | 'markedChanges'>, environment?: ReplicaEnvironment): Replica {
     const { id, life, store, hard, markedChanges = 0 } = node;
     const { delays, quorum, seed, failoverMs = 0 } = this.options;
-    const nodeDelays = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? PROMPT.delay);
+    const nodeDelays = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? INSTANT_LINK.delay);
     const disk = { incarnation: hard?.incarnation ?? `${id}-life${life}`, hard, store, markedChanges };
     const settings = { quorum, seed, delays: nodeDelays, limits: this.limits, failoverMs };
     return newReplica(settings, this.members, disk, { id, life, rows: store, environment });

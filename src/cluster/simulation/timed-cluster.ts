@@ -14,10 +14,10 @@ import type { Effect, Input, NodeId, WriteFailure } from '../../store/core/messa
 import type { LinkSetting } from '../../store/core/network.ts';
 import { formatVersion, isNewer, type Version, ZERO } from '../../store/core/version.ts';
 import { namedNodes, nodesOf, type PageAction } from '../model/action.ts';
-import type { RefusedWrite } from '../model/dashboard-protocol.ts';
-import { type Candidacy, conditionOf, refinePlans, stateName } from '../model/diagnosis.ts';
+import type { ShownRefusal } from '../model/dashboard-protocol.ts';
+import { conditionOf, type NodeCandidacy, refinePlans, stateName } from '../model/diagnosis.ts';
 import { EventQueue } from './event-queue.ts';
-import { CoreCluster, type CoreClusterOptions, type CoreNode, type Message, processOf } from './stepped-cluster.ts';
+import { CoreCluster, type CoreClusterOptions, type CoreNode, processOf, type VirtualMessage } from './stepped-cluster.ts';
 
 /** What a simulated cluster begins with. */
 export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>> {
@@ -82,13 +82,13 @@ export class TimedCluster {
   readonly core: CoreCluster;
   rate: number;
   /** By node id: the result of the latest dry run of a promotion, while there is no leader. */
-  readonly candidacies = new Map<NodeId, Candidacy>();
+  readonly candidacies = new Map<NodeId, NodeCandidacy>();
   /** Acknowledged writes that the node which leads now does not have. */
   readonly lost: ClientWrite[] = [];
   /** How many entries of `lost` are from before the present leader. */
   lostBefore = 0;
   /** Writes that no leader accepted. The reader empties this list. */
-  refused: RefusedWrite[] = [];
+  refused: ShownRefusal[] = [];
   /** The result of the last action if that was a read; otherwise null. */
   reading: NodeRead | null = null;
   readonly #schedule = new EventQueue();
@@ -344,7 +344,7 @@ export class TimedCluster {
   }
 
   /** Schedules the events that follow from an effect of a node. */
-  #onEffect(node: CoreNode, effect: Effect, message: Message | null): void {
+  #onEffect(node: CoreNode, effect: Effect, message: VirtualMessage | null): void {
     const { life } = node;
     switch (effect.t) {
       case 'persist':
@@ -415,7 +415,7 @@ export class TimedCluster {
   }
 }
 
-function toCandidacy(outcome: ActionOutcome): Candidacy {
+function toCandidacy(outcome: ActionOutcome): NodeCandidacy {
   if (outcome.ok) return { kind: 'safe' };
   return { kind: outcome.error === 'not_lossless' ? 'unsafe' : 'impossible', why: outcome.message };
 }

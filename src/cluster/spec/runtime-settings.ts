@@ -12,7 +12,7 @@ import type { FaultsRequest, NetworkRequest, NetworkResponse } from '../../store
 import type { Action, NetworkChange } from '../model/action.ts';
 
 /** Messages to a node are delayed, and lost with the probability `loss`. */
-export interface Link {
+export interface LinkConditions {
   readonly delay: Distribution;
   readonly loss: number;
 }
@@ -24,7 +24,7 @@ export interface EncodedLink {
 }
 
 /** Changes of the links to nodes, by their ids. `*` stands for all nodes. */
-type LinkUpdates = ReadonlyMap<string, Partial<Link>>;
+type LinkUpdates = ReadonlyMap<string, Partial<LinkConditions>>;
 
 /** The same, as `POST /admin/network` takes them. These may also cut links. */
 export type LinkChanges = NonNullable<NetworkRequest['nodes']>;
@@ -35,10 +35,10 @@ export interface NodeFaults {
   readonly diskDelay?: Distribution | null;
 }
 
-export interface Settings {
+export interface RuntimeSettings {
   readonly quorum: number;
   /** By node, the leader included. */
-  readonly links: ReadonlyMap<string, Link>;
+  readonly links: ReadonlyMap<string, LinkConditions>;
   /** `n2 n3`: true if messages from n2 to n3 are lost, false if that has ended. A connection that was never cut is absent. */
   readonly cut: ReadonlyMap<string, boolean>;
   /** By node, for those whose clock or disk was changed. */
@@ -46,19 +46,19 @@ export interface Settings {
 }
 
 /** Two node ids. The order says which end of a one-way link sends. */
-export type Pair = readonly [string, string];
+export type NodePair = readonly [string, string];
 
 /** What happens to the connection of a pair. one-way: messages from the first node of the pair are lost, those from the second arrive. */
 export type CutChange = 'cut' | 'one-way' | 'open';
 
 /** Returns the settings of a cluster without faults. `delays` has an entry for each node. */
-export function settingsWith(quorum: number, delays: ReadonlyMap<string, Distribution>): Settings {
+export function settingsWith(quorum: number, delays: ReadonlyMap<string, Distribution>): RuntimeSettings {
   const links = new Map([...delays].map(([id, delay]) => [id, { delay, loss: 0 }]));
   return { quorum, links, cut: new Map(), faults: new Map() };
 }
 
 /** Returns the settings after an action. `select` returns the nodes that a selector names. */
-export function applyAction(settings: Settings, action: Action, select: (selector: string) => readonly string[]): Settings {
+export function applyAction(settings: RuntimeSettings, action: Action, select: (selector: string) => readonly string[]): RuntimeSettings {
   switch (action.kind) {
     case 'quorum':
       return { ...settings, quorum: action.quorum };
@@ -95,8 +95,8 @@ export function cutChangeOf(kind: 'partition' | 'one-way' | 'heal'): CutChange {
 
 /** `loss` and the delay for all apply to the selected nodes. A delay that names a node applies to that node. Null changes nothing. */
 function linkUpdates({ delay, loss }: Pick<NetworkChange, 'delay' | 'loss'>, selected: readonly string[]): LinkUpdates {
-  const updates = new Map<string, Partial<Link>>();
-  const update = (id: string, change: Partial<Link>) => updates.set(id, { ...updates.get(id), ...change });
+  const updates = new Map<string, Partial<LinkConditions>>();
+  const update = (id: string, change: Partial<LinkConditions>) => updates.set(id, { ...updates.get(id), ...change });
   for (const id of selected) {
     if (delay?.all) update(id, { delay: delay.all });
     if (loss !== null) update(id, { loss });
@@ -113,14 +113,14 @@ export function linkChanges(change: Pick<NetworkChange, 'delay' | 'loss'>, selec
   return Object.fromEntries(changes);
 }
 
-function updateLinks<Links extends Pick<Settings, 'links'>>(settings: Links, updates: LinkUpdates): Links {
+function updateLinks<Links extends Pick<RuntimeSettings, 'links'>>(settings: Links, updates: LinkUpdates): Links {
   const links = new Map([...settings.links].map(([id, link]) => [id, { ...link, ...updates.get('*'), ...updates.get(id) }]));
   return { ...settings, links };
 }
 
 /** Returns the settings after a request to `POST /admin/network`, or with the links of its response. */
-export function withLinks<Links extends Pick<Settings, 'links'>>(settings: Links, changes: LinkChanges): Links {
-  const updates = new Map<string, Partial<Link>>();
+export function withLinks<Links extends Pick<RuntimeSettings, 'links'>>(settings: Links, changes: LinkChanges): Links {
+  const updates = new Map<string, Partial<LinkConditions>>();
   for (const [id, { delay, loss }] of Object.entries(changes)) {
     if (delay !== undefined) updates.set(id, { delay: decodeDelay(delay) });
     if (loss !== undefined) updates.set(id, { ...updates.get(id), loss });
@@ -128,11 +128,11 @@ export function withLinks<Links extends Pick<Settings, 'links'>>(settings: Links
   return updateLinks(settings, updates);
 }
 
-export function encodeLinks(links: Settings['links']): Record<string, EncodedLink> {
+export function encodeLinks(links: RuntimeSettings['links']): Record<string, EncodedLink> {
   return Object.fromEntries([...links].map(([id, { delay, loss }]) => [id, { delay: formatDistribution(delay), loss }]));
 }
 
-export function decodeLinks(links: Readonly<Record<string, EncodedLink>>): Settings['links'] {
+export function decodeLinks(links: Readonly<Record<string, EncodedLink>>): RuntimeSettings['links'] {
   return new Map(Object.entries(links).map(([id, { delay, loss }]) => [id, { delay: decodeDelay(delay), loss }]));
 }
 
@@ -144,7 +144,7 @@ function decodeDelay(text: string): Distribution {
 }
 
 /** A cut in one direction leaves the other direction as it is. */
-export function withCuts<Cuts extends Pick<Settings, 'cut'>>(settings: Cuts, change: CutChange, pairs: readonly Pair[]): Cuts {
+export function withCuts<Cuts extends Pick<RuntimeSettings, 'cut'>>(settings: Cuts, change: CutChange, pairs: readonly NodePair[]): Cuts {
   const cut = new Map(settings.cut);
   for (const [from, to] of pairs) {
     const wasReverseCut = settings.cut.get(`${to} ${from}`) ?? false;
@@ -154,7 +154,7 @@ export function withCuts<Cuts extends Pick<Settings, 'cut'>>(settings: Cuts, cha
   return { ...settings, cut };
 }
 
-function withFaults(settings: Settings, ids: readonly string[], change: NodeFaults): Settings {
+function withFaults(settings: RuntimeSettings, ids: readonly string[], change: NodeFaults): RuntimeSettings {
   const faults = new Map(settings.faults);
   for (const id of ids) faults.set(id, { ...faults.get(id), ...change });
   return { ...settings, faults };
@@ -169,12 +169,12 @@ export function encodeFaults({ clockOffsetMs, diskDelay }: NodeFaults): FaultsRe
 }
 
 /** Returns the delay and the loss of the links from this node to all others. */
-export function linksFrom({ links }: Pick<Settings, 'links'>, id: string): Record<string, EncodedLink> {
+export function linksFrom({ links }: Pick<RuntimeSettings, 'links'>, id: string): Record<string, EncodedLink> {
   return encodeLinks(new Map([...links].filter(([other]) => other !== id)));
 }
 
 /** Returns which links between this node and others are cut, and which are no longer. */
-export function cutsAt({ cut }: Pick<Settings, 'cut'>, id: string): LinkChanges {
+export function cutsAt({ cut }: Pick<RuntimeSettings, 'cut'>, id: string): LinkChanges {
   const pairs = [...cut.keys()].map((direction) => direction.split(' ')).filter((pair) => pair.includes(id));
   const others = pairs.flat().filter((other) => other !== id);
   const changes = others.map((other): [string, LinkChanges[string]] => {
@@ -195,7 +195,7 @@ export function cutsIn({ nodes }: NetworkResponse): string[] {
  * Returns the pairs of nodes of different groups: all pairs if there is no group, and for one group its pairs with
  * the rest. Throws `usage` for a node in two groups.
  */
-export function pairsOf(all: readonly string[], groups: readonly (readonly string[])[]): Pair[] {
+export function pairsOf(all: readonly string[], groups: readonly (readonly string[])[]): NodePair[] {
   const named = groups.flat();
   const twice = named.find((id, index) => named.indexOf(id) !== index);
   if (twice !== undefined) throw new KvctlError('usage', `expected each node in one group, got ${twice} in two`);
@@ -203,10 +203,10 @@ export function pairsOf(all: readonly string[], groups: readonly (readonly strin
   if (groups.length === 0) sides = all.map((id) => [id]);
   if (groups.length === 1) sides = [named, all.filter((id) => !named.includes(id))];
 
-  const pairs: Pair[] = [];
+  const pairs: NodePair[] = [];
   for (const [index, side] of sides.entries()) {
     for (const otherSide of sides.slice(index + 1)) {
-      for (const from of side) pairs.push(...otherSide.map((to): Pair => [from, to]));
+      for (const from of side) pairs.push(...otherSide.map((to): NodePair => [from, to]));
     }
   }
   return pairs;

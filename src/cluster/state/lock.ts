@@ -44,7 +44,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
 }
 
 /** Returns the pid of the process that has a node's data directory open, on whatever machine, or null if there is none. Throws `io`. */
-export function holderOf(dataDir: string): number | null {
+export function findDataHolder(dataDir: string): number | null {
   const path = join(dataDir, LOCK_FILE);
   if (!existsSync(path)) return null;
   const lock = tryLock(path);

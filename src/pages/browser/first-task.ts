@@ -1,7 +1,7 @@
 /** The simulation that a visitor of the playground finds, and the task that it offers. */
 
 import { formatAction } from '../../cluster/model/action-text.ts';
-import type { Session } from '../../cluster/simulation/session.ts';
+import type { PlaygroundSession } from '../../cluster/simulation/session.ts';
 
 /** n2 is near and the others are far, so that a low quorum is quick, and loses something. */
 export const DEFAULT_RUN = 'followers=5 quorum=3 delay=800-1600,n2=20 rate=5';
@@ -14,7 +14,7 @@ export const SHOWN_RUN = `${DEFAULT_RUN}\n500 quorum 1\n3500 kill n1\n4300 kill 
 export const SHOWN_NOTE = 'A ✓ needs only one follower now. In a moment, n1 and n2 fail, and n3 is promoted.';
 
 /** Returns what is left of the task; null if it is done, or if something else was done. */
-export function nextTask(actions: Session['actions']): string | null {
+export function nextTask(actions: PlaygroundSession['actions']): string | null {
   const done = actions.map(({ action }) => formatAction(action)).join(', ');
   if (done === 'quorum 1') return NEXT_TASK;
   return done === 'quorum 1, kill n1' ? LAST_TASK : null;

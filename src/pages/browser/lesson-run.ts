@@ -8,7 +8,7 @@
 import type { PageAction } from '../../cluster/model/action.ts';
 import { formatAction, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
-import { Session } from '../../cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { parseRun } from '../../cluster/simulation/session-text.ts';
 import type { ActionOutcome, TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import { assert } from '../../lib/assert.ts';
@@ -32,17 +32,17 @@ export interface StepResult {
 }
 
 /** Returns a cluster on which the steps before this one were done. */
-export function sessionAt({ cluster, steps }: Lesson, at: number): Session {
+export function sessionAt({ cluster, steps }: Lesson, at: number): PlaygroundSession {
   const first = parseRun(cluster);
   assert(first.ok, 'the lesson was checked when it was read');
-  const session = new Session(first.value.settings);
+  const session = new PlaygroundSession(first.value.settings);
   session.advanceTo(BEFORE_MS);
   for (const step of steps.slice(0, at)) runStep(session, step);
   return session;
 }
 
 /** Performs the actions of the step, and advances the session to the beginning of the next step. */
-export function runStep(session: Session, step: LessonStep): StepResult {
+export function runStep(session: PlaygroundSession, step: LessonStep): StepResult {
   const { cluster } = session;
   const lostBefore = cluster.lost.length;
   const responses: StepResult['responses'][number][] = [];
@@ -62,11 +62,11 @@ export function runStep(session: Session, step: LessonStep): StepResult {
 }
 
 /** Allows for an election, which begins within two timeouts, and for the writes that are under way. */
-function settlingMs({ settings, cluster }: Session): Ms {
+function settlingMs({ settings, cluster }: PlaygroundSession): Ms {
   return Math.min(SETTLING_MS.most, Math.max(SETTLING_MS.least, Math.ceil(3 * settings.failoverMs + cluster.longestDelayMs)));
 }
 
-function complete(session: Session, action: PageAction): ActionResponse {
+function complete(session: PlaygroundSession, action: PageAction): ActionResponse {
   let response: ActionResponse | null = null;
   session.act(action, (outcome) => {
     response = responseOf(session.cluster, action, outcome);

@@ -1,6 +1,6 @@
 /** Opens the lesson or the run that a link to the playground names. */
 
-import { Session } from '../../cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { parseRun, type VirtualRun } from '../../cluster/simulation/session-text.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -65,7 +65,7 @@ export class LinkOpener {
     if (this.#isEmbedded) words.push('embed=1');
     nameAddress(writeHash(words.join(' ')));
     this.#player.dispatch({ kind: 'abandoned' });
-    this.#player.goTo({ session: new Session(settings, actions), toMs: now, isStill: true });
+    this.#player.goTo({ session: new PlaygroundSession(settings, actions), toMs: now, isStill: true });
   }
 
   #unknownLesson(name: string): Result<VirtualRun> {
@@ -86,7 +86,7 @@ export class LinkOpener {
     this.#player.dispatch({ kind: 'set', change: { note: hasTask ? TASK : pastNote, hasTask } });
     const toMs = hasPast ? untilMs : MINUTE_MS;
     const onArrival = (): void => this.#beginToShow(run, toMs, compared);
-    this.#player.goTo({ session: new Session(settings, actions), toMs, isStill: hasPast || this.#isEmbedded, onArrival });
+    this.#player.goTo({ session: new PlaygroundSession(settings, actions), toMs, isStill: hasPast || this.#isEmbedded, onArrival });
   }
 
   /** Starts the comparison that the link asks for, or else rewinds an embedded run to just before its first action. */

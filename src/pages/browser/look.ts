@@ -1,6 +1,6 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
-import type { ClusterSnapshot, LeaderSnapshot, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
+import type { ClusterSnapshot, LeaderReport, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import { type CoreNode, processOf } from '../../cluster/simulation/stepped-cluster.ts';
 import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import type { NodeStatus, TraceResponse } from '../../store/api/api.ts';
@@ -45,7 +45,7 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
   };
 }
 
-function leaderLook(node: CoreNode, now: number): LeaderSnapshot {
+function leaderLook(node: CoreNode, now: number): LeaderReport {
   const status = node.replica.status(now);
   return {
     node: node.id,

@@ -1,7 +1,7 @@
 /** Owns the simulated run that the playground shows, and moves its time: with the frames of the page, or at once to another moment. */
 
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
-import type { Session } from '../../cluster/simulation/session.ts';
+import type { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { StepResult } from './lesson-run.ts';
 import type { PageEvent } from './state.ts';
@@ -19,7 +19,7 @@ const COMPUTE_BUDGET_MS: Ms = 50;
 const REWIND_BUDGET_MS: Ms = 4;
 
 export interface Destination {
-  readonly session: Session;
+  readonly session: PlaygroundSession;
   readonly toMs: Ms;
   /** True to pause time on arrival. */
   readonly isStill: boolean;
@@ -49,7 +49,7 @@ export class Player {
   #current: WatchedSession | null = null;
   #activity: Activity = FREE;
 
-  get session(): Session {
+  get session(): PlaygroundSession {
     return this.#run.session;
   }
 

@@ -5,7 +5,7 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
-import { Session } from '../../cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { formatRun, parseRun } from '../../cluster/simulation/session-text.ts';
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -63,7 +63,7 @@ export function playgroundMode(): PageMode {
     },
     adopt: (quorum, nowMs) => {
       const { settings, actions } = withQuorum(pastOf(player, nowMs), quorum);
-      player.goTo({ session: new Session(settings, actions), toMs: nowMs, isStill: false });
+      player.goTo({ session: new PlaygroundSession(settings, actions), toMs: nowMs, isStill: false });
     },
     lesson: { begin: (lesson, at) => opener.beginStep(lesson, at), play: (lesson, at) => playStep(player, lesson, at) },
   };
@@ -117,14 +117,14 @@ function playStep(player: Player, lesson: Lesson, at: number): Promise<void> {
   const beginMs = computed.now;
   const result = runStep(computed, lesson.steps[at] as LessonStep);
   player.dispatch({ kind: 'abandoned' });
-  const session = new Session(computed.settings, computed.actions);
+  const session = new PlaygroundSession(computed.settings, computed.actions);
   return new Promise((onEnd) => {
     player.goTo({ session, toMs: beginMs, isStill: true, onArrival: () => player.playStep(result, onEnd) });
   });
 }
 
 /** Returns the run up to this moment. */
-function pastOf({ session }: Player, nowMs: Ms): Pick<Session, 'settings' | 'actions'> {
+function pastOf({ session }: Player, nowMs: Ms): Pick<PlaygroundSession, 'settings' | 'actions'> {
   return { settings: session.settings, actions: session.actions.filter(({ atMs }) => atMs <= nowMs) };
 }
 

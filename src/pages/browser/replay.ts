@@ -5,7 +5,7 @@
 
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { responseTime } from '../../cluster/model/write-trace.ts';
-import { Session } from '../../cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Feed, FIRST_STATE, step } from './state.ts';
 import { WatchedSession } from './watched-session.ts';
@@ -18,7 +18,7 @@ const LATER_MS: Ms = 5_000;
 const PIECE_MS: Ms = 50;
 
 /** What decides a whole simulated run. */
-export type Run = Pick<Session, 'settings' | 'actions'>;
+export type Run = Pick<PlaygroundSession, 'settings' | 'actions'>;
 
 /** Returns the run with at least this quorum at every moment. */
 export function withQuorum({ settings, actions }: Run, quorum: number): Run {
@@ -33,7 +33,7 @@ export function withQuorum({ settings, actions }: Run, quorum: number): Run {
 
 /** Computes the run up to this moment, and on until a node leads. */
 export function* simulateAgain({ settings, actions }: Run, name: string, toMs: Ms): Replaying {
-  const session = new Session(settings, actions);
+  const session = new PlaygroundSession(settings, actions);
   const run = new WatchedSession(session, name);
   while (run.compute(toMs)) yield session.now / toMs;
   while (session.cluster.leader === null && session.now < toMs + LATER_MS) run.compute(session.now + PIECE_MS);

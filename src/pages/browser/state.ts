@@ -9,9 +9,9 @@ import type {
   ClusterLine,
   DashboardLine,
   MarkLine,
-  RefusedWrite,
   ShownCluster,
   ShownNode,
+  ShownRefusal,
   ShownWrite,
 } from '../../cluster/model/dashboard-protocol.ts';
 import type { NodeRead } from '../../cluster/simulation/timed-cluster.ts';
@@ -30,7 +30,7 @@ export interface Feed {
   /** The states of the cluster with the times when they began; the last one is in force. The first may have begun before the minute. */
   readonly clusters: readonly ClusterLine[];
   readonly writes: readonly ShownWrite[];
-  readonly refused: readonly RefusedWrite[];
+  readonly refused: readonly ShownRefusal[];
   readonly marks: readonly MarkLine[];
 }
 

@@ -2,7 +2,7 @@
 
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
-import type { Session } from '../../cluster/simulation/session.ts';
+import type { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
 import { formatVersion } from '../../store/core/version.ts';
 import { lookAt, traceOf } from './look.ts';
@@ -13,7 +13,7 @@ const PIECE_MS: Ms = 250;
 const KEPT_MS: Ms = 60_000;
 
 export class WatchedSession {
-  readonly session: Session;
+  readonly session: PlaygroundSession;
   readonly #name: string;
   readonly #feed = new DashboardFeed();
   #lookedMs: Ms = 0;
@@ -21,7 +21,7 @@ export class WatchedSession {
   #lost = 0;
 
   /** @param onLines receives what is seen when something is done to the cluster */
-  constructor(session: Session, name: string, onLines: (lines: readonly DashboardLine[]) => void = () => undefined) {
+  constructor(session: PlaygroundSession, name: string, onLines: (lines: readonly DashboardLine[]) => void = () => undefined) {
     this.session = session;
     this.#name = name;
     // What is done to the cluster may take the last acks with it.

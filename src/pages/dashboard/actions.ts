@@ -1,7 +1,7 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
 
 import { z } from 'zod';
-import { type ChangeTarget, changeNetwork, changeQuorum, promote, type Recorded } from '../../cluster/admin/change-settings.ts';
+import { type ChangeTarget, changeNetwork, changeQuorum, promote, type RecordedChange } from '../../cluster/admin/change-settings.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -127,7 +127,7 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     throw new KvctlError('usage', `expected one of ${cluster.nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);
   };
   const atLeader = async () => at((await resolveNodes(cluster, 'leader'))[0]);
-  const printWarning = ({ warning }: Recorded): void => {
+  const printWarning = ({ warning }: RecordedChange): void => {
     if (warning !== null) warn(warning);
   };
   const id = nodesOf(action);

@@ -4,7 +4,7 @@
  */
 
 import { type Acknowledged, lostAmong } from '../../cluster/model/dashboard-feed.ts';
-import type { RefusedWrite } from '../../cluster/model/dashboard-protocol.ts';
+import type { ShownRefusal } from '../../cluster/model/dashboard-protocol.ts';
 import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { LoadConnection, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
@@ -24,7 +24,7 @@ const REMEMBERED = 2_000;
 interface LoadHooks {
   /** Returns the address of the node that takes writes; null if none does. */
   readonly leaderUrl: () => string | null;
-  readonly onRefused: (write: RefusedWrite) => void;
+  readonly onRefused: (write: ShownRefusal) => void;
   /** Receives the versions of acknowledged writes that a new leader does not have. */
   readonly onLost: (versions: readonly string[]) => void;
 }
@@ -38,7 +38,7 @@ export class Load {
   /** Resolves when the first write is sent. */
   readonly hasBegun: Promise<void> = this.#firstWrite.promise;
   readonly #leaderUrl: () => string | null;
-  readonly #onRefused: (write: RefusedWrite) => void;
+  readonly #onRefused: (write: ShownRefusal) => void;
   readonly #onLost: (versions: readonly string[]) => void;
   #acknowledged: Acknowledged[] = [];
   /** Ends when the present leader was asked for the writes that the one before has acknowledged. */

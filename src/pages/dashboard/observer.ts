@@ -6,12 +6,12 @@
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
-import { accessTo, type Cluster, failoverMsOf, notedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { accessTo, type Cluster, failoverMsOf, recordedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { explainMissingFailover, leaderOf, newestOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
-import { dryRunAt, failuresOf, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
+import { dryRunAt, fetchFailures, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
-import type { Candidacy } from '../../cluster/model/diagnosis.ts';
+import type { NodeCandidacy } from '../../cluster/model/diagnosis.ts';
 import { cutsIn } from '../../cluster/spec/runtime-settings.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -51,7 +51,7 @@ interface Candidacies {
   /** The nodes that ran when they were asked. */
   readonly nodeIds: string;
   /** The answers so far, by node. */
-  readonly found: Map<string, Candidacy>;
+  readonly found: Map<string, NodeCandidacy>;
   /** When they are asked again; never before all have answered. */
   nextPollMs: Ms;
 }
@@ -180,7 +180,7 @@ export class Observer {
   #reported(cluster: Cluster): ClusterSnapshot['reported'] {
     const newest = newestOf(this.#recentStatuses);
     if (!newest) return undefined;
-    const lastLeader = newest.epoch === 0 ? null : (newest.leader ?? notedLeaderOf(cluster));
+    const lastLeader = newest.epoch === 0 ? null : (newest.leader ?? recordedLeaderOf(cluster));
     return { lastLeader, epoch: newest.epoch, quorum: newest.write_quorum };
   }
 
@@ -272,7 +272,7 @@ export class Observer {
   async #fetchFailures(running: readonly InspectedNode[]): Promise<void> {
     const streaming = this.#leader?.replicas.filter(({ link }) => link === 'stream').map(({ node }) => node) ?? [];
     const asked = running.filter(({ id }) => id !== this.#leader?.node && !streaming.includes(id));
-    this.#failed = new Set((await failuresOf(this.#client, asked)).keys());
+    this.#failed = new Set((await fetchFailures(this.#client, asked)).keys());
   }
 
   #leaderWithOpenEpoch(running: readonly InspectedNode[]): ReceivedStatus | null {

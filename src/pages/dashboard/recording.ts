@@ -3,7 +3,7 @@
  * last state.
  */
 
-import type { DashboardLine, RefusedWrite, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
+import type { DashboardLine, ShownRefusal, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 
 const KEPT_MS: Ms = 5 * 60_000;
@@ -13,7 +13,7 @@ const KEPT_WRITES = 30_000;
 export class Recording {
   #lines: DashboardLine[] = [];
   readonly #writes = new Map<string, ShownWrite>();
-  #refused: RefusedWrite[] = [];
+  #refused: ShownRefusal[] = [];
 
   add(lines: readonly DashboardLine[]): void {
     for (const line of lines) {

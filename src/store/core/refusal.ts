@@ -4,13 +4,13 @@ import type { Status, Wait } from './status.ts';
 import { formatVersion, type Version } from './version.ts';
 
 /** Another node, and where clients reach it. The names are those of the HTTP API. Both are null if no other node is known. */
-export interface NodeAddress {
+export interface RedirectAddress {
   readonly leader: NodeId | null;
   readonly leader_url: string | null;
 }
 
 /** Returns the response of a node that cannot accept writes or serve committed reads. */
-export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: url }: NodeAddress, wait: Wait | null): WriteFailure {
+export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: url }: RedirectAddress, wait: Wait | null): WriteFailure {
   const { role, storageFailure, waitingFor, failover } = status;
   if (storageFailure !== null) return { ok: false, code: 'storage_failed', message: waitingFor ?? '', detail: {} };
   if (role === 'leader') {
@@ -25,7 +25,7 @@ export function refusalOf(nodeId: NodeId, status: Status, { leader, leader_url: 
 }
 
 /** Returns the response of a leader that is shutting down. */
-export function refusalWhileDraining(nodeId: NodeId, successor: NodeAddress): WriteFailure {
+export function refusalWhileDraining(nodeId: NodeId, successor: RedirectAddress): WriteFailure {
   const { leader, leader_url: url } = successor;
   const hint = leader === null ? '' : `; ask ${leader} at ${url}, which leads next`;
   const message = `${nodeId} is shutting down and takes no new writes${hint}`;

@@ -39,7 +39,7 @@ import { describeMissingHardState } from './obstacle-text.ts';
 import { Operations, StoreReadError } from './operations.ts';
 import type { StoredState } from './promise.ts';
 import type { Member } from './record.ts';
-import { type NodeAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
+import { type RedirectAddress, refusalOf, refusalWhileDraining } from './refusal.ts';
 import { isOfNewerLeader, showsOpenEpoch } from './sender-role.ts';
 import type { Phase, Status, Wait } from './status.ts';
 import type { TraceLog, TraceRow } from './trace.ts';
@@ -510,7 +510,7 @@ export class Replica {
   }
 
   /** Returns where clients reach another node. */
-  #addressOf(id: NodeId | null): NodeAddress {
+  #addressOf(id: NodeId | null): RedirectAddress {
     const node = this.members.find((member) => member.id === id && id !== this.nodeId);
     return { leader: node?.id ?? null, leader_url: node === undefined ? null : (this.#config.publicUrls?.get(node.id) ?? node.url) };
   }

@@ -3,15 +3,15 @@
 import { expect } from 'vitest';
 import { z } from 'zod';
 import { Marks } from '../../../src/bench/execute/marks.ts';
-import type { Pair } from '../../../src/cluster/spec/runtime-settings.ts';
+import type { NodePair } from '../../../src/cluster/spec/runtime-settings.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4'];
 
-function pairsOf(groups: readonly string[][]): Pair[] {
+function pairsOf(groups: readonly string[][]): NodePair[] {
   const [some = [], others] = groups;
-  return some.flatMap((id) => (others ?? NODES.filter((other) => other !== id)).map((other): Pair => [id, other]));
+  return some.flatMap((id) => (others ?? NODES.filter((other) => other !== id)).map((other): NodePair => [id, other]));
 }
 
 const KINDS = ['quorum', 'network', 'kill', 'restart', 'pause', 'resume', 'slow-disk', 'mend-disk', 'partition', 'heal', 'gone'] as const;

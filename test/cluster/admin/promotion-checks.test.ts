@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { stateAfterQuorumChange } from '../../../src/cluster/admin/change-settings.ts';
-import { withVerdictOfOlderNode } from '../../../src/cluster/admin/promotion-checks.ts';
+import { correctVerdictOfOlderNode } from '../../../src/cluster/admin/promotion-checks.ts';
 import type { PromoteResponse } from '../../../src/store/api/api.ts';
 import { stateOf } from '../sandbox.ts';
 
@@ -10,7 +10,7 @@ test.for([
   { gather: 'none', covered: 0, isUnsafe: true },
 ] as const)('a dry run of an older node at quorum 1 gathers $gather and covers quorum $covered', ({ gather, covered, isUnsafe }) => {
   const response = { forced: false, k_min: 1, lossless_for_quorum: covered } as PromoteResponse;
-  expect(withVerdictOfOlderNode(response, { dry_run: true, force: true, gather }).forced).toBe(isUnsafe);
+  expect(correctVerdictOfOlderNode(response, { dry_run: true, force: true, gather }).forced).toBe(isUnsafe);
 });
 
 test('only a forced lowering is recorded, until the next unforced change', () => {

@@ -1,11 +1,11 @@
 /** What helps a cluster that takes no writes. test/e2e/processes/ways-back.slow.test.ts follows such advice on real nodes. */
 import { expect, test } from 'vitest';
 import {
-  type Candidacy,
   diagnose,
   diagnoseAfterFault,
   diagnoseConnecting,
   formatDiagnosis,
+  type NodeCandidacy,
   type NodeCondition,
   type SeenCluster,
   type SeenNode,
@@ -20,7 +20,7 @@ type Data = 'blank' | 'outdated' | 'changed' | 'unreadable' | 'ahead' | 'empty' 
 interface Situation extends Partial<Pick<SeenCluster, 'leader' | 'quorum' | 'store' | 'hasSuccessor'>> {
   readonly size?: number;
   /** Of every node that runs. */
-  readonly candidacy?: Candidacy['kind'];
+  readonly candidacy?: NodeCandidacy['kind'];
   readonly [id: `n${number}`]: readonly [NodeCondition, Data?];
 }
 

@@ -7,10 +7,10 @@ import { expect, test } from 'vitest';
 import { parseAction } from '../../../src/cluster/model/action-text.ts';
 import {
   type Availability,
-  type Candidacy,
   conditionOf,
   diagnose,
   formatDiagnosis,
+  type NodeCandidacy,
   refinePlans,
   withPartitions,
 } from '../../../src/cluster/model/diagnosis.ts';
@@ -150,7 +150,7 @@ class SimulatedTerminal implements Terminal {
     return this.#await(() => this.#promotions.get(id));
   }
 
-  #candidacyOf(node: CoreNode): Candidacy | null {
+  #candidacyOf(node: CoreNode): NodeCandidacy | null {
     if (this.#cluster.leader !== null || processOf(node) !== 'running') return null;
     const result = this.#promote(node, false, true);
     if (result.ok) return { kind: 'safe' };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import {
-  type Circumstances,
   type ComparedRow,
+  type FollowerContext,
   judgeKey,
   type KeyVerdict,
   type RowPair,
@@ -10,7 +10,7 @@ import {
 import { Prng } from '../../../src/lib/prng.ts';
 
 /** The checkpoint is at 2.10, and the leader writes up to 2.20. */
-const DATABASE: Circumstances = {
+const DATABASE: FollowerContext = {
   checkpoint: { epoch: 2, head: versionOf('2.10') },
   acknowledgedStart: null,
   lastHead: versionOf('2.20'),
@@ -27,7 +27,7 @@ const STORES = {
   'database that has the start': { ...DATABASE, acknowledgedStart: versionOf('2.9') },
   'stuck database': { ...DATABASE, isStuckBehind: true },
   etcd: { ...DATABASE, keepsTombstones: false },
-} satisfies Record<string, Circumstances>;
+} satisfies Record<string, FollowerContext>;
 
 /** Parses the leader's row and the follower's. `2.5a` has the value a, `2.5` is a tombstone, and `-` is no row. */
 function pairOf(text: string): RowPair {

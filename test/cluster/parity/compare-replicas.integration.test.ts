@@ -6,14 +6,14 @@ import { createHash } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
 import { expect, onTestFinished, test } from 'vitest';
 import { checkParity, tryCheckParity } from '../../../src/cluster/parity/check-parity.ts';
-import { type FirstReader, type Replicas, readDigestsFirst, readRowsIfFew } from '../../../src/cluster/parity/first-reading.ts';
+import { type ComparedNodes, type FirstReader, readDigestsFirst, readRowsIfFew } from '../../../src/cluster/parity/first-reading.ts';
 import { KvctlError } from '../../../src/lib/errors.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { answerJson, type ScriptedPeer, scriptedPeer } from '../../store/client/scripted-peer.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
 
 const { signal } = new AbortController();
-type Nodes = Pick<Replicas, 'leader' | 'followers'>;
+type Nodes = Pick<ComparedNodes, 'leader' | 'followers'>;
 const comparingBy = (read: FirstReader) => async (client: KvClient, nodes: Nodes) =>
   (await checkParity({ client, ...nodes }, { withinMs: 0, read, signal })).rows;
 const compareDigests = comparingBy(readDigestsFirst);

@@ -1,6 +1,6 @@
 /** A run of random clicks, and what the nodes have stored at its end: one line for each key, like the table of the page. */
 
-import { Session } from '../../../src/cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../../src/cluster/simulation/session.ts';
 import { parseRun, type VirtualRun } from '../../../src/cluster/simulation/session-text.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 
@@ -32,13 +32,13 @@ export function readRun(text: string): VirtualRun {
 }
 
 /** Returns the session at the end of the run. `cut` says how far to go from a moment at once. */
-export function play({ settings, actions, untilMs }: VirtualRun, cut: () => number = () => untilMs): Session {
-  const session = new Session(settings, actions);
+export function play({ settings, actions, untilMs }: VirtualRun, cut: () => number = () => untilMs): PlaygroundSession {
+  const session = new PlaygroundSession(settings, actions);
   while (session.now < untilMs) session.advanceTo(Math.min(untilMs, session.now + cut()));
   return session;
 }
 
-export function storedIn({ cluster }: Session): string {
+export function storedIn({ cluster }: PlaygroundSession): string {
   const { nodes } = cluster.core;
   const keys = new Set(nodes.flatMap(({ store }) => [...store.dump({ tombstones: false }).rows()].map(({ key }) => key)));
   return [...keys]

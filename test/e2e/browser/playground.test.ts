@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { Session } from '../../../src/cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../../src/cluster/simulation/session.ts';
 import { columnsOf } from '../../../src/pages/browser/matrix.ts';
 import { FIRST_STATE, step } from '../../../src/pages/browser/state.ts';
 import { WatchedSession } from '../../../src/pages/browser/watched-session.ts';
@@ -28,7 +28,7 @@ const SQUARES = `[...document.querySelectorAll('.column')].map((column) =>
 /** Returns the same for this run, as it ends in Node. */
 function squaresOf(run: string): string {
   const { settings, actions, untilMs } = readRun(run);
-  const watched = new WatchedSession(new Session(settings, actions), 'playground');
+  const watched = new WatchedSession(new PlaygroundSession(settings, actions), 'playground');
   while (watched.compute(untilMs));
   watched.look();
   const { feed } = watched.history().reduce(step, FIRST_STATE);

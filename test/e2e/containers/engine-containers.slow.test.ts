@@ -6,7 +6,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import type { Copy } from '../../../src/cluster/inspect/replaced-data.ts';
+import type { DataCopy } from '../../../src/cluster/inspect/replaced-data.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { DATABASES } from '../../../src/databases/databases.ts';
@@ -107,7 +107,7 @@ test.each(ENGINES)('%s in containers goes on with its data', { timeout: 400_000 
   }
   if (engine === 'postgres') {
     const copies = async (): Promise<string[][]> =>
-      JSON.parse(await run('status', '-o', 'json')).copies.map(({ directory }: Copy) => readdirSync(directory));
+      JSON.parse(await run('status', '-o', 'json')).copies.map(({ directory }: DataCopy) => readdirSync(directory));
     const rejoined = expect.arrayContaining(['PG_VERSION']);
     expect(await copies()).toEqual([rejoined]);
     await killDuringExport();

@@ -1,7 +1,7 @@
 /** What the page says in each state of a cluster, beside those of minute.test.ts. */
 
 import { expect } from 'vitest';
-import type { Candidacy } from '../../../src/cluster/model/diagnosis.ts';
+import type { NodeCandidacy } from '../../../src/cluster/model/diagnosis.ts';
 import { parseDistribution } from '../../../src/lib/distribution.ts';
 import { shownOf } from '../../../src/pages/browser/shown.ts';
 import type { PageEvent } from '../../../src/pages/browser/state.ts';
@@ -13,7 +13,7 @@ import { after, makeCluster, makeWrite, writesLine } from './lines.ts';
 
 interface Second {
   /** That of each running node. */
-  readonly candidacy?: Candidacy['kind'];
+  readonly candidacy?: NodeCandidacy['kind'];
   /** By node, or of `all`. */
   readonly delay?: Readonly<Record<string, string>>;
   /** Writes of the first second: how many there are, their quorum, their delays to n2 to n6, and whether they are lost now. */

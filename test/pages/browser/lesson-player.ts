@@ -1,6 +1,6 @@
 /** What the playground shows at the moment at which a step of a lesson is explained. */
 
-import { Session } from '../../../src/cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../../src/cluster/simulation/session.ts';
 import type { TimedCluster } from '../../../src/cluster/simulation/timed-cluster.ts';
 import { MARKS } from '../../../src/pages/browser/cluster.ts';
 import { runStep, type StepResult, sessionAt } from '../../../src/pages/browser/lesson-run.ts';
@@ -20,7 +20,7 @@ export interface PlayedStep extends StepResult {
 export function* playLesson(lesson: Lesson): Generator<PlayedStep> {
   const session = sessionAt(lesson, 0);
   const results = lesson.steps.map((step) => ({ result: runStep(session, step), actions: session.actions }));
-  const run = new WatchedSession(new Session(session.settings), 'lesson');
+  const run = new WatchedSession(new PlaygroundSession(session.settings), 'lesson');
   for (const [at, { result, actions }] of results.entries()) {
     const { endMs: nowMs } = result;
     run.session.actions = actions;

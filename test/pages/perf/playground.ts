@@ -12,7 +12,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { chromium } from 'playwright-core';
 import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
-import { Session } from '../../../src/cluster/simulation/session.ts';
+import { PlaygroundSession } from '../../../src/cluster/simulation/session.ts';
 import { parseRun } from '../../../src/cluster/simulation/session-text.ts';
 import { lookAt, traceOf } from '../../../src/pages/browser/look.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
@@ -63,7 +63,7 @@ const heapMb = () => {
 };
 const run = parseRun('followers=5 rate=12');
 if (!run.ok) throw new Error(run.message);
-const session = new Session(run.value.settings);
+const session = new PlaygroundSession(run.value.settings);
 const feed = new DashboardFeed();
 const begunMs = performance.now();
 let earlyMb = 0;

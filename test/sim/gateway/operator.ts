@@ -1,5 +1,5 @@
 /** Reads the status of a simulated cluster as the command line does, and takes the next steps that it gets. It reads no sentence. */
-import { type Candidacy, conditionOf, diagnose, diagnoseConnecting, type SeenNode } from '../../../src/cluster/model/diagnosis.ts';
+import { conditionOf, diagnose, diagnoseConnecting, type NodeCandidacy, type SeenNode } from '../../../src/cluster/model/diagnosis.ts';
 import { decodePlans, idsOfStep, type NextStep, type Plans } from '../../../src/lib/next-step.ts';
 import type { NodeStatus } from '../../../src/store/api/api.ts';
 import type { Client } from './client.ts';
@@ -71,7 +71,7 @@ export class Operator {
     return { id, condition, candidacy, isOutdated, isEmpty, hasDiverged, ...progress, ...(stuck && { repair: decodePlans(stuck.next) }) };
   }
 
-  async #dryRun(node: number): Promise<Candidacy> {
+  async #dryRun(node: number): Promise<NodeCandidacy> {
     if (await this.#client.promote(node, { dry_run: true })) return { kind: 'safe' };
     return { kind: (await this.#client.promote(node, { dry_run: true, force: true })) ? 'unsafe' : 'impossible', why: '' };
   }

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
+import { INSTANT_LINK } from '../../../src/cluster/simulation/new-replica.ts';
 import { quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { type LinkSetting, Network } from '../../../src/store/core/network.ts';
@@ -10,7 +10,7 @@ const FOLLOWERS = ['n2', 'n3', 'n4'];
 const UNIFORM = { kind: 'uniform', min: 0, max: 1000 } as const;
 
 function networkOf(seed: number, nodes: readonly string[] = NODES, loss = 0): Network {
-  return new Network(seed, new Map<string, LinkSetting>(nodes.map((node) => [node, { delay: UNIFORM, loss, cut: null }])), PROMPT);
+  return new Network(seed, new Map<string, LinkSetting>(nodes.map((node) => [node, { delay: UNIFORM, loss, cut: null }])), INSTANT_LINK);
 }
 
 const seeds = fc.nat(2 ** 32);

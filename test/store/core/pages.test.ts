@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
+import { INSTANT_LINK } from '../../../src/cluster/simulation/new-replica.ts';
 import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { Link } from '../../../src/store/core/link.ts';
 import type { ReplicateResponse } from '../../../src/store/core/message.ts';
@@ -41,7 +41,7 @@ function pageSizes(isWriting: boolean): number[] {
     replicate: (_: Link, rows: readonly unknown[]) => sizes.push(rows.length),
   };
   const host = idleHost({ scan: (range) => store.scan(range) });
-  const link = new Link('n2', 0, leader, { limits: { ...LIMITS, pageRows: 10 }, network: new Network(1, new Map(), PROMPT), host });
+  const link = new Link('n2', 0, leader, { limits: { ...LIMITS, pageRows: 10 }, network: new Network(1, new Map(), INSTANT_LINK), host });
   while (link.state !== 'stream') {
     link.pump(0, at(ROWS));
     link.onResponse(sizes.length, EMPTY, 0);

@@ -1,6 +1,6 @@
 /** Replicas for tests that look at one message or one effect. Whole situations are in testdata. */
 
-import { PROMPT } from '../../../src/cluster/simulation/new-replica.ts';
+import { INSTANT_LINK } from '../../../src/cluster/simulation/new-replica.ts';
 import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import type { Effect, Host, NodePosition, PeerRequest, ReplicateRequest } from '../../../src/store/core/message.ts';
 import { EMPTY_POSITION, type HardState, type Position } from '../../../src/store/core/record.ts';
@@ -44,7 +44,7 @@ export function startN2({ isInitialLeader = false, isUnnamed = false, hard = nul
     quorum: 1,
     seed: 1,
     network: new Map(),
-    defaultLink: PROMPT,
+    defaultLink: INSTANT_LINK,
     start: 1,
     limits: LIMITS,
   };

@@ -6,7 +6,7 @@
  * If opening fails, everything that was started is removed first.
  */
 
-import { atLeaderOf, type ClusterWithLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
+import { type ClusterWithLeader, createAtLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
 import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
 import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
@@ -95,7 +95,7 @@ export async function openRunningCluster(
   onWait: (text: string) => void,
 ): Promise<ExperimentCluster> {
   await waitForOtherBenchmark(cluster, signal, onWait);
-  const atLeader = atLeaderOf(cluster);
+  const atLeader = createAtLeader(cluster);
   const initial = await atLeader(async (target) => target);
   const lease = await SettingsLease.acquire(cluster, atLeader);
   if (lease === null) return openRunningCluster(cluster, signal, onWait);
@@ -134,7 +134,7 @@ export async function openRunningCluster(
 export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
   if (backupOfKilledRun(cluster) === null) return null;
   await requireOpenLeader(cluster);
-  const atLeader = atLeaderOf(cluster);
+  const atLeader = createAtLeader(cluster);
   const failures = await SettingsLease.restoreAfterKilled(cluster, atLeader);
   if (failures === null) return null;
   const cleanupErrors = await removeBenchmarkKeys(atLeader);
@@ -175,7 +175,7 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'session'>):
  * whatever requireLeader throws.
  */
 export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery): Promise<ClusterView> {
-  return atLeaderOf(cluster, query)(readView);
+  return createAtLeader(cluster, query)(readView);
 }
 
 async function readView({ cluster, client, leader }: ClusterWithLeader): Promise<ClusterView> {

@@ -34,10 +34,10 @@ export async function observeContainers(state: ClusterState): Promise<ObservedNo
 }
 
 export async function hasVolumes(state: ClusterState): Promise<boolean> {
-  return (await volumesOf(state)).length > 0;
+  return (await listClusterVolumes(state)).length > 0;
 }
 
-export function volumesOf(state: ClusterState): Promise<string[]> {
+export function listClusterVolumes(state: ClusterState): Promise<string[]> {
   return listVolumes(projectOf(state));
 }
 
@@ -52,7 +52,7 @@ async function listVolumes(project: string): Promise<string[]> {
 }
 
 /** Returns how a container ended, or null while it runs. */
-export async function exitOf(id: string): Promise<{ exitCode: number } | null> {
+export async function fetchExit(id: string): Promise<{ exitCode: number } | null> {
   const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: ASK_MS });
   const [status, exitCode] = text.split(' ');
   return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;

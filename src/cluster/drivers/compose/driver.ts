@@ -19,18 +19,18 @@ import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
 import { renderEngineFile } from '../database/compose-file.ts';
-import type { Driver, DriverOptions, NodeExit, StartedNode, StartOptions } from '../driver.ts';
+import type { Driver, DriverOptions, NodeExit, NodeStartOptions, StartedNode } from '../driver.ts';
 import { renderClusterFile } from './compose-file.ts';
 import {
   CHANGE_MS,
-  exitOf,
+  fetchExit,
   hasVolumes,
   keepLog,
+  listClusterVolumes,
   observeContainers,
   projectOf,
   setConnected,
   VOLUME_LABEL,
-  volumesOf,
 } from './containers.ts';
 import { adviseLocalTarget, composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
 import { ensureImage, imageName, pullImage } from './image.ts';
@@ -85,7 +85,7 @@ async function observe(state: ClusterState): Promise<ObservedNode[]> {
   return (await hasRespondingNode(state)) ? elsewhere : observed;
 }
 
-async function start({ state, paths, nodes, signal, onStep }: StartOptions): Promise<StartedNode[]> {
+async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions): Promise<StartedNode[]> {
   // An existing container keeps its image; a new one gets the image of the present sources.
   const image = await ensureNodeImage(state.spec.store, { signal, onStep });
   if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted before the nodes were started');
@@ -110,7 +110,7 @@ function exitPoller(id: string | null): () => Promise<NodeExit | null> {
     if (id === null) return { exitCode: null, signal: null };
     if (performance.now() < nextMs) return null;
     nextMs = performance.now() + EXIT_POLL_MS;
-    const end = await exitOf(id);
+    const end = await fetchExit(id);
     return end === null ? null : { ...end, signal: null };
   };
 }
@@ -123,7 +123,7 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
     await docker(['wait', ...ids], { timeoutMs: GRACE_MS });
   } catch (error) {
     // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
-    const ends = await Promise.all(ids.map(exitOf));
+    const ends = await Promise.all(ids.map(fetchExit));
     const survivors = alive.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
     if (survivors.length === 0) return;
     const are = survivors.length === 1 ? 'it is' : 'they are';
@@ -135,7 +135,7 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
 
 /** Copies the volumes for a copied cluster directory, which does not contain them. Throws `node_failed` while the original runs. */
 async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original: ClusterState): Promise<void> {
-  const existing = await volumesOf(original);
+  const existing = await listClusterVolumes(original);
   const alive = (await observeContainers(original)).filter(({ state }) => state !== 'stopped');
   const running = alive.map(({ node }) => node.id);
   if (existing.length > 0 && running.length > 0) {

@@ -66,7 +66,7 @@ export interface FailedContainer {
 }
 
 /** Returns why the node of a failed container has ended; null if it had enough memory, and its log does not end with an error. */
-export async function lastErrorOf(node: string, { containerId, exceededMemoryBytes }: FailedContainer): Promise<string | null> {
+export async function readLastError(node: string, { containerId, exceededMemoryBytes }: FailedContainer): Promise<string | null> {
   if (exceededMemoryBytes === 0) return 'the machine ran out of memory';
   if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
   // Docker cannot read the logs of every logging driver.

@@ -50,7 +50,7 @@ export async function findContainerId(project: string, service: string): Promise
 }
 
 /** Returns the projects that have nodes of this file, running or not. Throws what `docker` throws. */
-export async function projectsOf(file: string, timeoutMs?: number): Promise<UserProject[]> {
+export async function listProjectsOfFile(file: string, timeoutMs?: number): Promise<UserProject[]> {
   const all = await listContainers({ timeoutMs });
   const nodes = all.filter(({ service, environment, labels }) => environment.get('NODE_ID') === service && isOfFile(labels, file));
   nodes.sort((a, b) => compareNodeIds(a.service, b.service));

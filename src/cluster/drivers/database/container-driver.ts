@@ -16,10 +16,10 @@ import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { databasePortOf, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
-import { observeContainers, volumesOf } from '../compose/containers.ts';
+import { listClusterVolumes, observeContainers } from '../compose/containers.ts';
 import { adviseLocalTarget, dockerInfo } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
-import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
 import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 import { exportCopies, removeReaders, setDataAside } from './volume-copies.ts';
@@ -93,11 +93,11 @@ async function explainNotReady(state: ClusterState): Promise<string | null> {
   );
 }
 
-async function start(options: StartOptions): Promise<readonly StartedNode[]> {
+async function start(options: NodeStartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, onStarted } = options;
   // The gateway records the primary in this directory.
   makePrivateDirectory(paths.dataRoot);
-  const volumes = await volumesOf(state);
+  const volumes = await listClusterVolumes(state);
   const idsWithData = state.nodes.filter(({ data_dir: volume }) => volume !== null && volumes.includes(volume)).map(({ id }) => id);
   // A running gateway remembers the tables and passwords of the deleted data.
   if (idsWithData.length === 0) await endGateway(state);
@@ -107,7 +107,7 @@ async function start(options: StartOptions): Promise<readonly StartedNode[]> {
 }
 
 /** Starts all containers at once. Only for PostgreSQL (`copiesOldLeader`), the primary starts before its standbys. */
-async function startContainers(options: StartOptions): Promise<readonly StartedNode[]> {
+async function startContainers(options: NodeStartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, nodes } = options;
   if (nodes.length === 0) return [];
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);

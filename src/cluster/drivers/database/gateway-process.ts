@@ -9,7 +9,7 @@ import { until } from '../../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
 import { rolePortsOf } from '../../spec/node-plan.ts';
 import { type ClusterState, GATEWAY } from '../../state/cluster-state.ts';
-import type { StartedNode, StartOptions } from '../driver.ts';
+import type { NodeStartOptions, StartedNode } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
 import { endProcesses, spawnNode } from '../process/spawn.ts';
 import { requireTerm, termFileOf } from './reseed.ts';
@@ -23,9 +23,9 @@ const LAST_LINES = 10;
 /** Returns null if the gateway runs already. Throws `io` if it is not known which node is the primary. */
 export async function startGateway(
   state: ClusterState,
-  all: StartOptions['nodes'],
-  paths: StartOptions['paths'],
-  onStarted: StartOptions['onStarted'],
+  all: NodeStartOptions['nodes'],
+  paths: NodeStartOptions['paths'],
+  onStarted: NodeStartOptions['onStarted'],
 ): Promise<StartedNode | null> {
   const { spec, token, created_at, gateway, nodes } = state;
   requireTerm(state, paths);
@@ -65,7 +65,7 @@ export async function startGateway(
 export async function untilListening(
   gateway: StartedNode | null,
   { nodes }: ClusterState,
-  { logRoot }: StartOptions['paths'],
+  { logRoot }: NodeStartOptions['paths'],
 ): Promise<void> {
   if (gateway === null) return;
   const log = `${logRoot}/${GATEWAY}.log`;

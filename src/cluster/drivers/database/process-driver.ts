@@ -21,7 +21,7 @@ import type { EngineName } from '../../../store/api/store.ts';
 import { planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
-import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
 import { identitiesOf, localDriver } from '../process/driver.ts';
 import { endProcesses, untilGone } from '../process/spawn.ts';
 import { endGateway, startGateway, untilListening } from './gateway-process.ts';
@@ -98,7 +98,7 @@ function removeLeftovers(engine: EngineName, { nodes }: ClusterState, ids: reado
   for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) DATABASES[engine].server.removeLeftovers?.(data_dir);
 }
 
-async function start(options: StartOptions): Promise<readonly StartedNode[]> {
+async function start(options: NodeStartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, onStarted } = options;
   const engine = state.spec.store as EngineName;
   findProgram(engine);

@@ -25,7 +25,7 @@ import { planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import type { StartedNode, StartOptions } from '../driver.ts';
+import type { NodeStartOptions, StartedNode } from '../driver.ts';
 
 /** How long a member may take to tell whether a majority answers it, in ms. It has to ask the leader, through the simulated delays. */
 const ANSWER_MS = 5_000;
@@ -159,9 +159,9 @@ function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions 
  * @param filled ids of the nodes of the cluster that have data
  */
 export async function startRefilled(
-  options: StartOptions,
+  options: NodeStartOptions,
   filled: readonly string[],
-  start: (options: StartOptions) => Promise<readonly StartedNode[]>,
+  start: (options: NodeStartOptions) => Promise<readonly StartedNode[]>,
 ): Promise<readonly StartedNode[]> {
   const { state, paths, nodes, timeoutMs = ELECTION_MS } = options;
   // The first start needs all nodes at once, and one that was interrupted is continued.

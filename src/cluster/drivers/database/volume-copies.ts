@@ -11,7 +11,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import { CHANGE_MS, observeContainers, projectOf, volumesOf } from '../compose/containers.ts';
+import { CHANGE_MS, listClusterVolumes, observeContainers, projectOf } from '../compose/containers.ts';
 import { docker } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
 import { ASK_MS } from '../compose/list-containers.ts';
@@ -42,7 +42,7 @@ export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPat
 export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPaths, ids: readonly string[]): Promise<void> {
   if (ids.length === 0) return;
   await removeReaders(state);
-  const existing = await volumesOf(state);
+  const existing = await listClusterVolumes(state);
   const nodes = state.nodes.filter(({ id, data_dir: volume }) => ids.includes(id) && existing.includes(volume as string));
   if (nodes.length === 0) return;
   const { image } = DATABASES[state.spec.store as EngineName].server;

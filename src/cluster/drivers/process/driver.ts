@@ -11,7 +11,7 @@ import { suggest } from '../../../lib/suggested-command.ts';
 import { HardStateFile } from '../../../store/node/store/hard-state.ts';
 import type { ClusterPlan } from '../../spec/node-plan.ts';
 import { type ObservedNode, observe } from '../../state/observe.ts';
-import type { Driver, StartedNode, StartOptions } from '../driver.ts';
+import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
 import { followLogs, tailLog } from '../log-files.ts';
 import { endProcesses, KILL_MS, spawnNode, untilGone } from './spawn.ts';
 
@@ -64,7 +64,7 @@ export const localDriver: Driver = {
   },
 };
 
-async function start({ nodes, paths, entry, signal, onStarted }: StartOptions): Promise<StartedNode[]> {
+async function start({ nodes, paths, entry, signal, onStarted }: NodeStartOptions): Promise<StartedNode[]> {
   const started: StartedNode[] = [];
   for (const node of nodes) {
     if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted while starting the nodes');

@@ -19,9 +19,9 @@ import { findProcess, findProcesses, signalProcess } from '../../../io/process.t
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodePlan } from '../../spec/node-plan.ts';
-import type { NodeExit, StartedNode, StartOptions } from '../driver.ts';
+import type { NodeExit, NodeStartOptions, StartedNode } from '../driver.ts';
 
-interface NodeCommand extends Pick<NodePlan, 'id' | 'environment' | 'log' | 'data_dir'>, Pick<StartOptions, 'entry'> {
+interface NodeCommand extends Pick<NodePlan, 'id' | 'environment' | 'log' | 'data_dir'>, Pick<NodeStartOptions, 'entry'> {
   /**
    * The working directory. It is writable, for heap snapshots, and none of the user's, so
    * that a node never blocks removing or unmounting one.
