@@ -21,7 +21,7 @@ export function sweepCaption(sweep: BenchResult): string {
 /** Returns what the rows share, and then what changed between them, like `n4 down at quorums 3 to 5`. */
 export function captionParts(sweep: BenchResult): string[] {
   const { parameter } = sweep.sweep;
-  const changes = describeDifferences(rowsInAxisOrder(sweep), () => [parameter]);
+  const changes = groupByDifferingConditions(rowsInAxisOrder(sweep), () => [parameter]);
   const ofSomeRows = [...changes].map(([text, rows]) => `${text} at ${nameRows(parameter, rows)}`);
   return [...describeWithAmount(sharedConditions(sweep.results), [sweep]), ...ofSomeRows];
 }
@@ -31,7 +31,7 @@ export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
   if (sweeps.length < 2) return sweeps.flatMap(captionParts);
   const rows = sweeps.flatMap(({ results }) => results);
   const stores = sweeps.map(({ name, results }) => ({ name, conditions: sharedConditions(results) }));
-  const differences = describeDifferences(stores, () => ['store', 'quorum']);
+  const differences = groupByDifferingConditions(stores, () => ['store', 'quorum']);
   const ofSomeStores = [...differences].map(([text, own]) => `${text} on ${list(own.map(({ name }) => name))}`);
   // A database has its name in its version. The line of kvctl's own store has the name of kvctl.
   const versions = stores.map(({ name, conditions: { store } }) =>
@@ -41,7 +41,7 @@ export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
 }
 
 /** Groups the rows by the words for the conditions in which they differ, except those that their labels show. */
-export function describeDifferences<Row extends Conditioned>(
+export function groupByDifferingConditions<Row extends Conditioned>(
   rows: readonly Row[],
   labelled: (row: Row) => readonly string[],
 ): Map<string, Row[]> {

@@ -6,13 +6,13 @@ import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts
 import { type Change, SHARE_FIGURES } from '../analysis/compare/runs.ts';
 import type { ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
-import { valueText } from './figure-text.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
+import { valueText } from './metric-text.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
-  { heading: 'metric', value: ({ figure, unit }) => `${shareOf(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
+  { heading: 'metric', value: ({ figure, unit }) => `${findFractionMetric(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
   { heading: 'a', isNumber: true, priority: 'high', value: (change) => sideText(change, change.a) },
   { heading: 'b', isNumber: true, priority: 'high', value: (change) => sideText(change, change.b) },
   {
@@ -56,7 +56,7 @@ export function comparisonSentence(changes: readonly Change[]): string {
   const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
   const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
   const by = (some: readonly Change[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
-  const clauses = changes.flatMap(changedShare);
+  const clauses = changes.flatMap(changedFractionClauses);
   if (worse) clauses.push(`run b is slower by ${by(worse)} on average at ${rowsText(worse, means)}`);
   if (better) clauses.push(`run b is faster by ${by(better)} on average at ${rowsText(better, means)}`);
   if (same) clauses.push(`the mean latency is the same at ${rowsText(same, means)}`);
@@ -74,8 +74,8 @@ export function comparisonSentence(changes: readonly Change[]): string {
   return [...sentences, ...worsePercentiles(changes, means)].map((text) => `${capitalised(text)}.`).join(' ');
 }
 
-function changedShare({ figure, row, verdict, change }: Change): string[] {
-  const share = shareOf(figure);
+function changedFractionClauses({ figure, row, verdict, change }: Change): string[] {
+  const share = findFractionMetric(figure);
   if (share === undefined || change === null || verdict === 'same' || verdict === 'inconclusive') return [];
   const direction = change > 0 ? 'more' : 'fewer';
   return [`run b has ${direction} ${share.noun} at ${row}`];
@@ -158,7 +158,7 @@ function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {
   return others + unread === 0;
 }
 
-function shareOf(figure: string): (typeof SHARE_FIGURES)[number] | undefined {
+function findFractionMetric(figure: string): (typeof SHARE_FIGURES)[number] | undefined {
   return SHARE_FIGURES.find((each) => each.figure === figure);
 }
 

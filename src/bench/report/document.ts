@@ -16,7 +16,7 @@ export interface ReportDocument {
    */
   readonly headlineAt: 'top' | 'end' | 'verdict';
   /** The questions that the report of one sweep answers; other reports have none. */
-  readonly parts: readonly Part[];
+  readonly parts: readonly ReportPart[];
   /** What else was measured. It follows the parts, and needs no click either. */
   readonly summary: readonly Block[];
   /** The recommendation, which follows the measurements. */
@@ -27,7 +27,7 @@ export interface ReportDocument {
   readonly verdict: TonedLine | null;
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
-  readonly sections: readonly Section[];
+  readonly sections: readonly ReportSection[];
   /** Charts that get their files even if no block shows them, because scripts rely on their names. */
   readonly fileCharts?: readonly Chart[];
 }
@@ -46,14 +46,14 @@ export interface TonedLine {
   readonly tone?: 'good' | 'bad' | 'doubtful';
 }
 
-export interface Part {
+export interface ReportPart {
   readonly title: string;
   /** Paragraphs with the figures of this run. A terminal shows them with --wide. */
   readonly explanation: readonly string[];
   readonly blocks: readonly Block[];
 }
 
-export interface Section {
+export interface ReportSection {
   readonly title: string;
   /** A terminal shows a `detail` with --wide. A `reference` is only on pages. */
   readonly level: 'detail' | 'reference';

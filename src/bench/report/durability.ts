@@ -11,7 +11,7 @@ import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schemas/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
-import { intervalBars, labelsBeside, lines, namesBeside, type Series } from './charts/series.ts';
+import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside } from './charts/curves.ts';
 import { drawLines } from './charts/terminal-chart.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
@@ -148,9 +148,9 @@ function latencyCostSentence(first: AcknowledgedRow, last: AcknowledgedRow): str
 
 export const DURABILITY_CHART = 'loss-vs-latency';
 /** A label above a point that is higher than this would touch the title of the y axis. */
-const NEAR_TOP_SHARE = 0.95;
+const NEAR_TOP_FRACTION = 0.95;
 /** A label below a point that is lower than this would touch the figures of the x axis. */
-const NEAR_BOTTOM_SHARE = 0.07;
+const NEAR_BOTTOM_FRACTION = 0.07;
 /** With more quorums than this, their labels would overlap. */
 const MAX_LABELLED_QUORUMS = 12;
 /** Where the label of a point can be, in pixels from the point. */
@@ -164,10 +164,10 @@ const LABEL_OFFSETS = {
 /** Returns the chart of lost writes against latency, with one point per quorum; null if no write was acknowledged. */
 export function durabilityChart(result: DurabilityResult): Chart | null {
   const rows = measuredRows(result);
-  return rows.length === 0 ? null : chart(DURABILITY_CHART, panelOf(result, rows));
+  return rows.length === 0 ? null : chart(DURABILITY_CHART, lossPanel(result, rows));
 }
 
-function panelOf(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Panel {
+function lossPanel(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Panel {
   const { cluster, trials } = result;
   return {
     title: durabilityFinding(result),
@@ -185,19 +185,19 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
   const right = roundUp(Math.max(...rows.flatMap(({ avg_latency_ms, model_ms }) => [avg_latency_ms, model_ms])) * 1.05);
   const intervals = rows.flatMap(({ avg_latency_ms: x, alone: { ci95 } }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
   const promoted = rows.filter(({ safe }) => safe.trials > 0);
-  const alone: Series = {
+  const alone: ChartCurve = {
     label: 'unsafe promotion',
     color: COLORS.measured,
     style: 'strong',
     points: rows.flatMap(({ avg_latency_ms: x, alone: { share } }) => (share === null ? [] : [{ x, ms: share }])),
   };
-  const expected: Series = {
+  const expected: ChartCurve = {
     label: 'expected',
     color: COLORS.model,
     style: 'dashed',
     points: rows.map((row) => ({ x: row.model_ms, ms: row.alone.expected })),
   };
-  const safe: Series = {
+  const safe: ChartCurve = {
     label: 'safe promotion',
     color: COLORS.kept,
     style: 'thin',
@@ -215,7 +215,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     },
     layer: [
       intervalBars(intervals),
-      ...lines([safe, expected, alone]),
+      ...curveLayers([safe, expected, alone]),
       pointMarks(expected, { filled: true, size: 24 }),
       // A ring stays visible around a point of another line.
       pointMarks(safe, { filled: false, size: 170, strokeWidth: 2 }),
@@ -226,7 +226,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
   };
 }
 
-function pointMarks({ points, color }: Series, mark: ChartSpec): ChartSpec {
+function pointMarks({ points, color }: ChartCurve, mark: ChartSpec): ChartSpec {
   return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
 }
 
@@ -240,8 +240,8 @@ function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
 }
 
 function labelOffset(share: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
-  if (share > NEAR_TOP_SHARE) return next > NEAR_TOP_SHARE ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
-  return share < expected && share > NEAR_BOTTOM_SHARE ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
+  if (share > NEAR_TOP_FRACTION) return next > NEAR_TOP_FRACTION ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
+  return share < expected && share > NEAR_BOTTOM_FRACTION ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
 }
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */

@@ -13,27 +13,27 @@ import { explainExisting } from './explain/advice.ts';
 import { ms, quorums } from './format.ts';
 import { type ColumnDefinition, tableOf } from './tables/table.ts';
 
-type Replica = DatabaseResult['replicas'][number];
-type Level = DatabaseResult['commit_levels'][number];
-type Compared = DatabaseResult['compared'][number];
+type ReportedReplica = DatabaseResult['replicas'][number];
+type CommitLevelResult = DatabaseResult['commit_levels'][number];
+type ForecastComparison = DatabaseResult['compared'][number];
 
-const REPLICA_COLUMNS: readonly ColumnDefinition<Replica>[] = [
+const REPLICA_COLUMNS: readonly ColumnDefinition<ReportedReplica>[] = [
   { heading: 'replica', value: ({ id }) => id },
   { heading: 'name', isBrief: true, value: ({ name }) => name },
   { heading: 'state', priority: 'low', value: ({ state }) => state },
 ];
 /** Only some databases report it. */
-const LAG_COLUMNS: readonly ColumnDefinition<Replica>[] = [
+const LAG_COLUMNS: readonly ColumnDefinition<ReportedReplica>[] = [
   { heading: 'acknowledged after', unit: 'ms', isNumber: true, isBrief: true, value: ({ lag_ms: lag }) => lag?.median ?? null },
   { heading: 'p95', unit: 'ms', isNumber: true, priority: 'medium', value: ({ lag_ms: lag }) => lag?.p95 ?? null },
   { heading: 'writes', isNumber: true, priority: 'lowest', value: ({ noted }) => `${noted}` },
 ];
 /** Only some databases report these times. */
-const STAGE_COLUMNS: readonly ColumnDefinition<Replica>[] = [
+const STAGE_COLUMNS: readonly ColumnDefinition<ReportedReplica>[] = [
   { heading: 'received after', unit: 'ms', isNumber: true, priority: 'high', value: ({ received_ms: received = null }) => received },
   { heading: 'replayed after', unit: 'ms', isNumber: true, priority: 'high', value: ({ replayed_ms: replayed = null }) => replayed },
 ];
-const LEVEL_COLUMNS: readonly ColumnDefinition<Level>[] = [
+const LEVEL_COLUMNS: readonly ColumnDefinition<CommitLevelResult>[] = [
   { heading: 'ok', isNumber: true, priority: 'medium', value: ({ successes }) => `${successes}` },
   { heading: 'failed', isNumber: true, priority: 'high', value: ({ requests, successes }) => `${requests - successes}` },
   { heading: 'mean', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.avg_latency_ms },
@@ -41,17 +41,17 @@ const LEVEL_COLUMNS: readonly ColumnDefinition<Level>[] = [
   { heading: 'p95', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.p95_latency_ms },
 ];
 
-const COMPARED_COLUMNS: readonly ColumnDefinition<Compared>[] = [
+const COMPARED_COLUMNS: readonly ColumnDefinition<ForecastComparison>[] = [
   { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` },
   { heading: 'forecast p50', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.forecast_ms },
   { heading: 'measured p50', unit: 'ms', isNumber: true, isBrief: true, value: (row) => row.waited_ms },
-  { heading: 'difference', value: (row) => percent(distanceOf(row)) },
+  { heading: 'difference', value: (row) => percent(forecastError(row)) },
 ];
 
 /** The largest difference at which a forecast counts as right. */
 const CLOSE = 0.1;
 
-function distanceOf({ forecast_ms: forecast, waited_ms: waited }: Compared): number {
+function forecastError({ forecast_ms: forecast, waited_ms: waited }: ForecastComparison): number {
   return Math.abs(forecast - waited) / waited;
 }
 
@@ -63,7 +63,7 @@ export function databaseTables({ replicas, commit_levels: levels, compared }: Da
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
   const stagesNote = hasStages ? descriptorOf(store)?.report.stages : null;
-  const named: ColumnDefinition<Level> = { heading: levelNameOf(store), value: ({ level }) => level };
+  const named: ColumnDefinition<CommitLevelResult> = { heading: levelNameOf(store), value: ({ level }) => level };
   const tables = [
     { title: 'Replicas', table: tableOf(columns, replicas, stagesNote ? [stagesNote] : []) },
     { title: 'Forecast and measurement', table: tableOf(COMPARED_COLUMNS, compared) },
@@ -73,7 +73,7 @@ export function databaseTables({ replicas, commit_levels: levels, compared }: Da
 }
 
 export function explainDatabase({ compared, limits }: DatabaseResult): readonly string[] {
-  const far = compared.filter((row) => distanceOf(row) > CLOSE).map(({ quorum }) => quorum);
+  const far = compared.filter((row) => forecastError(row) > CLOSE).map(({ quorum }) => quorum);
   return [
     ...(far.length === 0 ? [] : [`At ${quorums(far)} the forecast differs from the measurement by more than 10 %.`]),
     ...limits.map((text) => `${capitalised(text)}.`),

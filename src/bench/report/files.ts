@@ -8,7 +8,7 @@
 import { toCsv } from '../../lib/csv.ts';
 import { chartsOf, type ReportDocument } from './document.ts';
 import { requestRows, runRows } from './exports/csv.ts';
-import { seriesRows, spreadOf } from './exports/series-rows.ts';
+import { seriesRows, seriesSpread } from './exports/series-rows.ts';
 import { downloadLink, type Pictures } from './formats/html.ts';
 import { reportMarkdown } from './formats/markdown.ts';
 import { reportPage } from './formats/page.ts';
@@ -44,7 +44,11 @@ export function seriesFiles(
   pictures: Pictures,
   isWide: boolean,
 ): ReportFile[] {
-  const data = downloadLink('kvctl-series.json', { spread: spreadOf(pooled), environment }, 'The raw data are in the folders of the runs.');
+  const data = downloadLink(
+    'kvctl-series.json',
+    { spread: seriesSpread(pooled), environment },
+    'The raw data are in the folders of the runs.',
+  );
   return [
     { file: 'summary.csv', text: toCsv(seriesRows(pooled), { isForSpreadsheets: true }) },
     { file: 'summary.md', text: reportMarkdown(document, isWide) },

@@ -8,7 +8,7 @@ import { BOUND_MARKS, withBound } from '../analysis/metrics/bound.ts';
 import type { LossCount } from '../analysis/schemas/result-schema.ts';
 
 /** Formats a number with three significant digits and no unit. */
-export function figure(value: number): string {
+export function numberText(value: number): string {
   return value === 0 ? '0' : value.toFixed(decimalsFor(Math.abs(value)));
 }
 
@@ -26,11 +26,11 @@ export function ms(value: number): string {
 
 /** Formats a latency for a table. It has the same digits as in a plot and in `latencyText`, whatever else its column contains. */
 export function latencyCell(value: number | null | undefined): string | null {
-  return value == null ? null : figure(value);
+  return value == null ? null : numberText(value);
 }
 
 export function latencyText(value: number): string {
-  return `${figure(value)} ms`;
+  return `${numberText(value)} ms`;
 }
 
 export const BOUND_MARK = BOUND_MARKS.lower;

@@ -5,7 +5,7 @@ import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';
 import { whole } from './format.ts';
 import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
-import { factsOf } from './sweep-analysis.ts';
+import { analyseSweep } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 type Reordering = NonNullable<Row['reordering']>;
@@ -14,7 +14,7 @@ type RacedRow = SweptRow & { readonly reordering: Reordering };
 const CHART_HEIGHT = 200;
 
 /** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
-export function raceOf(rows: readonly Row[]): Reordering | null {
+export function totalReordering(rows: readonly Row[]): Reordering | null {
   const sum = (member: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[member] ?? 0), 0);
   const race = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
   return race.out_of_order === 0 ? null : race;
@@ -55,8 +55,8 @@ export function raceTable(sweep: BenchResult): Table {
 
 /** Returns null unless messages arrived out of order in a sweep of several loads. */
 export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
-  const facts = factsOf(sweep);
-  const [rows, race] = [facts.rows.filter(isRaced), raceOf(sweep.results)];
+  const facts = analyseSweep(sweep);
+  const [rows, race] = [facts.rows.filter(isRaced), totalReordering(sweep.results)];
   if (race === null || rows.length < 2) return null;
   const shareText = ({ reordering: { wrong_values: wrong, values } }: RacedRow): string => `${wrong} of ${values}`;
   const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: shareText(row), color: COLORS.model }));

@@ -2,16 +2,16 @@
 
 import { describeUnrepeated } from '../analysis/repeatability.ts';
 import type { RunResult } from '../analysis/schemas/result-schema.ts';
-import { type Block, type Section, type Terms, textBlocks } from './document.ts';
+import { type Block, type ReportSection, type Terms, textBlocks } from './document.ts';
 import type { ReportInput } from './input.ts';
 
 export function referenceSections(
   method: Terms,
   { environment, command }: Pick<ReportInput, 'environment' | 'command'>,
   result?: RunResult,
-): Section[] {
+): ReportSection[] {
   const repetition: Block = { kind: 'command', label: 'Repeat this run with the same delays', command };
-  const remarks = result === undefined ? [] : textBlocks(unrepeatedOf(result));
+  const remarks = result === undefined ? [] : textBlocks(unrepeatedSettingsNote(result));
   return [
     { title: 'How it was measured', level: 'reference', blocks: [{ kind: 'terms', terms: method }] },
     { title: 'Environment', level: 'reference', blocks: [{ kind: 'terms', terms: environment }, repetition, ...remarks] },
@@ -22,6 +22,6 @@ export function startText(startedAt: string): string {
   return startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC');
 }
 
-function unrepeatedOf({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
+function unrepeatedSettingsNote({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
   return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
 }

@@ -3,7 +3,7 @@
 import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/schemas/result-schema.ts';
 import { classify } from './classify.ts';
-import { type Headline, type ReportDocument, type Section, titledBlocks } from './document.ts';
+import { type Headline, type ReportDocument, type ReportSection, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { benchReport } from './kinds/bench.ts';
@@ -20,12 +20,12 @@ import { hasManyFollowers, parityTable } from './tables/parity-table.ts';
 import { uncheckedBlocks, violationHeadline } from './verdict.ts';
 
 export function documentOf(input: ReportInput): ReportDocument {
-  const result = modelOf(input.result);
-  const { headline, body } = reportOf(result);
+  const result = prepareRun(input.result);
+  const { headline, body } = reportForKind(result);
   const content = body({ ...input, result });
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   const byFollower = hasManyFollowers(result) ? titledBlocks(parityTable(result, true)).map((block) => ({ ...block, isWhole: true })) : [];
-  const details: readonly Section[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
+  const details: readonly ReportSection[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
   return {
     ...others,
     summary: [...others.summary, ...uncheckedBlocks(result)],
@@ -40,7 +40,7 @@ export function documentOf(input: ReportInput): ReportDocument {
 }
 
 export function headlineOf(result: RunResult): Headline {
-  return reportOf(modelOf(result)).headline;
+  return reportForKind(prepareRun(result)).headline;
 }
 
 /** Adds the headline, and each recommendation with its condition, for programs that read the result. */
@@ -56,11 +56,11 @@ export function withHeadline(result: RunResult): RunResult {
   return { ...result, sweeps, answer: { sentence, reason } };
 }
 
-function modelOf(result: RunResult): Run {
+function prepareRun(result: RunResult): Run {
   return withLoads(classify(result).kind === 'scenario' ? withoutFailureCaveats(result) : result);
 }
 
-function reportOf(result: Run): ReportKind {
+function reportForKind(result: Run): ReportKind {
   const run = classify(result);
   switch (run.kind) {
     case 'bench':

@@ -22,7 +22,7 @@ export type MeasuredRow = SweptRow & { readonly avg_latency_ms: number };
  */
 export type Trend = 'none' | 'single' | 'rising' | 'flat' | 'falling' | 'undecided';
 
-export interface Facts {
+export interface SweepFacts {
   readonly result: BenchResult;
   /** False for a sweep of anything else than the write quorum, to which explanations of the quorum do not apply. */
   readonly isQuorumSweep: boolean;
@@ -58,13 +58,13 @@ export interface Facts {
 }
 
 /** A smaller share of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
-const MIN_SHARE_OF_EXPECTED = 0.1;
+const MIN_FRACTION_OF_EXPECTED = 0.1;
 /** Predicted means that differ by less than this share count as equal, as with constant delays. */
 const SAME_MODEL = 0.01;
 /** A smaller share of a mean is no exception to a trend. */
 const MIN_EXCEPTION = 0.02;
 
-export function factsOf(result: BenchResult): Facts {
+export function analyseSweep(result: BenchResult): SweepFacts {
   const { parameter } = result.sweep;
   const rows = rowsInAxisOrder(result);
   const measured = rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
@@ -87,26 +87,26 @@ export function factsOf(result: BenchResult): Facts {
   };
 }
 
-type FactChange = Pick<Facts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
+type LatencyChange = Pick<SweepFacts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
 
-function changeAcross(compared: readonly MeasuredRow[]): FactChange {
-  const ends = endsOf(compared);
+function changeAcross(compared: readonly MeasuredRow[]): LatencyChange {
+  const ends = outerRows(compared);
   const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
-  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseOf(...ends);
+  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseBetween(...ends);
   const expectedChangeMs = ends === null ? null : expectedChange(...ends);
   const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
   return { compared, ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
 }
 
-function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChangeMs: expected, expectsRise }: FactChange): Trend {
+function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChangeMs: expected, expectsRise }: LatencyChange): Trend {
   if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';
   if (change < -noise) return 'falling';
-  if (change > noise) return expectsRise && expected !== null && change < MIN_SHARE_OF_EXPECTED * expected ? 'flat' : 'rising';
+  if (change > noise) return expectsRise && expected !== null && change < MIN_FRACTION_OF_EXPECTED * expected ? 'flat' : 'rising';
   if (expected === null || noise === Number.POSITIVE_INFINITY) return 'undecided';
   return !expectsRise || expected > change + noise ? 'flat' : 'undecided';
 }
 
-function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['exception'] {
+function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['exception'] {
   if (rows.some((row) => typeof row.x !== 'number')) return null;
   const changeOf = ([from, to]: readonly [MeasuredRow, MeasuredRow]) => to.avg_latency_ms - from.avg_latency_ms;
   const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
@@ -114,20 +114,20 @@ function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): Facts['excepti
     if (Math.abs(changeOf(pair)) <= MIN_EXCEPTION * pair[0].avg_latency_ms) return false;
     if (trend === 'rising') return changeOf(pair) < 0;
     if (trend === 'falling') return changeOf(pair) > 0;
-    return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseOf(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);
+    return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseBetween(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);
   });
-  return against.reduce<Facts['exception']>(
+  return against.reduce<SweepFacts['exception']>(
     (most, pair) => (most === null || Math.abs(changeOf(pair)) > Math.abs(changeOf(most)) ? pair : most),
     null,
   );
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
-function noiseOf(first: Row, last: Row): number {
+function noiseBetween(first: Row, last: Row): number {
   return Math.hypot(...[first, last].map((row) => halfInterval(withBatchInterval(row)) ?? Number.POSITIVE_INFINITY));
 }
 
-function endsOf(rows: readonly MeasuredRow[]): Facts['ends'] {
+function outerRows(rows: readonly MeasuredRow[]): SweepFacts['ends'] {
   const ordered = rows.toSorted((a, b) => a.quorum - b.quorum);
   const [first, last] = [ordered[0], ordered.at(-1)];
   return first === undefined || last === undefined || first === last ? null : [first, last];

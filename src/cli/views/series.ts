@@ -1,6 +1,6 @@
 /** The result of a series in each format of the command line. */
 
-import { seriesRows, spreadOf } from '../../bench/report/exports/series-rows.ts';
+import { seriesRows, seriesSpread } from '../../bench/report/exports/series-rows.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
 import { type SeriesInput, seriesDocument } from '../../bench/report/kinds/series.ts';
 import type { SavedResult } from '../../bench/run-folder/result.ts';
@@ -28,7 +28,7 @@ export function showSeries(out: Output, { input, runFolders, report }: SeriesVie
   const paths = { series: report?.folder ?? null, plot: report?.plot ?? null };
   return {
     table: () => documentText(out, document, files),
-    json: { verdict, why, spread: spreadOf(pooled), runs, answer, ...paths, planned_runs: plannedRuns },
+    json: { verdict, why, spread: seriesSpread(pooled), runs, answer, ...paths, planned_runs: plannedRuns },
     rows: seriesRows(pooled),
     md: () => screenMarkdown(document, out.isWide),
   };

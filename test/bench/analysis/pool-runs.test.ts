@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import { INTERRUPTED, type Row, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { type Spread, spreadOf } from '../../../src/bench/report/exports/series-rows.ts';
+import { type Spread, seriesSpread } from '../../../src/bench/report/exports/series-rows.ts';
 import { makeBenchRun } from '../report/run-fixture.ts';
 
 function runWith(override: (row: Row) => Partial<Row>, quorums = [1, 3]): RunResult {
@@ -10,7 +10,7 @@ function runWith(override: (row: Row) => Partial<Row>, quorums = [1, 3]): RunRes
 }
 
 function spreadOfRuns(runs: readonly RunResult[]): Spread[] {
-  return spreadOf(poolRuns(runs));
+  return seriesSpread(poolRuns(runs));
 }
 
 const CUT_SHORT = reliabilityOf([{ code: 'interrupted' }]);

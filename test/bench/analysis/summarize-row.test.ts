@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
-import { cellsOf, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
+import { csvCells, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
@@ -103,7 +103,7 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     replication_unacked: 1,
     reads: null,
   });
-  expect(cellsOf(WRITE_COLUMNS, row)['may_be_away']).toBe(2);
+  expect(csvCells(WRITE_COLUMNS, row)['may_be_away']).toBe(2);
 });
 
 test('warm-up counts nowhere, neither in latencies nor in replication', () => {

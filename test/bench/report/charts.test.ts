@@ -8,8 +8,8 @@ import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts
 import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
 import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
-import { lanesOf, type Span } from '../../../src/bench/report/charts/time-marks.ts';
-import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
+import { assignLanes, type Span } from '../../../src/bench/report/charts/time-marks.ts';
+import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
 import { makeBench } from './bench-fixture.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';
 import { expectNamed, expectSelfContained, expectValid, titleText } from './chart-checks.ts';
@@ -150,7 +150,7 @@ describe('lanes', () => {
   test('keep bars and labels of one lane apart, and labels within the plot', async () => {
     await fc.assert(
       fc.property(spans, (all) => {
-        const placed = lanesOf(all, 800, 8);
+        const placed = assignLanes(all, 800, 8);
         const extents = all.map((each, i) => ({
           lane: placed[i]!.lane,
           from: Math.min(each.from, placed[i]!.labelFrom),
@@ -170,8 +170,8 @@ describe('lanes', () => {
 
   test('are as few as can be, and what has none is told', () => {
     const at = (from: number): Span => ({ from, to: from, labelWidth: 20 });
-    expect(lanesOf([at(0), at(100), at(200)], 800, 5).map(({ lane }) => lane)).toEqual([0, 0, 0]);
-    expect(lanesOf([at(0), at(1), at(2)], 800, 2).map(({ lane }) => lane)).toEqual([0, 1, null]);
+    expect(assignLanes([at(0), at(100), at(200)], 800, 5).map(({ lane }) => lane)).toEqual([0, 0, 0]);
+    expect(assignLanes([at(0), at(1), at(2)], 800, 2).map(({ lane }) => lane)).toEqual([0, 1, null]);
   });
 });
 
@@ -206,7 +206,7 @@ test('the title of stale reads is the finding', () => {
 test('no line in a terminal is wider than it, nor ends in spaces', () => {
   const { result } = makeBench({ failShare: (k) => (k === 2 ? 0.3 : 0) });
   for (const width of [50, 60, 80, 120, 300]) {
-    for (const line of terminalChart(factsOf(result), width).split('\n')) {
+    for (const line of terminalChart(analyseSweep(result), width).split('\n')) {
       expect(line.length).toBeLessThanOrEqual(Math.min(width, 100));
       expect(line).toBe(line.trimEnd());
     }
@@ -215,7 +215,7 @@ test('no line in a terminal is wider than it, nor ends in spaces', () => {
 
 test('the quorum axis is linear with 31 followers, and has room for its labels', () => {
   const quorums = Array.from({ length: 31 }, (_, index) => index + 1);
-  const { scale, axis } = sweptAxis(factsOf(makeBench({ followers: 31, quorums, writes: 2 }).result), 290).encoding as Record<
+  const { scale, axis } = sweptAxis(analyseSweep(makeBench({ followers: 31, quorums, writes: 2 }).result), 290).encoding as Record<
     string,
     object
   >;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lagCellNotes } from '../../../src/bench/report/tables/figure-notes.ts';
+import { lagCellNotes } from '../../../src/bench/report/tables/metric-notes.ts';
 
 test('a lag of ≥0 ms is explained, and an exact or a longer lag is not', () => {
   const polled = { node: 'n2', max_ms: 0, has_gaps: false, poll_ms: 100 };

@@ -15,8 +15,8 @@ import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/be
 import { recommendationLines } from '../../../src/bench/report/explain/recommendation.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
-import { type Facts, factsOf } from '../../../src/bench/report/sweep-analysis.ts';
-import { candidatesTable, changesOf, linesText } from '../../../src/bench/report/tables/advice-tables.ts';
+import { analyseSweep, type SweepFacts } from '../../../src/bench/report/sweep-analysis.ts';
+import { candidatesTable, linesText, settingChanges } from '../../../src/bench/report/tables/advice-tables.ts';
 import { detailsTable, latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
 import { failoverTable, quorumLegend } from '../../../src/bench/report/tables/quorum-tables.ts';
 import { mainColumns } from '../../../src/bench/report/tables/table.ts';
@@ -245,7 +245,7 @@ function settings(options: Database): string {
   const { advice, store = 'postgres' } = databaseRun(options).sweeps[0]?.answer ?? {};
   const table = advice === undefined ? null : candidatesTable(advice, store);
   if (advice === undefined || table === null) return NO_TEXT;
-  const changes = options.statements ? changesOf(advice, store).map(({ title, lines }) => `${title}\n${linesText(lines)}`) : [];
+  const changes = options.statements ? settingChanges(advice, store).map(({ title, lines }) => `${title}\n${linesText(lines)}`) : [];
   return [markdownTable(table, true).replaceAll('\n\n', '\n'), ...changes].join('\n');
 }
 
@@ -283,7 +283,7 @@ function chartTitle(name: string, options: Experiment): string {
   return titleText(chart);
 }
 
-const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
+const TEXTS: Readonly<Record<string, (facts: SweepFacts) => string | null>> = {
   conclusion: (facts) => explainConclusion(facts).join(' '),
   extremes: ({ result }) => headlineOf({ ...NOTHING, sweeps: [result] }).text,
   rise: explainRise,
@@ -304,7 +304,7 @@ const TEXTS: Readonly<Record<string, (facts: Facts) => string | null>> = {
 
 const explanations = Object.entries(TEXTS).map(([name, explain]) => [
   name,
-  command({ options: EXPERIMENT, run: (options) => explain(factsOf(sweepOf(options).result)) ?? NO_TEXT }),
+  command({ options: EXPERIMENT, run: (options) => explain(analyseSweep(sweepOf(options).result)) ?? NO_TEXT }),
 ]);
 
 goldenTests(import.meta, () => ({

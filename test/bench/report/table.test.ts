@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { BenchResult, Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
-import { factsOf } from '../../../src/bench/report/sweep-analysis.ts';
+import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
 import { latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
 import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/tables/table.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
@@ -56,7 +56,7 @@ describe('a sweep of delays that are numbers', () => {
     const { x } = spec['encoding'] as { x: { scale: { type: string; domain: number[] }; axis: { values: number[] } } };
     expect(x.scale.type).toBe('log');
     expect(x.axis.values).toEqual([1, 10, 100, 1000]);
-    expect(terminalChart(factsOf(made.result), 80).split('\n')[1]).toMatch(/^delay 1 ms /);
+    expect(terminalChart(analyseSweep(made.result), 80).split('\n')[1]).toMatch(/^delay 1 ms /);
   });
 
   test('stays in the order in which it ran in tables', () => {
@@ -66,11 +66,11 @@ describe('a sweep of delays that are numbers', () => {
 
 test('a value that is taken twice has two places', () => {
   const { result } = delays('5', '50', '5');
-  expect(factsOf(result).rows.map((row) => row.x)).toEqual(['5', '50', '5 (2)']);
+  expect(analyseSweep(result).rows.map((row) => row.x)).toEqual(['5', '50', '5 (2)']);
 });
 
 test('a row’s value is the one that its name ends with, whatever is missing before it', () => {
   const { result } = delays('1', '10', '100');
-  const rows = factsOf({ ...result, results: result.results.slice(1) }).rows;
+  const rows = analyseSweep({ ...result, results: result.results.slice(1) }).rows;
   expect(rows.map((row) => row.value)).toEqual(['10', '100']);
 });

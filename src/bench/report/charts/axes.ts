@@ -3,7 +3,7 @@ import type { SweptRow } from '../sweep.ts';
 import { onAxis, SIZE, UPRIGHT_TITLE } from './chart.ts';
 
 /** If the highest bar takes more than this share of the axis, the figure on it would touch the text above the plot. */
-const FULL = 0.9;
+const MAX_BAR_FRACTION = 0.9;
 
 /**
  * Returns the width of the bars: `share` of their band, but with fewer than five bars no wider than five bars would be on a plot of the
@@ -14,10 +14,10 @@ export function barWidth(rows: readonly SweptRow[], share: number, width: number
 }
 
 /** Returns the same axis as fromZero, with room for a figure above the highest bar. */
-export function fromZeroWithFigures(values: readonly number[], title: string, field: string): ZeroBased {
+export function fromZeroWithLabelRoom(values: readonly number[], title: string, field: string): ZeroBased {
   const highest = Math.max(0, ...values);
-  const hasRoom = highest <= FULL * roundUp(highest);
-  return fromZero(hasRoom ? values : [highest / FULL], title, field);
+  const hasRoom = highest <= MAX_BAR_FRACTION * roundUp(highest);
+  return fromZero(hasRoom ? values : [highest / MAX_BAR_FRACTION], title, field);
 }
 
 /** Returns a vertical axis from zero to a round number above the largest value. */

@@ -137,25 +137,25 @@ export function chart(name: string, panel: Panel, height: number = SIZE.height):
     $schema: SCHEMA,
     description: alt,
     title: {
-      text: fitted(title, SIZE.width + TITLE_MARGIN_PX, 15),
-      subtitle: subtitle.flatMap((line) => fitted(line, subtitleWidth, 11.5)),
+      text: wrapToWidth(title, SIZE.width + TITLE_MARGIN_PX, 15),
+      subtitle: subtitle.flatMap((line) => wrapToWidth(line, subtitleWidth, 11.5)),
     },
     width: SIZE.width,
     height,
     ...draw(SIZE.width, height),
     config: CONFIG,
   };
-  const small = pictureOf(`${name}-small`, panel, { width: PICTURE_WIDTH, height: Math.round((height * 2) / 3) });
-  return { name, alt, spec, onPage: [small], large: pictureOf(`${name}-large`, panel, LARGE) };
+  const small = pagePicture(`${name}-small`, panel, { width: PICTURE_WIDTH, height: Math.round((height * 2) / 3) });
+  return { name, alt, spec, onPage: [small], large: pagePicture(`${name}-large`, panel, LARGE) };
 }
 
-function pictureOf(name: string, { title, subtitle, alt, draw }: Panel, size: { width: number; height: number }): Picture {
+function pagePicture(name: string, { title, subtitle, alt, draw }: Panel, size: { width: number; height: number }): Picture {
   const spec = { $schema: SCHEMA, description: alt, ...size, ...draw(size.width, size.height), config: { ...CONFIG, padding: 4 } };
   return { name, title, subtitle, alt, spec };
 }
 
 /** Returns a text that is wider than `width` px as several lines, which end behind a space or behind a comma of a list. */
-export function fitted(text: string, width: number, fontSize: number): string | string[] {
+export function wrapToWidth(text: string, width: number, fontSize: number): string | string[] {
   const lines: string[] = [];
   // A phrase of a caption stays together if it fits a line.
   const words = text.split(/(?<= · )/).flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
@@ -171,7 +171,7 @@ export function fitted(text: string, width: number, fontSize: number): string | 
 const PANEL = { width: 400, height: 240 } as const;
 const SPACING = { row: 44, column: 52 } as const;
 
-export function overviewOf(
+export function overviewChart(
   name: string,
   { title, subtitle }: { readonly title: string; readonly subtitle: string },
   panels: readonly Panel[],
@@ -182,12 +182,12 @@ export function overviewOf(
   const spec = {
     $schema: SCHEMA,
     description: alt,
-    title: { text: title, subtitle: fitted(subtitle, subtitleWidth, 12), fontSize: 18, subtitleFontSize: 12, offset: 22 },
+    title: { text: title, subtitle: wrapToWidth(subtitle, subtitleWidth, 12), fontSize: 18, subtitleFontSize: 12, offset: 22 },
     columns: 2,
     spacing: SPACING,
     concat: panels.map(
       (panel): ChartSpec => ({
-        title: { text: fitted(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
+        title: { text: wrapToWidth(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
         width: PANEL.width,
         height,
         ...panel.draw(PANEL.width, height),

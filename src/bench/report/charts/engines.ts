@@ -5,27 +5,27 @@ import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
 import { engineFinding } from '../explain/engine.ts';
 import { ms } from '../format.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
-import { meansOf } from './latency.ts';
-import { endLabels, hollowPoints, lines, type Series } from './series.ts';
+import { type ChartCurve, curveLayers, endLabels, hollowPoints } from './curves.ts';
+import { meanPoints } from './latency.ts';
 import { sweptAxis } from './swept-axis.ts';
 
 /** Returns null without sweeps. */
 export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
-  const facts = sweeps.map(factsOf);
+  const facts = sweeps.map(analyseSweep);
   const [first] = facts;
   if (first === undefined) return null;
-  const series: Series[] = facts.map(({ measured, result: { name } }, index) => ({
+  const series: ChartCurve[] = facts.map(({ measured, result: { name } }, index) => ({
     label: name,
     color: lineColor(index),
     style: 'strong',
-    points: meansOf(measured),
+    points: meanPoints(measured),
   }));
   const model = first.measured.flatMap(({ x, model_ms }) => (model_ms === null ? [] : [{ x, ms: model_ms }]));
-  const all: Series[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
+  const all: ChartCurve[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
   const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
   const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;
@@ -39,7 +39,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
       return {
         encoding: { x: sweptAxis(first, width).encoding, y: y.encoding },
         layer: [
-          ...lines(all),
+          ...curveLayers(all),
           ...hollowPoints(unreliable, 'circle'),
           ...endLabels(all, { top: y.top, height, places: first.rows.map((row) => row.x) }),
         ],

@@ -1,7 +1,7 @@
 /** Decides which labels have room beside each other. All lengths are in px, from the upper left corner of the plot. */
 import { widthOf } from './chart.ts';
 
-export interface Box {
+export interface LabelBox {
   readonly left: number;
   readonly top: number;
   readonly width: number;
@@ -19,28 +19,28 @@ export function labelWidth(text: string): number {
 }
 
 /** Returns the box of a label whose middle is at `x`. */
-export function centredBox(text: string, x: number, top = 0): Box {
+export function centredBox(text: string, x: number, top = 0): LabelBox {
   const width = labelWidth(text);
   return { left: x - width / 2, top, width, height: LABEL_HEIGHT };
 }
 
-export function overlap(a: Box, b: Box): boolean {
+export function overlap(a: LabelBox, b: LabelBox): boolean {
   const sharesColumns = a.left < b.left + b.width && b.left < a.left + a.width;
   return sharesColumns && a.top < b.top + b.height && b.top < a.top + a.height;
 }
 
 /** Returns false if the label would reach the labels of the vertical axis. Those end 6 px before the plot, and a box is generous. */
-export function isRightOfAxis({ left }: Box): boolean {
+export function isRightOfAxis({ left }: LabelBox): boolean {
   return left >= -8;
 }
 
-export function areApart(boxes: readonly Box[]): boolean {
+export function areApart(boxes: readonly LabelBox[]): boolean {
   return boxes.every((box, index) => boxes.slice(0, index).every((earlier) => !overlap(box, earlier)));
 }
 
 /** Returns the items whose labels have room, in their order. The two ends of an axis get theirs first. */
-export function withRoom<Item>(items: readonly Item[], boxOf: (item: Item) => Box): Item[] {
-  const shown = new Map<Item, Box>();
+export function keepLabelsThatFit<Item>(items: readonly Item[], boxOf: (item: Item) => LabelBox): Item[] {
+  const shown = new Map<Item, LabelBox>();
   for (const item of [...items.slice(0, 1), ...items.slice(1).slice(-1), ...items.slice(1, -1)]) {
     const box = boxOf(item);
     if (!shown.values().some((other) => overlap(box, other))) shown.set(item, box);

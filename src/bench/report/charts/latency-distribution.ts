@@ -5,10 +5,10 @@
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
 import { sweepCaption } from '../captions.ts';
-import { figure, ms } from '../format.ts';
+import { ms, numberText } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, type Panel, quorumShade, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { shortLabels } from './short-labels.ts';
@@ -34,7 +34,7 @@ interface Bin {
   readonly expected: number | null;
 }
 
-interface DistributionRow {
+interface RowHistogram {
   readonly label: string;
   readonly name: string;
   readonly mean: number;
@@ -47,7 +47,7 @@ interface DistributionRow {
 const MAX_LABEL = 16;
 
 /** Returns null if no write succeeded. */
-export function latencyDistribution(facts: Facts, distributions: readonly LatencyDistribution[]): Panel | null {
+export function latencyDistribution(facts: SweepFacts, distributions: readonly LatencyDistribution[]): Panel | null {
   const filled = facts.rows.flatMap((row) => {
     const distribution = distributions.find((each) => each.row === row.row);
     return distribution === undefined || distribution.latencies.length === 0 ? [] : [{ ...distribution, swept: row }];
@@ -59,7 +59,7 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   const values = filled.map(({ swept }) => (facts.isQuorumSweep ? `k = ${swept.x}` : `${swept.x}`));
   const labels = shortLabels(values, MAX_LABEL);
   const rows = filled.map((distribution, index) => ({
-    ...rowOf(facts, distribution, distribution.swept, width, Math.ceil(reach / width)),
+    ...buildHistogram(facts, distribution, distribution.swept, width, Math.ceil(reach / width)),
     label: labels[index] as string,
   }));
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
@@ -73,13 +73,13 @@ export function latencyDistribution(facts: Facts, distributions: readonly Latenc
   };
 }
 
-function rowOf(
-  facts: Facts,
+function buildHistogram(
+  facts: SweepFacts,
   { latencies, modelCdf: cdf }: LatencyDistribution,
   swept: SweptRow,
   width: number,
   bins: number,
-): Omit<DistributionRow, 'label'> {
+): Omit<RowHistogram, 'label'> {
   // At quorum 0 a write waits for no delay, so there is nothing to predict.
   const modelCdf = swept.quorum === 0 ? null : cdf;
   const counts = new Array<number>(bins).fill(0);
@@ -103,7 +103,7 @@ function rowOf(
 }
 
 /** The vertical axis is not shown. Row i from the top begins at n - 1 - i of it. */
-function draw(rows: readonly DistributionRow[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
+function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
   const top = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
   const hasMeans = height / rows.length >= MIN_ROW_WITH_MEAN;
   const foot = (FOOT * rows.length) / (height - FOOT);
@@ -124,11 +124,11 @@ function draw(rows: readonly DistributionRow[], [width, height]: readonly [width
       })),
   );
   const outline = rows.flatMap((row, i) =>
-    outlineOf(row).map(({ at, share }) => ({ ms: at, base: baseOf(i) + heightOf(i, share), row: i })),
+    modelOutline(row).map(({ at, share }) => ({ ms: at, base: baseOf(i) + heightOf(i, share), row: i })),
   );
   const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
   const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
-  const means = rows.map((row, i) => ({ ms: Math.min(row.mean, top), base: baseOf(i), text: hasMeans ? figure(row.mean) : '' }));
+  const means = rows.map((row, i) => ({ ms: Math.min(row.mean, top), base: baseOf(i), text: hasMeans ? numberText(row.mean) : '' }));
   // Rows that share a label also share the count of their slowest writes.
   const groups = Map.groupBy(rows, (_, i) => i - (i % labelEvery));
   const beyond = [...groups].flatMap(([i, group]) => {
@@ -168,7 +168,7 @@ function draw(rows: readonly DistributionRow[], [width, height]: readonly [width
 }
 
 /** Returns the upper edge of the predicted bars, without the nearly empty bins at both ends. */
-function outlineOf({ bins }: DistributionRow): { at: number; share: number }[] {
+function modelOutline({ bins }: RowHistogram): { at: number; share: number }[] {
   const corners = bins.flatMap((bin) => (bin.expected === null ? [] : [{ at: bin.from, share: bin.expected }]));
   const end = bins.at(-1);
   if (end === undefined || corners.length === 0) return [];

@@ -6,81 +6,81 @@ import { sweepCaption } from '../captions.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
-import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
+import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { COLORS, type Panel } from './chart.ts';
+import type { ChartCurve, ChartPoint } from './curves.ts';
 import { failureLegend, linePlot } from './line-plot.ts';
-import type { Point, Series } from './series.ts';
 
-export function latencyPanel(facts: Facts): Panel {
+export function latencyPanel(facts: SweepFacts): Panel {
   return {
-    title: titleOf(facts),
-    subtitle: [captionOf(facts)],
+    title: latencyTitle(facts),
+    subtitle: [latencyCaption(facts)],
     alt: latencyAlt(facts),
-    draw: drawLatency(facts, percentilesOf(facts.measured)),
+    draw: drawLatency(facts, percentileCurves(facts.measured)),
   };
 }
 
 /** Shows how much of the distance between mean and model is chance. Returns null without a model, or without the drawn delays. */
-export function meanVsModel(facts: Facts): Panel | null {
-  const points = pointsOf(facts.measured, (row) => (row.model_ms === null ? null : row.floor_ms));
+export function meanVsModel(facts: SweepFacts): Panel | null {
+  const points = latencyPoints(facts.measured, (row) => (row.model_ms === null ? null : row.floor_ms));
   if (points.length === 0) return null;
-  const drawn: Series = { label: 'delays', color: COLORS.text, style: 'rings', points };
+  const drawn: ChartCurve = { label: 'delays', color: COLORS.text, style: 'rings', points };
   return {
     title: 'The mean, the model, and the delays that this run drew',
-    subtitle: [captionOf(facts), 'rings: what the drawn delays cost, without any overhead'],
+    subtitle: [latencyCaption(facts), 'rings: what the drawn delays cost, without any overhead'],
     alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.ms)}`).join('; ')}.`,
     draw: drawLatency(facts, [drawn]),
   };
 }
 
 /** Returns the conditions of the sweep, and a legend of the marks that `drawLatency` makes. */
-function captionOf(facts: Facts): string {
+function latencyCaption(facts: SweepFacts): string {
   const caveats = facts.measured.some(({ verdict }) => verdict !== 'ok') ? [`${CAVEAT_MARK} not reliable`] : [];
   return [sweepCaption(facts.result), ...caveats, ...failureLegend(facts)].join(' · ');
 }
 
 /** Draws the mean over the model and the `background`. */
-function drawLatency(facts: Facts, background: readonly Series[]): Panel['draw'] {
-  const mean: Series = { label: 'mean', color: COLORS.measured, style: 'strong', points: meansOf(facts.measured) };
-  const series = [...background, ...modelsOf(facts.measured), mean];
-  const intervals = intervalsOf(facts.measured);
+function drawLatency(facts: SweepFacts, background: readonly ChartCurve[]): Panel['draw'] {
+  const mean: ChartCurve = { label: 'mean', color: COLORS.measured, style: 'strong', points: meanPoints(facts.measured) };
+  const series = [...background, ...modelCurves(facts.measured), mean];
+  const intervals = meanIntervals(facts.measured);
   const axis = intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)';
   return linePlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
 }
 
-export function intervalsOf(measured: readonly MeasuredRow[]): (Point & { readonly high: number })[] {
+export function meanIntervals(measured: readonly MeasuredRow[]): (ChartPoint & { readonly high: number })[] {
   return measured.flatMap(({ x, ci95_ms: interval }) => (interval === null ? [] : { x, ms: Math.max(0, interval[0]), high: interval[1] }));
 }
 
-export function meansOf(measured: readonly MeasuredRow[]): Series['points'] {
+export function meanPoints(measured: readonly MeasuredRow[]): ChartCurve['points'] {
   return measured.map(({ x, avg_latency_ms, verdict }) => ({ x, ms: avg_latency_ms, ...(verdict !== 'ok' && { mark: CAVEAT_MARK }) }));
 }
 
-function pointsOf(rows: readonly MeasuredRow[], latencyOf: (row: MeasuredRow) => number | null): Series['points'] {
+function latencyPoints(rows: readonly MeasuredRow[], latencyOf: (row: MeasuredRow) => number | null): ChartCurve['points'] {
   return rows.flatMap((row) => {
     const latency = latencyOf(row);
     return latency === null ? [] : [{ x: row.x, ms: latency }];
   });
 }
 
-function percentilesOf(rows: readonly MeasuredRow[]): Series[] {
+function percentileCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
   return [
-    { label: 'p99', color: COLORS.quiet, style: 'plain', points: pointsOf(rows, (row) => row.p99_latency_ms) },
-    { label: 'p95', color: COLORS.tail, style: 'plain', points: pointsOf(rows, (row) => row.p95_latency_ms) },
-    { label: 'median', color: COLORS.kept, style: 'plain', points: pointsOf(rows, (row) => row.median_latency_ms) },
+    { label: 'p99', color: COLORS.quiet, style: 'plain', points: latencyPoints(rows, (row) => row.p99_latency_ms) },
+    { label: 'p95', color: COLORS.tail, style: 'plain', points: latencyPoints(rows, (row) => row.p95_latency_ms) },
+    { label: 'median', color: COLORS.kept, style: 'plain', points: latencyPoints(rows, (row) => row.median_latency_ms) },
   ];
 }
 
-export function modelsOf(rows: readonly MeasuredRow[]): Series[] {
-  const withLocks = pointsOf(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
+export function modelCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
+  const withLocks = latencyPoints(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
   return [
-    { label: 'model', color: COLORS.model, style: 'dashed', points: pointsOf(rows, (row) => row.model_ms) },
+    { label: 'model', color: COLORS.model, style: 'dashed', points: latencyPoints(rows, (row) => row.model_ms) },
     { label: 'with row locks', color: COLORS.model, style: 'dashed', points: withLocks },
   ];
 }
 
-function latencyAlt(facts: Facts): string {
+function latencyAlt(facts: SweepFacts): string {
   const points = facts.measured.map((row) => {
     const half = halfInterval(row);
     const model = row.model_ms === null ? '' : `, model ${ms(row.model_ms)}`;
@@ -91,7 +91,7 @@ function latencyAlt(facts: Facts): string {
 }
 
 /** Only an undisturbed sweep of the quorum has a trend in its title. */
-function titleOf(facts: Facts): string {
+function latencyTitle(facts: SweepFacts): string {
   const plain = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
   const hasPhases = facts.rows.some(({ load }) => isDisturbed(load));
   if (hasPhases) return `${plain}, over all phases of a row`;

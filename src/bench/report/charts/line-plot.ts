@@ -1,26 +1,26 @@
 /** Draws lines against a swept parameter, with their intervals, their figures and the marks of failed writes. */
 
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 import { fromZero } from './axes.ts';
 import { type ChartSpec, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
+import { type ChartCurve, type ChartPoint, curveLayers, endLabels, errorBars, pointLabels } from './curves.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
-import { endLabels, errorBars, lines, type Point, pointLabels, type Series } from './series.ts';
 import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
 interface LinePlot {
   /** The title of the vertical axis. */
   readonly axis: string;
   /** Later lines cover earlier ones. Faint lines get no name. */
-  readonly series: readonly Series[];
+  readonly series: readonly ChartCurve[];
   /** The 95 % intervals of each strong line. */
-  readonly intervals: readonly (readonly (Point & { readonly high: number })[])[];
+  readonly intervals: readonly (readonly (ChartPoint & { readonly high: number })[])[];
   readonly marksFailures: boolean;
 }
 
 /** Height of the marks of failed writes, in px. */
 const FAILURES_HEIGHT = 18;
 
-export function linePlot(facts: Facts, { axis, series, intervals, marksFailures }: LinePlot): Panel['draw'] {
+export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFailures }: LinePlot): Panel['draw'] {
   const values = series.flatMap(({ points }) => points.map((point) => point.ms));
   const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const failing = marksFailures ? facts.rows.filter(({ fails }) => fails > 0) : [];
@@ -32,7 +32,7 @@ export function linePlot(facts: Facts, { axis, series, intervals, marksFailures 
     return {
       encoding: { x: x.encoding, y: y.encoding },
       layer: [
-        ...lines(series),
+        ...curveLayers(series),
         ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
         // The figures of several lines would overlap.
         ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
@@ -44,12 +44,12 @@ export function linePlot(facts: Facts, { axis, series, intervals, marksFailures 
 }
 
 /** The marks lose their words if these have no room. */
-export function failureLegend({ rows }: Facts): string[] {
+export function failureLegend({ rows }: SweepFacts): string[] {
   return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
 }
 
 /** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
-function failureMarks(failing: Facts['rows'], { placeOf }: SweptAxis): ChartSpec {
+function failureMarks(failing: SweepFacts['rows'], { toPx: placeOf }: SweptAxis): ChartSpec {
   const worded = failing.map(({ x, fails, requests }) => {
     const text = `× ${fails === requests ? 'all' : fails} failed`;
     const centred = centredBox(text, placeOf(x));

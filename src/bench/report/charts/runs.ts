@@ -5,13 +5,13 @@ import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { PARAMETERS, rowsInAxisOrder } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
-import { type Chart, chart, lineColor, overviewOf, type Panel } from './chart.ts';
-import { formatOf, noteLegend, pointOf } from './figures.ts';
-import { intervalsOf, modelsOf } from './latency.ts';
+import { type Chart, chart, lineColor, overviewChart, type Panel } from './chart.ts';
+import { type ChartCurve, type ChartPoint, pointText } from './curves.ts';
+import { meanIntervals, modelCurves } from './latency.ts';
 import { failureLegend, linePlot } from './line-plot.ts';
-import { type Point, pointText, type Series } from './series.ts';
+import { metricPoint, noteLegend, valueFormatter } from './metric-points.ts';
 
 export interface PlottedSweeps {
   readonly sweeps: readonly [BenchResult, ...BenchResult[]];
@@ -26,7 +26,7 @@ export interface PlottedSweeps {
 export function seriesChart(plotted: PlottedSweeps, finding: string): Chart {
   const name = 'latency-vs-quorum';
   const rows = plotted.sweeps.flatMap(({ results }) => results);
-  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...figurePanel(plotted, REPORTED_METRICS.latency), title: finding });
+  if (rows.every(({ reads }) => reads === null)) return chart(name, { ...metricPanel(plotted, REPORTED_METRICS.latency), title: finding });
   return panelsChart(name, 'Writes, reads and lag', plotted, ['latency', 'stale', 'readLatency', 'lag']);
 }
 
@@ -38,8 +38,8 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
 /** A figure that no row has gets no panel. */
 function panelsChart(name: string, title: string, plotted: PlottedSweeps, names: readonly ReportedMetricName[]): Chart {
   const figures = names.map((each) => REPORTED_METRICS[each]);
-  const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => pointsOf(sweep, figure).length > 0));
-  const panels = measured.map((figure) => figurePanel(plotted, figure));
+  const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => sweepPoints(sweep, figure).length > 0));
+  const panels = measured.map((figure) => metricPanel(plotted, figure));
   return chartOfPanels(name, title, panels);
 }
 
@@ -52,22 +52,22 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
   const onPage = panels.flatMap(
     (panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }, height).onPage ?? [],
   );
-  return { ...overviewOf(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
+  return { ...overviewChart(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
 }
 
-export function figurePanel(plotted: PlottedSweeps, figure: ReportedMetric): Panel {
+export function metricPanel(plotted: PlottedSweeps, figure: ReportedMetric): Panel {
   const { sweeps, runs, caption } = plotted;
   const { title, axis } = figure;
-  const format = formatOf(figure);
-  const facts = factsOf(sweeps[0]);
-  const lineOf = (sweep: BenchResult, style: Series['style']): Series => {
+  const format = valueFormatter(figure);
+  const facts = analyseSweep(sweeps[0]);
+  const lineOf = (sweep: BenchResult, style: ChartCurve['style']): ChartCurve => {
     const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));
-    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: pointsOf(sweep, figure) };
+    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: sweepPoints(sweep, figure) };
   };
   const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
   const faint = runs.map((run) => lineOf(run, 'faint'));
-  const models = figure === REPORTED_METRICS.latency ? modelsOf(facts.measured) : [];
-  const intervals = sweeps.map((sweep) => barsOf(sweep, figure, plotted));
+  const models = figure === REPORTED_METRICS.latency ? modelCurves(facts.measured) : [];
+  const intervals = sweeps.map((sweep) => intervalPoints(sweep, figure, plotted));
   const legend: string[] = [];
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
@@ -87,8 +87,8 @@ export function figurePanel(plotted: PlottedSweeps, figure: ReportedMetric): Pan
   };
 }
 
-function barsOf(sweep: BenchResult, figure: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof intervalsOf> {
-  if (figure === REPORTED_METRICS.latency) return intervalsOf(factsOf(sweep).measured);
+function intervalPoints(sweep: BenchResult, figure: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof meanIntervals> {
+  if (figure === REPORTED_METRICS.latency) return meanIntervals(analyseSweep(sweep).measured);
   if (figure !== REPORTED_METRICS.stale) return [];
   return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
     const interval = staleIntervals?.get(row);
@@ -96,6 +96,6 @@ function barsOf(sweep: BenchResult, figure: ReportedMetric, { staleIntervals }: 
   });
 }
 
-function pointsOf(sweep: BenchResult, figure: ReportedMetric): Point[] {
-  return rowsInAxisOrder(sweep).flatMap((row) => pointOf(row, figure) ?? []);
+function sweepPoints(sweep: BenchResult, figure: ReportedMetric): ChartPoint[] {
+  return rowsInAxisOrder(sweep).flatMap((row) => metricPoint(row, figure) ?? []);
 }

@@ -1,10 +1,10 @@
 /** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
 import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
-import { figure, ms, slug } from '../format.ts';
+import { ms, numberText, slug } from '../format.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
-import { endLabels, intervalBars, lines, namesBeside, ownEndLabels, type Plot, type Series } from './series.ts';
+import { type ChartCurve, curveLayers, endLabels, intervalBars, labelsAtEachEnd, namesBeside, type PlotArea } from './curves.ts';
 import { shortLabels } from './short-labels.ts';
 import { quorumAxis } from './swept-axis.ts';
 
@@ -25,7 +25,7 @@ interface LabelledReads {
   readonly label: string;
 }
 
-interface Frame {
+interface StaleChartOptions {
   readonly title: string;
   readonly cluster: string;
   readonly axis: (points: readonly PlacedPoint[], width: number) => ChartSpec;
@@ -36,14 +36,14 @@ interface Frame {
 /** Returns the chart of one step, whose title is its finding. */
 export function staleReadsChart(reads: StaleReads, cluster: string): Chart | null {
   const frame = { title: staleFinding(reads), cluster, axis: timeAxis, names: endLabels };
-  return sharesChart(`${slug(reads.name)}-stale-reads`, byTime({ reads, label: '' }), frame);
+  return fractionsChart(`${slug(reads.name)}-stale-reads`, byTime({ reads, label: '' }), frame);
 }
 
 /** Returns a line for each step, by the time after the acknowledgement. */
-export function staleLinesChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
+export function staleCurvesChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
   const title = 'Stale reads by the time after the acknowledgement';
   // The lines differ at their beginning, and meet at zero. So their names stand there.
-  return sharesChart('stale-reads', steps.flatMap(byTime), { title, cluster, axis: timeAxis, names: namesAbove });
+  return fractionsChart('stale-reads', steps.flatMap(byTime), { title, cluster, axis: timeAxis, names: namesAbove });
 }
 
 /** Returns the shares of steps with one time, by their quorums. Steps with the same label share a line. */
@@ -51,11 +51,11 @@ export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: str
   const points = steps.flatMap(byQuorum).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
   const title = `Stale reads ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
-  return sharesChart('stale-reads', points, {
+  return fractionsChart('stale-reads', points, {
     title,
     cluster,
     axis: (_, width) => quorumAxis(quorums, width).encoding,
-    names: ownEndLabels,
+    names: labelsAtEachEnd,
   });
 }
 
@@ -72,14 +72,14 @@ function answered({ points }: StaleReads): readonly AnsweredPoint[] {
 }
 
 /** Draws a line for each label. Only a single line has room for its model and its intervals. Returns null if no read was answered. */
-function sharesChart(name: string, points: readonly PlacedPoint[], { title, cluster, axis, names }: Frame): Chart | null {
+function fractionsChart(name: string, points: readonly PlacedPoint[], { title, cluster, axis, names }: StaleChartOptions): Chart | null {
   if (points.length === 0) return null;
   const byLabel = [...Map.groupBy(points, ({ label }) => label || 'measured')];
   const labels = shortLabels(
     byLabel.map(([label]) => label),
     MAX_LABEL,
   );
-  const measured = byLabel.map(([, own], index): Series => {
+  const measured = byLabel.map(([, own], index): ChartCurve => {
     // Line charts read the vertical position from `ms`, whatever its unit is.
     const shares = own.map(({ x, share }) => ({ x, ms: share }));
     return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: shares };
@@ -87,7 +87,7 @@ function sharesChart(name: string, points: readonly PlacedPoint[], { title, clus
   const detailed = measured.length === 1 ? points : [];
   const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, ms: model }]));
   const intervals = detailed.flatMap(({ x, ci95 }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
-  const series: Series[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
+  const series: ChartCurve[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
   const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
   const top = Math.min(1, roundUp(highest));
   const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
@@ -99,21 +99,21 @@ function sharesChart(name: string, points: readonly PlacedPoint[], { title, clus
     alt: `${title}. ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: axis(points, width), y },
-      layer: [intervalBars(intervals), ...lines(series), ...names(series, { top, height, places, figureOf: shareText })],
+      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, places, formatValue: fractionText })],
     }),
   });
 }
 
 function describePoint({ share, place }: PlacedPoint): string {
-  return `${shareText(share)} at ${place}`;
+  return `${fractionText(share)} at ${place}`;
 }
 
 /** Has the same digits as the tables. */
-function shareText(share: number): string {
-  return `${figure(share * 100)} %`;
+function fractionText(share: number): string {
+  return `${numberText(share * 100)} %`;
 }
 
-function namesAbove(series: readonly Series[], { top, height }: Plot): ChartSpec[] {
+function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): ChartSpec[] {
   const gap = 0.04 * top;
   // Without room above its line, a name stands below it.
   const firsts = series.flatMap(({ points: [first], ...line }) =>
@@ -129,12 +129,12 @@ function staleFinding(reads: StaleReads): string {
   const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
   const firstAlwaysFresh = points.findIndex((_, i) => points.slice(i).every((point) => point.stale === 0));
   const start =
-    `${shareText(first.share)} of the reads at ${place} miss the write ` +
+    `${fractionText(first.share)} of the reads at ${place} miss the write ` +
     `${first.after_ms === 0 ? 'right' : ms(first.after_ms)} after its ack`;
   if (first.stale === 0 && firstAlwaysFresh === 0) return `No read at ${place} missed the write`;
   if (firstAlwaysFresh === -1) {
     const last = points.at(-1) ?? first;
-    return first === last ? start : `${start}, and still ${shareText(last.share)} after ${ms(last.after_ms)}`;
+    return first === last ? start : `${start}, and still ${fractionText(last.share)} after ${ms(last.after_ms)}`;
   }
   return `${start}, none from ${ms((points[firstAlwaysFresh] ?? first).after_ms)} on`;
 }

@@ -6,9 +6,9 @@ import { sweepCaption } from '../captions.ts';
 import { slug } from '../format.ts';
 import type { LatencyDistribution } from '../input.ts';
 import { PARAMETERS } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { barsPanel, parityAtLastAck } from './bars.ts';
-import { type Chart, chart, overviewOf } from './chart.ts';
+import { type Chart, chart, overviewChart } from './chart.ts';
 import { latencyPanel, meanVsModel } from './latency.ts';
 import { latencyDistribution } from './latency-distribution.ts';
 
@@ -41,7 +41,7 @@ export function hasSuccessor({ results }: BenchResult): boolean {
  * latencies only, because bars and lines would show a single point, and one whose leader was replaced has only how long no write succeeded.
  */
 export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyDistribution[], prefix = ''): readonly Chart[] {
-  const facts = factsOf(sweep);
+  const facts = analyseSweep(sweep);
   const distribution = latencyDistribution(facts, distributions);
   const histogramsHeight = Math.max(LOW / 2, ROW_HEIGHT * distributions.length);
   const histograms: Drawn[] = distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, histogramsHeight]];
@@ -55,7 +55,7 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   if (facts.followers > 0) panels.push([`${prefix}parity-at-last-ack`, parityAtLastAck(facts), LOW]);
   const title = `Latency, throughput and parity by ${PARAMETERS[sweep.sweep.parameter].noun}`;
   const contents = panels.map(([, panel]) => panel);
-  const overview = overviewOf(`${prefix}overview`, { title, subtitle: sweepCaption(sweep) }, contents);
+  const overview = overviewChart(`${prefix}overview`, { title, subtitle: sweepCaption(sweep) }, contents);
   const single = panels.map((each) => chart(...each));
   const model = meanVsModel(facts);
   if (model !== null) single.splice(1, 0, chart(`${prefix}model`, model));

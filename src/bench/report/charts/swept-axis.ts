@@ -1,8 +1,8 @@
 /** The horizontal axis of a sweep: where its values lie, and which of them get a label. */
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
-import { type ChartSpec, fitted, SIZE } from './chart.ts';
-import { areApart, type Box, centredBox, LABEL_HEIGHT, labelWidth, withRoom } from './label-room.ts';
+import { type ChartSpec, SIZE, wrapToWidth } from './chart.ts';
+import { areApart, centredBox, keepLabelsThatFit, LABEL_HEIGHT, type LabelBox, labelWidth } from './label-room.ts';
 import { shortLabels } from './short-labels.ts';
 
 /** The part of `Facts` that an axis needs. */
@@ -11,12 +11,12 @@ interface Swept {
   readonly result: { readonly sweep: { readonly parameter: Parameter } };
 }
 
-type Value = SweptRow['x'];
+type AxisValue = SweptRow['x'];
 
 export interface SweptAxis {
   readonly encoding: ChartSpec;
   /** Returns the distance of a value from the left edge of the plot, in px. */
-  readonly placeOf: (value: Value) => number;
+  readonly toPx: (value: AxisValue) => number;
 }
 
 /** A scale suits the values if their smallest gap is at least this share of the mean gap. */
@@ -44,9 +44,10 @@ const BETWEEN_NODES = /,(?=[^,=]*=)/;
  */
 export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
   const { parameter } = result.sweep;
-  const titled = (remark: string) => fitted(PARAMETERS[parameter].axis + remark, width + TITLE_BEYOND, TITLE_SIZE);
+  const titled = (remark: string) => wrapToWidth(PARAMETERS[parameter].axis + remark, width + TITLE_BEYOND, TITLE_SIZE);
   const values = [...new Set(rows.map(({ x }) => x))];
-  const pointsAt = (domain: readonly Value[], remark: string) => sideBySide(domain, { type: 'point', padding: 0.5 }, titled(remark), width);
+  const pointsAt = (domain: readonly AxisValue[], remark: string) =>
+    sideBySide(domain, { type: 'point', padding: 0.5 }, titled(remark), width);
   if (!values.every((value) => typeof value === 'number')) return pointsAt(values, '');
   if (parameter === 'quorum') return quorumAxis(values, width);
   const numbers = ascending(values);
@@ -59,13 +60,13 @@ export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
 /** The axis is linear, so that the model of uniform delays is a straight line. */
 export function quorumAxis(quorums: readonly number[], width: number): SweptAxis {
   const values = ascending(quorums);
-  return numberAxis(values, linearScale(values, 0.3), fitted(PARAMETERS.quorum.axis, width + TITLE_BEYOND, TITLE_SIZE), width);
+  return numberAxis(values, linearScale(values, 0.3), wrapToWidth(PARAMETERS.quorum.axis, width + TITLE_BEYOND, TITLE_SIZE), width);
 }
 
 /** Returns an axis with a band for each value, for bar charts. */
 export function sweptBands({ rows, result }: Swept, width: number): SweptAxis {
   const { parameter } = result.sweep;
-  const title = parameter === 'quorum' ? 'write quorum k' : fitted(PARAMETERS[parameter].axis, width, TITLE_SIZE);
+  const title = parameter === 'quorum' ? 'write quorum k' : wrapToWidth(PARAMETERS[parameter].axis, width, TITLE_SIZE);
   const values = rows.map(({ x }) => x);
   return sideBySide(values, { padding: 0 }, title, width);
 }
@@ -87,58 +88,58 @@ function areSpread(numbers: readonly number[]): boolean {
 interface Scale {
   readonly spec: ChartSpec;
   /** Returns the position of a number, from 0 at the left edge to 1 at the right one. */
-  readonly shareOf: (value: number) => number;
+  readonly toFraction: (value: number) => number;
 }
 
 function linearScale(values: readonly number[], leastMargin: number): Scale {
   const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
   const margin = Math.max(leastMargin, (high - low) * MARGIN) || Math.abs(high) / 2 || 0.5;
   const [from, to] = [low - margin, high + margin];
-  return { spec: { domain: [from, to], nice: false, zero: false }, shareOf: (value) => (value - from) / (to - from) };
+  return { spec: { domain: [from, to], nice: false, zero: false }, toFraction: (value) => (value - from) / (to - from) };
 }
 
 function logarithmicScale(values: readonly number[]): Scale {
   const [low, high] = [values[0] ?? 1, values.at(-1) ?? 1];
   const margin = (high / low) ** MARGIN;
   const [from, to] = [low / margin, high * margin];
-  return { spec: { type: 'log', domain: [from, to], nice: false }, shareOf: (value) => Math.log(value / from) / Math.log(to / from) };
+  return { spec: { type: 'log', domain: [from, to], nice: false }, toFraction: (value) => Math.log(value / from) / Math.log(to / from) };
 }
 
-function numberAxis(values: readonly number[], { spec, shareOf }: Scale, title: string | string[], width: number): SweptAxis {
-  const placeOf = (value: Value): number => shareOf(Number(value)) * width;
+function numberAxis(values: readonly number[], { spec, toFraction: shareOf }: Scale, title: string | string[], width: number): SweptAxis {
+  const placeOf = (value: AxisValue): number => shareOf(Number(value)) * width;
   const axis = { ...numberLabels(values, placeOf), title };
-  return { encoding: { field: 'x', type: 'quantitative', scale: spec, axis }, placeOf };
+  return { encoding: { field: 'x', type: 'quantitative', scale: spec, axis }, toPx: placeOf };
 }
 
-function sideBySide(domain: readonly Value[], scale: ChartSpec, title: string | string[], width: number): SweptAxis {
+function sideBySide(domain: readonly AxisValue[], scale: ChartSpec, title: string | string[], width: number): SweptAxis {
   const pitch = width / Math.max(1, domain.length);
-  const placeOf = (value: Value): number => (domain.indexOf(value) + 0.5) * pitch;
+  const placeOf = (value: AxisValue): number => (domain.indexOf(value) + 0.5) * pitch;
   const labels = domain.every((value) => typeof value === 'number') ? numberLabels(domain, placeOf) : textLabels(domain, placeOf, pitch);
-  return { encoding: { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } }, placeOf };
+  return { encoding: { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } }, toPx: placeOf };
 }
 
-function numberLabels(values: readonly number[], placeOf: SweptAxis['placeOf']): ChartSpec {
+function numberLabels(values: readonly number[], placeOf: SweptAxis['toPx']): ChartSpec {
   const textOf = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 12 });
   const haveAllRoom = areApart(values.map((value) => centredBox(textOf(value), placeOf(value))));
   // If each label gets the room of the longest, evenly spaced values keep evenly spaced labels.
   const longest = values.map(textOf).reduce((a, b) => (b.length > a.length ? b : a), '');
-  const shown = haveAllRoom ? values : withRoom(values, (value) => centredBox(longest, placeOf(value)));
+  const shown = haveAllRoom ? values : keepLabelsThatFit(values, (value) => centredBox(longest, placeOf(value)));
   return { ...labelsAt(shown, shown.map(textOf)), labelAngle: 0 };
 }
 
 /** Labels that are wider than their categories are slanted. */
-function textLabels(values: readonly Value[], placeOf: SweptAxis['placeOf'], pitch: number): ChartSpec {
+function textLabels(values: readonly AxisValue[], placeOf: SweptAxis['toPx'], pitch: number): ChartSpec {
   const lines = values.map((value) => `${value}`.split(BETWEEN_NODES));
   if (lines.flat().every((line) => labelWidth(line) <= pitch)) return { ...labelsAt(values, lines), labelAngle: 0 };
   const texts = shortLabels(values.map(String), MAX_SLANTED);
-  const boxOf = (value: Value): Box => ({ left: placeOf(value), top: 0, width: SLANTED_PITCH, height: LABEL_HEIGHT });
-  const shown = withRoom(values, boxOf);
+  const boxOf = (value: AxisValue): LabelBox => ({ left: placeOf(value), top: 0, width: SLANTED_PITCH, height: LABEL_HEIGHT });
+  const shown = keepLabelsThatFit(values, boxOf);
   const labels = shown.map((value) => texts[values.indexOf(value)] as string);
   return { ...labelsAt(shown, labels), labelAngle: -45, labelAlign: 'right', labelBaseline: 'middle' };
 }
 
 /** Returns the members of an axis that show exactly these labels. Without them, vega would round, cut and drop labels. */
-function labelsAt(values: readonly Value[], labels: readonly (string | string[])[]): ChartSpec {
+function labelsAt(values: readonly AxisValue[], labels: readonly (string | string[])[]): ChartSpec {
   const labelExpr = `${JSON.stringify(labels)}[indexof(${JSON.stringify(values)}, datum.value)]`;
   return { values, labelExpr, labelLimit: 0, labelOverlap: false, labelFlush: false };
 }

@@ -6,7 +6,7 @@
  *   quorum 2                     ╶◆●──╴
  */
 import { visible } from '../../../lib/text.ts';
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 import { roundUp } from './axes.ts';
 import { shortLabels } from './short-labels.ts';
 
@@ -46,7 +46,7 @@ export interface TerminalPicture {
 }
 
 /** Returns the chart of latency by quorum, or by what else was swept. It does not end with a line feed. */
-export function terminalChart(facts: Facts, width: number): string {
+export function terminalChart(facts: SweepFacts, width: number): string {
   const names = facts.rows.map((row) => visible(facts.name([row])));
   // A long name, such as one with a delay per node, would leave no room for the chart.
   const labels = shortLabels(names, MAX_LABEL);

@@ -36,7 +36,7 @@ const MAX_TEXT_LANES = 6;
 const MAX_LANES_OF_KIND = 3;
 const MAX_LABEL_LENGTH = 34;
 
-interface PlacedMark extends Placed {
+interface PlacedMark extends LanePlacement {
   readonly mark: Mark;
   readonly label: string;
   /** The name at the left of its lane; only the first mark of a kind has one. */
@@ -57,8 +57,8 @@ export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
   const doTextsFit = withText.every((each) => each.lane !== null);
   const placed = doTextsFit ? withText : placeByKind(marks, scale);
-  const periods = periodsOf(result);
-  return { strip: stripOf(placed, periods, scale), lines: linesOf(marks, periods, scale) };
+  const periods = loadPeriods(result);
+  return { strip: drawStrip(placed, periods, scale), lines: backgroundLayers(marks, periods, scale) };
 }
 
 /** Leaves out the actions that only end a fault, because the end of its bar shows them. A crowded kind has no labels. */
@@ -89,7 +89,7 @@ function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Ma
     to: toPx(mark.until_ms ?? mark.at_ms, scale),
     labelWidth: widthOf(labels[i] as string, FONT_SIZE) + 8,
   }));
-  const places = lanesOf(spans, scale.width, maxLanes);
+  const places = assignLanes(spans, scale.width, maxLanes);
   return marks.map((mark, i) => ({ mark, label: labels[i] as string, ...(places[i] as (typeof places)[number]) }));
 }
 
@@ -97,14 +97,14 @@ function toPx(atMs: number, { endMs, width }: TimeScale): number {
   return (atMs / endMs) * width;
 }
 
-interface Period {
+interface LoadPeriod {
   readonly fromMs: number;
   readonly toMs: number;
   readonly label: string;
 }
 
 /** Returns the rows of all loads, and the steps that ran while no row did. */
-function periodsOf({ loads, steps }: Run): readonly Period[] {
+function loadPeriods({ loads, steps }: Run): readonly LoadPeriod[] {
   const rows = loads.flatMap((load) => {
     const { name, is_split: isSplit, sweep } = load.sweep;
     const label = isSplit || sweep.values.length === 1 ? name : nameRows(sweep.parameter, [firstRowOf(load)]);
@@ -120,7 +120,7 @@ function periodsOf({ loads, steps }: Run): readonly Period[] {
 }
 
 /** Draws the lanes of marks, and below them the loads. The vertical axis counts px from the top and is not shown. */
-function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scale: TimeScale): MarkStrip['strip'] {
+function drawStrip(placed: readonly PlacedMark[], periods: readonly LoadPeriod[], scale: TimeScale): MarkStrip['strip'] {
   const lanes = countLanes(placed);
   const loadsTop = lanes * LANE_PX + (lanes === 0 ? 0 : 4);
   const height = loadsTop + (periods.length === 0 ? 0 : LOADS_ROW_PX);
@@ -132,7 +132,7 @@ function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scal
     to: (each.mark.until_ms ?? each.mark.at_ms) / 1000,
     top: laneTop(each),
     bottom: laneTop(each) + LANE_PX - 3,
-    color: tintOf(each.mark),
+    color: markColor(each.mark),
   }));
   const labels = placed.map((each) => ({
     s: toSeconds(each.labelFrom),
@@ -152,7 +152,7 @@ function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scal
     height,
     spec: {
       encoding: { x: onAxis('s', [0, scale.endMs / 1000], null), y: onAxis('top', [height, 0], null) },
-      layer: [...headingLayers(placed, scale), ...layersOf(rows, bars, labels)],
+      layer: [...headingLayers(placed, scale), ...stripLayers(rows, bars, labels)],
     },
   };
 }
@@ -160,7 +160,7 @@ function stripOf(placed: readonly PlacedMark[], periods: readonly Period[], scal
 /** Draws the name of each kind, and a line above its lanes. */
 function headingLayers(placed: readonly PlacedMark[], { endMs }: TimeScale): ChartSpec[] {
   const values = placed.flatMap(({ heading, lane, mark }) =>
-    heading === undefined ? [] : [{ s: 0, to: endMs / 1000, top: (lane ?? 0) * LANE_PX - 1.5, text: heading, color: tintOf(mark) }],
+    heading === undefined ? [] : [{ s: 0, to: endMs / 1000, top: (lane ?? 0) * LANE_PX - 1.5, text: heading, color: markColor(mark) }],
   );
   if (values.length === 0) return [];
   const name = { type: 'text', align: 'right', baseline: 'middle', dx: -8, dy: LANE_PX / 2, fontSize: FONT_SIZE, fontWeight: 'bold' };
@@ -171,7 +171,7 @@ function headingLayers(placed: readonly PlacedMark[], { endMs }: TimeScale): Cha
 }
 
 /** What is drawn between two times and two heights. */
-interface Box {
+interface StripRectangle {
   /** Start and end, in seconds. */
   readonly s: number;
   readonly to: number;
@@ -181,7 +181,11 @@ interface Box {
   readonly color: string;
 }
 
-function layersOf(rows: readonly (Box & { readonly text: string })[], bars: readonly Box[], labels: readonly object[]): ChartSpec[] {
+function stripLayers(
+  rows: readonly (StripRectangle & { readonly text: string })[],
+  bars: readonly StripRectangle[],
+  labels: readonly object[],
+): ChartSpec[] {
   const text = { ...TEXT, color: COLOR };
   const area = { x2: { field: 'to' }, y2: { field: 'bottom' }, color: COLOR };
   const rowLabels = rows.map((row) => ({ ...row, s: (row.s + row.to) / 2, top: (row.top + row.bottom) / 2, color: COLORS.quiet }));
@@ -203,26 +207,26 @@ function layersOf(rows: readonly (Box & { readonly text: string })[], bars: read
 }
 
 /** Returns the label if it fits, else its last word, else nothing. */
-function fittingLabel({ fromMs, toMs, label }: Period, scale: TimeScale): string {
+function fittingLabel({ fromMs, toMs, label }: LoadPeriod, scale: TimeScale): string {
   const room = toPx(toMs - fromMs, scale) - 4;
   const end = label.slice(label.lastIndexOf(' ') + 1);
   return [label, end].find((text) => widthOf(text, FONT_SIZE) <= room) ?? '';
 }
 
-function tintOf({ kind }: Mark): string {
+function markColor({ kind }: Mark): string {
   // Runs of other versions may have other kinds.
   return TRAITS[kind as MarkKind]?.tint ?? COLORS.quiet;
 }
 
-function linesOf(marks: readonly Mark[], periods: readonly Period[], { endMs }: TimeScale): readonly ChartSpec[] {
+function backgroundLayers(marks: readonly Mark[], periods: readonly LoadPeriod[], { endMs }: TimeScale): readonly ChartSpec[] {
   const faults = marks.flatMap((mark) =>
-    mark.until_ms === null ? [] : [{ s: mark.at_ms / 1000, to: Math.min(endMs, mark.until_ms) / 1000, color: tintOf(mark) }],
+    mark.until_ms === null ? [] : [{ s: mark.at_ms / 1000, to: Math.min(endMs, mark.until_ms) / 1000, color: markColor(mark) }],
   );
   return [
     { data: { values: faults }, mark: { type: 'rect', opacity: 0.09 }, encoding: { x2: { field: 'to' }, color: COLOR } },
     { data: { values: periods.map((period) => ({ s: period.fromMs / 1000 })) }, mark: { type: 'rule', color: COLORS.grid } },
     {
-      data: { values: marks.map((mark) => ({ s: mark.at_ms / 1000, color: tintOf(mark) })) },
+      data: { values: marks.map((mark) => ({ s: mark.at_ms / 1000, color: markColor(mark) })) },
       mark: { type: 'rule', strokeDash: [3, 3], strokeWidth: 1, opacity: 0.8 },
       encoding: { color: COLOR },
     },
@@ -239,7 +243,7 @@ export interface Span {
   readonly labelWidth: number;
 }
 
-export interface Placed {
+export interface LanePlacement {
   /** Number of the lane, counted from the top; null if no lane was free. */
   readonly lane: number | null;
   /** Left end of the label in px. It is `from`, unless the label would leave the plot; then the label ends at `from`. */
@@ -254,7 +258,7 @@ const GAP_PX = 6;
  * @param spans in ascending order of `from`
  * @param maxLanes number of lanes
  */
-export function lanesOf(spans: readonly Span[], width: number, maxLanes: number): Placed[] {
+export function assignLanes(spans: readonly Span[], width: number, maxLanes: number): LanePlacement[] {
   const ends: number[] = [];
   return spans.map(({ from, to, labelWidth }) => {
     const labelFrom = from + labelWidth <= width ? from : Math.max(0, from - labelWidth);

@@ -36,7 +36,7 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
   const reads = points.filter((point) => point.op === 'get');
   const title = writes.length === 0 ? outcomeText(reads, 'read') : outcomeText(writes, 'write') + lostClause(lossesOfLoads(result));
   const alt = `${title}. ${altText(result, writes, reads)}`;
-  const scale = scaleOf(result, points);
+  const scale = timeScale(result, points);
   const { strip, lines } = markStrip(result, scale);
   const panels: RequestsPanel[] = [];
   if (writes.length > 0) panels.push(requestsPanel(writes, scale, latencyAxis('latency of a write, ms', writes, WRITES_HEIGHT)));
@@ -56,7 +56,7 @@ function lossesOfLoads({ loads }: Run): (LossCount | undefined)[] {
   return loads.flatMap(({ lastRow }) => [lostIn(lastRow), lastRow.lost_writes?.later, lastRow.lost_writes?.of_earlier_rows]);
 }
 
-function scaleOf(result: Run, points: readonly TimePoint[]): TimeScale {
+function timeScale(result: Run, points: readonly TimePoint[]): TimeScale {
   const ends = [
     ...points.map((point) => point.at_ms),
     ...result.marks.flatMap((mark) => [mark.at_ms, mark.until_ms ?? 0]),
@@ -94,15 +94,15 @@ export function requestsPanel(
 ): RequestsPanel {
   const { most = MAX_POINTS, colorOf } = options;
   const { height } = axis;
-  const title = axis.title === null ? null : withScale(axis.title, axis);
+  const title = axis.title === null ? null : addScaleRemark(axis.title, axis);
   const successful = points.filter((point) => point.ok);
   const failed = points.filter((point) => !point.ok);
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
-  const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.share(point.latency_ms) * height], most);
+  const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.toFraction(point.latency_ms) * height], most);
   const shownFailed = thinOut(failed, (point) => [xOf(point), point.isUnreplicated ? height : 0], most);
   const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
   const dotOf = (point: TimePoint) => ({ ...at(point, point.latency_ms), ...(colorOf && { color: colorOf(point.node ?? '') }) });
-  const failedAt = axis.at(1 - FAILED_ROW_PX / height);
+  const failedAt = axis.toLatency(1 - FAILED_ROW_PX / height);
   const { crosses = [], triangles } = Object.groupBy(shownFailed, (point) => (point.isUnreplicated ? 'triangles' : 'crosses'));
   const y = {
     field: 'ms',
@@ -144,9 +144,9 @@ export interface LatencyAxis {
   readonly scale: ChartSpec;
   readonly ticks: readonly number[];
   /** Returns the value at a share of the panel's height. */
-  readonly at: (share: number) => number;
+  readonly toLatency: (share: number) => number;
   /** Returns the share of the panel's height at which a value is drawn. */
-  readonly share: (value: number) => number;
+  readonly toFraction: (value: number) => number;
 }
 
 /** Returns an axis with room for the latencies of these requests. */
@@ -165,14 +165,21 @@ export function latencyAxis(title: string | null, points: readonly TimePoint[], 
     const at = (share: number) => low * 10 ** ((share / end) * decades);
     const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
     const share = (value: number) => (Math.log10(value / low) / decades) * end;
-    return { title, height, scale: { type: 'log', domain: [low, at(1)], nice: false }, ticks, at, share };
+    return { title, height, scale: { type: 'log', domain: [low, at(1)], nice: false }, ticks, toLatency: at, toFraction: share };
   }
   const at = (share: number) => (share / end) * top;
-  return { title, height, scale: { domain: [0, at(1)], nice: false }, ticks: ticksTo(top), at, share: (value) => (value / top) * end };
+  return {
+    title,
+    height,
+    scale: { domain: [0, at(1)], nice: false },
+    ticks: ticksTo(top),
+    toLatency: at,
+    toFraction: (value) => (value / top) * end,
+  };
 }
 
 /** Adds to the heading of a plot that its axis is logarithmic, if it is. */
-export function withScale(heading: string, { scale }: LatencyAxis): string {
+export function addScaleRemark(heading: string, { scale }: LatencyAxis): string {
   return scale['type'] === 'log' ? `${heading}; logarithmic axis` : heading;
 }
 

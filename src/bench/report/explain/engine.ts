@@ -4,12 +4,12 @@ import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { ms, msRange } from '../format.ts';
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 
 /** A smaller share of the model is not mentioned. */
 const NOTABLE_WAIT = 0.05;
 
-export function explainRowLocks({ measured, result, name }: Facts): string | null {
+export function explainRowLocks({ measured, result, name }: SweepFacts): string | null {
   const notable = measured.filter(({ row_locks_ms: waitMs = 0, model_ms: modelMs }) => modelMs !== null && waitMs > NOTABLE_WAIT * modelMs);
   if (notable.length === 0) return null;
   return (
@@ -18,7 +18,7 @@ export function explainRowLocks({ measured, result, name }: Facts): string | nul
   );
 }
 
-export function explainSurprises({ result }: Facts): string | null {
+export function explainSurprises({ result }: SweepFacts): string | null {
   const surprises = descriptorOf(result.cluster.store)?.report.surprises ?? [];
   return surprises.length === 0 ? null : surprises.join(' ');
 }

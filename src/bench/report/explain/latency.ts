@@ -4,7 +4,7 @@ import { capitalised, count } from '../../../lib/text.ts';
 import { totalOf } from '../../analysis/loads.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { latencyText, ms, msRange } from '../format.ts';
-import type { Facts, MeasuredRow } from '../sweep-analysis.ts';
+import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 
 /**
@@ -12,7 +12,11 @@ import { CAVEAT_MARK } from '../tables/table.ts';
  * @param sampleOption the setting that makes the means more precise
  * @param step the name of the sweep's step, if the run has other sweeps
  */
-export function explainConclusion(facts: Facts, sampleOption = '--writes', step: string | null = null): readonly [string, ...string[]] {
+export function explainConclusion(
+  facts: SweepFacts,
+  sampleOption = '--writes',
+  step: string | null = null,
+): readonly [string, ...string[]] {
   const { rows, measured, trend } = facts;
   const fails = totalOf(rows, 'fails');
   const failures = fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(totalOf(rows, 'requests'), 'write')} failed.`];
@@ -23,12 +27,12 @@ export function explainConclusion(facts: Facts, sampleOption = '--writes', step:
 }
 
 /** Returns the words that the headline of a benchmark and the title of its plot share. */
-export function describeTrend(facts: Facts): string {
+export function describeTrend(facts: SweepFacts): string {
   return facts.isUnreliable ? `Unreliable: ${conclusion(facts)}` : capitalised(conclusion(facts));
 }
 
 /** Returns a sentence about the rows that contradict what the first and the last row show; nothing if all rows agree. */
-function exceptionText({ exception, name }: Facts): string[] {
+function exceptionText({ exception, name }: SweepFacts): string[] {
   if (exception === null) return [];
   const [from, to] = exception;
   const changeMs = to.avg_latency_ms - from.avg_latency_ms;
@@ -36,7 +40,7 @@ function exceptionText({ exception, name }: Facts): string[] {
 }
 
 /** Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one. */
-function conclusion(facts: Facts): string {
+function conclusion(facts: SweepFacts): string {
   const { ends, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
   if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made';
@@ -58,20 +62,20 @@ function conclusion(facts: Facts): string {
 }
 
 /** Returns `86.0 ms at quorum 1`. An unreliable mean has a mark, unless the whole statement begins with "Unreliable". */
-function meanText({ isUnreliable, name }: Facts, row: MeasuredRow): string {
+function meanText({ isUnreliable, name }: SweepFacts, row: MeasuredRow): string {
   const mark = row.verdict === 'ok' || isUnreliable ? '' : ` (${CAVEAT_MARK})`;
   return `${latencyText(row.avg_latency_ms)}${mark} at ${name([row])}`;
 }
 
 /** Returns the change that the delays predict, if the run would have shown it. */
-function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: Facts): string {
+function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: SweepFacts): string {
   if (expectedChangeMs === null || Math.abs(expectedChangeMs - changeMs) <= noiseMs) return '';
   const isNotable = Math.abs(expectedChangeMs) > NEARLY_EQUAL * (ends?.[0].avg_latency_ms ?? 0);
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
 }
 
 /** Explains the rise by the order of the delays, if the latencies were those of the delays: at least their floor, and close to it. */
-export function explainRise(facts: Facts): string | null {
+export function explainRise(facts: SweepFacts): string | null {
   const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
   const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
   // A busy machine adds to each write, but the delays still explain the rise while they are most of the latency.
@@ -85,7 +89,7 @@ export function explainRise(facts: Facts): string | null {
 }
 
 /** Explains why the model is a straight line, if it is that of one uniform delay for all followers. */
-function slopeText({ compared, followers, result }: Facts): string {
+function slopeText({ compared, followers, result }: SweepFacts): string {
   const [low = Number.NaN, high = Number.NaN] = result.cluster.delay.split('-').map(Number);
   const stepMs = (high - low) / (followers + 1);
   const isOnLine = ({ quorum, model_ms: model }: MeasuredRow): boolean =>
@@ -94,14 +98,14 @@ function slopeText({ compared, followers, result }: Facts): string {
   return ` On average, ${followers} random delays divide ${low} to ${high} ms into ${followers + 1} equal steps, so the model adds ${ms(stepMs)} per follower.`;
 }
 
-export function explainReplication({ rows, isQuorumSweep }: Facts): string | null {
+export function explainReplication({ rows, isQuorumSweep }: SweepFacts): string | null {
   const means = rows.flatMap((row) => (row.replication_ms === null || row.replication_unacked > 0 ? [] : [row.replication_ms.mean]));
   const [least, most] = [Math.min(...means), Math.max(...means)];
   if (!isQuorumSweep || means.length < Math.max(2, rows.length) || most - least > NEARLY_EQUAL * most) return null;
   return `Replication to a follower took ${msRange(means)} on average at every quorum.`;
 }
 
-export function explainQuorumZero({ measured, isQuorumSweep }: Facts): string | null {
+export function explainQuorumZero({ measured, isQuorumSweep }: SweepFacts): string | null {
   if (!isQuorumSweep || !measured.some((row) => row.quorum === 0)) return null;
   return 'Quorum 0 is asynchronous replication: a write that only the leader has is lost if the leader fails.';
 }

@@ -6,7 +6,7 @@ import { shownReasons } from '../../analysis/rows/caveats.ts';
 import { delayCondition } from '../../analysis/rows/row-conditions.ts';
 import { followersOf } from '../../analysis/rows/row-values.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 
 /** `storage_failed` has no entry, because a database gets this code for every error that kvctl cannot classify. */
@@ -25,7 +25,7 @@ const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
  * Explains failed writes, with the error code of requests.csv. Null if none failed, and for runs of versions that did not count
  * the reasons.
  */
-export function explainFailures({ rows }: Pick<Facts, 'rows'>): string | null {
+export function explainFailures({ rows }: Pick<SweepFacts, 'rows'>): string | null {
   const counts = new Map<string, number>();
   for (const { errors = {} } of rows)
     for (const [code, failed] of Object.entries(errors)) counts.set(code, (counts.get(code) ?? 0) + failed);
@@ -47,13 +47,13 @@ export function explainUnreplicated(rows: readonly Row[]): string[] {
   return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];
 }
 
-function quoteServer(rows: Facts['rows'], code: string): string | null {
+function quoteServer(rows: SweepFacts['rows'], code: string): string | null {
   const [message] = rows.flatMap(({ server_messages: messages }) => messages?.[code] ?? []);
   return message === undefined ? null : `the first response was "${oneLine(message)}"`;
 }
 
 /** Returns null unless the same cause explains all rows that missed their quorum. */
-function whyQuorumWasMissed(rows: Facts['rows']): string | null {
+function whyQuorumWasMissed(rows: SweepFacts['rows']): string | null {
   const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
   const causes = new Set(missed.map((row) => missingFollowers(row) ?? suspension(row) ?? longDelay(row, missed)));
   return causes.size === 1 ? ([...causes][0] ?? null) : null;
@@ -80,7 +80,7 @@ function longDelay({ quorum_timeout: timeout }: Row, missed: readonly Row[]): st
 }
 
 /** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */
-export function explainCaveats(all: readonly Facts[]): string[] {
+export function explainCaveats(all: readonly SweepFacts[]): string[] {
   const rows = all.flatMap((facts) => facts.rows);
   const reasonsOf = shownReasons(rows);
   return [...new Set(rows.flatMap(reasonsOf))].map((reason) => {

@@ -2,13 +2,13 @@
 import { capitalised } from '../../../lib/text.ts';
 import { lacksSlowWrites, samplingErrors } from '../../analysis/rows/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
-import type { Facts } from '../sweep-analysis.ts';
+import type { SweepFacts } from '../sweep-analysis.ts';
 
 /** A row draws delays this many standard errors from the model with about one seed in 80. */
 const RARE_ERRORS = 2.5;
 
 /** Returns a line about the first row that drew rare delays, if there is one. `remedy` is what draws other delays. */
-export function explainChance({ measured, name }: Facts, remedy: string): string[] {
+export function explainChance({ measured, name }: SweepFacts, remedy: string): string[] {
   const row = measured.find((each) => samplingErrors(each) > RARE_ERRORS);
   if (row?.model_ms == null || row.floor_ms === null) return [];
   const length = row.floor_ms > row.model_ms ? 'long' : 'short';
@@ -19,7 +19,7 @@ export function explainChance({ measured, name }: Facts, remedy: string): string
  * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row in
  * which one of the two is largest. Nothing is said if a mean lacks the longest delays.
  */
-export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts): string | null {
+export function explainOverhead({ measured, name, result, isQuorumSweep }: SweepFacts): string | null {
   const parts = measured.flatMap((row) => {
     const { overhead_ms: overhead, model_ms: model, floor_ms: drawn } = row;
     const isKnown = overhead !== null && overhead.mean >= 0 && model !== null && drawn !== null && !lacksSlowWrites(row);
@@ -44,7 +44,7 @@ export function explainOverhead({ measured, name, result, isQuorumSweep }: Facts
  * Reports a mean latency below the drawn delays, which is only possible if the leader answers before its acks, or does not apply the delays
  * that it reports.
  */
-export function explainBelowFloor({ measured, name }: Facts): string | null {
+export function explainBelowFloor({ measured, name }: SweepFacts): string | null {
   const early = measured.filter((row) => row.overhead_ms !== null && row.overhead_ms.mean < 0);
   if (early.length === 0) return null;
   return (
@@ -53,7 +53,7 @@ export function explainBelowFloor({ measured, name }: Facts): string | null {
   );
 }
 
-export function explainLoss({ result, rows, followers }: Facts): string | null {
+export function explainLoss({ result, rows, followers }: SweepFacts): string | null {
   const hasLoss = result.sweep.parameter === 'loss' ? rows.some(({ value }) => Number(value) !== 0) : result.cluster.loss > 0;
   if (followers === 0 || !hasLoss) return null;
   return 'A lost message is sent again with a new delay. The model does not cover that, so rows with loss have no model and no overhead.';

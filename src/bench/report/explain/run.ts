@@ -1,7 +1,7 @@
 /** Explains the failed steps of a run, and collects the sentences about a sweep from the other files of this directory. */
 import { count, list } from '../../../lib/text.ts';
 import { type BenchResult, INTERRUPTED, type RunResult } from '../../analysis/schemas/result-schema.ts';
-import { type Facts, factsOf } from '../sweep-analysis.ts';
+import { analyseSweep, type SweepFacts } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
 import { explainQuorumZero, explainReplication, explainRise } from './latency.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from './model.ts';
@@ -38,7 +38,7 @@ export function explainDetails(sweep: BenchResult): readonly string[] {
   return sentences(sweep, [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises]);
 }
 
-function sentences(sweep: BenchResult, rules: readonly ((facts: Facts) => string | null)[]): string[] {
-  const facts = factsOf(sweep);
+function sentences(sweep: BenchResult, rules: readonly ((facts: SweepFacts) => string | null)[]): string[] {
+  const facts = analyseSweep(sweep);
   return rules.flatMap((rule) => rule(facts) ?? []);
 }

@@ -13,9 +13,9 @@ import { notBelowZero } from '../../stats/statistics.ts';
 export type FlatRow = Readonly<Record<string, string | number | null>>;
 
 /** A metric, or a detail that no threshold can name. */
-type Column = Pick<RowMetric, 'column' | 'value'>;
+type CsvColumn = Pick<RowMetric, 'column' | 'value'>;
 
-export const WRITE_COLUMNS: readonly Column[] = [
+export const WRITE_COLUMNS: readonly CsvColumn[] = [
   { column: 'quorum', value: ({ row }) => row.quorum },
   ...metrics('n', 'ok', 'failed', 'mean'),
   { column: 'ci95_low_ms', value: ({ row }) => notBelowZero(row.ci95_ms)?.[0] ?? null },
@@ -45,7 +45,7 @@ export const WRITE_COLUMNS: readonly Column[] = [
   { column: 'may_be_away', value: ({ row }) => toleratedOutagesIn(row) },
 ];
 
-export const READ_COLUMNS: readonly Column[] = [
+export const READ_COLUMNS: readonly CsvColumn[] = [
   ...metrics('reads'),
   { column: 'reads_successes', value: ({ row }) => row.reads?.successes ?? 0 },
   ...metrics('reads_failed', 'reads_mean'),
@@ -55,7 +55,7 @@ export const READ_COLUMNS: readonly Column[] = [
   { column: 'reads_p999_latency_ms', value: ({ row }) => row.reads?.p999_latency_ms ?? null },
 ];
 
-const APPENDED_COLUMNS: readonly Column[] = [
+const APPENDED_COLUMNS: readonly CsvColumn[] = [
   ...metrics('unreplicated', 'reads_stale', 'lag_max'),
   { column: 'lower_bounds', value: ({ row }) => columnsWithBound('lower', row) },
   { column: 'upper_bounds', value: ({ row }) => columnsWithBound('upper', row) },
@@ -65,45 +65,45 @@ const PLACED_COLUMNS = new Set([...WRITE_COLUMNS, ...READ_COLUMNS, ...APPENDED_C
 const OTHER_METRICS = ROW_METRICS.filter((each) => each.column && !PLACED_COLUMNS.has(each));
 
 /** Returns the columns that follow all others. */
-export function lastColumns(result: RunResult): Column[] {
+export function lastColumns(result: RunResult): CsvColumn[] {
   const hasAccount = result.kind === 'run' && !result.compares_engines;
   return [...APPENDED_COLUMNS, ...(hasAccount ? lossColumns(result) : []), ...OTHER_METRICS];
 }
 
-function lossColumns(result: RunResult): Column[] {
-  const ofLoad = (['own', 'later', 'of_earlier_rows'] as const).flatMap((part): Column[] => [
+function lossColumns(result: RunResult): CsvColumn[] {
+  const ofLoad = (['own', 'later', 'of_earlier_rows'] as const).flatMap((part): CsvColumn[] => [
     { column: `lost_${part}`, value: ({ row }) => row.lost_writes?.[part].lost ?? null },
-    { column: `lost_${part}_is_exact`, value: ({ row }) => exactnessOf(row.lost_writes?.[part]) },
+    { column: `lost_${part}_is_exact`, value: ({ row }) => exactnessCell(row.lost_writes?.[part]) },
   ]);
-  return [...ofLoad, ...Object.entries(accountCells(result)).map(([column, cell]) => ({ column, value: () => cell }))];
+  return [...ofLoad, ...Object.entries(lossTotalCells(result)).map(([column, cell]) => ({ column, value: () => cell }))];
 }
 
 /** Each row of a scenario repeats the account of all its steps. */
-export function accountCells({ lost_writes: account }: RunResult): FlatRow {
-  return { lost_total: account?.lost ?? null, lost_total_is_exact: exactnessOf(account) };
+export function lossTotalCells({ lost_writes: account }: RunResult): FlatRow {
+  return { lost_total: account?.lost ?? null, lost_total_is_exact: exactnessCell(account) };
 }
 
-function exactnessOf(losses: LossCount | undefined): number | null {
+function exactnessCell(losses: LossCount | undefined): number | null {
   return losses === undefined ? null : Number(losses.is_exact);
 }
 
 function columnsWithBound(side: Bound['side'], row: RowValues): string {
   const bounded = ROW_METRICS.filter(
-    (metric) => metric.column && typeof cellOf(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
+    (metric) => metric.column && typeof csvCell(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
   );
   return bounded.map(({ column }) => column).join(' ');
 }
 
-function metrics(...names: readonly string[]): Column[] {
+function metrics(...names: readonly string[]): CsvColumn[] {
   return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
 }
 
-export function cellsOf(columns: readonly Column[], row: RowValues): FlatRow {
-  return Object.fromEntries(columns.map((each) => [each.column, cellOf(each, row)]));
+export function csvCells(columns: readonly CsvColumn[], row: RowValues): FlatRow {
+  return Object.fromEntries(columns.map((each) => [each.column, csvCell(each, row)]));
 }
 
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
-function cellOf({ value }: Column, row: RowValues): FlatRow[string] {
+function csvCell({ value }: CsvColumn, row: RowValues): FlatRow[string] {
   const cell = value(storedEvidence(row), 0);
   if (typeof cell !== 'object' || cell === null) return cell;
   return 'atLeast' in cell ? cell.atLeast : cell.word;

@@ -2,7 +2,7 @@ import { columnsOf } from '../../../lib/csv.ts';
 import type { BenchResult, Parameter, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { RawRequest } from '../input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from '../sweep.ts';
-import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
+import { csvCells, type FlatRow, lastColumns, lossTotalCells, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
 
 /**
  * Returns the figures of a run: one row for each row of a sweep, each point of stale reads, each quorum of a durability run, and each fault
@@ -11,10 +11,10 @@ import { accountCells, cellsOf, type FlatRow, lastColumns, READ_COLUMNS, WRITE_C
 export function runRows(result: RunResult): readonly FlatRow[] {
   const [only] = result.sweeps;
   if (result.kind === 'bench' && only !== undefined)
-    return rowsInRunOrder(only).map((row) => ({ ...writesOf(only, row), ...endOf(result, only, row) }));
+    return rowsInRunOrder(only).map((row) => ({ ...writeCells(only, row), ...readAndLastCells(result, only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
-  const rows = measured.length > 0 ? withAllColumns(measured, result) : stepRows(result);
-  return result.kind === 'run' && !result.compares_engines ? rows.map((row) => ({ ...row, ...accountCells(result) })) : rows;
+  const rows = measured.length > 0 ? alignColumns(measured, result) : stepRows(result);
+  return result.kind === 'run' && !result.compares_engines ? rows.map((row) => ({ ...row, ...lossTotalCells(result) })) : rows;
 }
 
 function stepRows({ steps }: RunResult): FlatRow[] {
@@ -22,7 +22,7 @@ function stepRows({ steps }: RunResult): FlatRow[] {
 }
 
 /** Later rows can have further columns, such as those of stale reads. The last columns must follow these, too. */
-function withAllColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
+function alignColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
   const earlier = columnsOf(rows).filter((name) => !lastColumns(result).some(({ column }) => column === name));
   const blanks = Object.fromEntries(earlier.map((name) => [name, null]));
   return rows.map((row) => ({ ...blanks, ...row }));
@@ -43,18 +43,18 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
   const hasAccount = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
-    ...withKind('row', sweepRows(result)),
-    ...withKind('stale_reads', staleRows(result)),
-    ...withKind('expectation', expectations),
-    ...withKind('parity', parityRows(result)),
-    ...withKind('mark', marks),
-    ...withKind('step', stepRows(result)),
-    ...withKind('account', hasAccount ? [accountCells(result)] : []),
+    ...tagRecords('row', sweepRows(result)),
+    ...tagRecords('stale_reads', staleRows(result)),
+    ...tagRecords('expectation', expectations),
+    ...tagRecords('parity', parityRows(result)),
+    ...tagRecords('mark', marks),
+    ...tagRecords('step', stepRows(result)),
+    ...tagRecords('account', hasAccount ? [lossTotalCells(result)] : []),
   ];
 }
 
 /** Marks and steps have a kind of their own, which becomes `mark_kind` or `step_kind`. */
-function withKind(kind: string, rows: readonly FlatRow[]): FlatRow[] {
+function tagRecords(kind: string, rows: readonly FlatRow[]): FlatRow[] {
   return rows.map(({ kind: own, ...row }) => (own === undefined ? { kind, ...row } : { kind, [`${kind}_kind`]: own, ...row }));
 }
 
@@ -65,10 +65,10 @@ function sweepRows(result: RunResult): FlatRow[] {
       row: row.row,
       parameter: sweep.sweep.parameter,
       value: row.value,
-      ...writesOf(sweep, row),
+      ...writeCells(sweep, row),
       began_ms: row.began_ms,
       ended_ms: row.ended_ms,
-      ...endOf(result, sweep, row),
+      ...readAndLastCells(result, sweep, row),
     }));
   });
 }
@@ -140,27 +140,27 @@ function faultRows({ chaos }: RunResult): FlatRow[] {
   }));
 }
 
-function writesOf(result: BenchResult, row: SweptRow): FlatRow {
+function writeCells(result: BenchResult, row: SweptRow): FlatRow {
   const { parameter, fixed } = result.sweep;
   const swept = Object.entries({ ...fixed, [parameter]: row.value }).filter(([name]) => name !== 'quorum');
   return {
     ...Object.fromEntries(swept.map(([name, value]) => [PARAMETERS[name as Parameter].noun.replaceAll(' ', '_'), value])),
-    ...cellsOf(WRITE_COLUMNS, row),
-    ...moreOf(result, row.quorum),
+    ...csvCells(WRITE_COLUMNS, row),
+    ...increaseCells(result, row.quorum),
   };
 }
 
 /** What a write costs more than with the quorum before, if the sweep compares several. */
-function moreOf({ answer }: BenchResult, quorum: number): FlatRow {
+function increaseCells({ answer }: BenchResult, quorum: number): FlatRow {
   if (answer === undefined) return {};
   const more = answer.quorums.find((each) => each.quorum === quorum)?.more ?? null;
   return { more_ms: more?.ms ?? null, more_ci95_low_ms: more?.ci95_ms?.[0] ?? null, more_ci95_high_ms: more?.ci95_ms?.[1] ?? null };
 }
 
 /** Returns the figures of the reads, if any row of the sweep has some, and the last columns. */
-function endOf(result: RunResult, { results }: BenchResult, row: Row): FlatRow {
+function readAndLastCells(result: RunResult, { results }: BenchResult, row: Row): FlatRow {
   const ofReads = results.some(({ reads }) => reads !== null) ? READ_COLUMNS : [];
-  return cellsOf([...ofReads, ...lastColumns(result)], row);
+  return csvCells([...ofReads, ...lastColumns(result)], row);
 }
 
 interface RequestColumn {

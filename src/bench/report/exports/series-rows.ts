@@ -50,13 +50,13 @@ export interface Spread extends SeriesRow {
   readonly means_ms: readonly number[];
 }
 
-export function spreadOf({ rows, results }: PooledRuns): Spread[] {
+export function seriesSpread({ rows, results }: PooledRuns): Spread[] {
   const parity = parityOfRuns(results.flatMap((result) => withLoads(result).loads));
   return rows.map((row) => ({ ...seriesRow(row, parity.get(row.name)), means_ms: row.meansMs }));
 }
 
 export function seriesRows(pooled: PooledRuns): SeriesRow[] {
-  return spreadOf(pooled).map(({ means_ms: _, ...row }) => row);
+  return seriesSpread(pooled).map(({ means_ms: _, ...row }) => row);
 }
 
 function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): SeriesRow {

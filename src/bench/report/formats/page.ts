@@ -1,5 +1,5 @@
 /** Lays out a report as one web page. */
-import { type Block, type ChartBlock, chartsIn, type Part, type ReportDocument, type TonedLine } from '../document.ts';
+import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { fits, mainColumns } from '../tables/table.ts';
@@ -41,7 +41,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
 }
 
 /** A part has two halves: the plot beside its explanation and tables, or else the explanation beside the tables. Panels take both. */
-function partHtml({ title, explanation, blocks }: Part, pictures: Pictures): string {
+function partHtml({ title, explanation, blocks }: ReportPart, pictures: Pictures): string {
   const answers = blocks.flatMap((block) => (block.kind === 'table' ? (block.table.answer ?? []) : []));
   const text = [...answers.map((answer) => paragraph(answer, 'result')), ...explanation.map((each) => paragraph(each))].join('');
   const plot = blocks.map((block) => (block.kind === 'charts' ? summaryChart(block, pictures, true) : '')).join('');

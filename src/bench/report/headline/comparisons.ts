@@ -4,24 +4,24 @@ import { capitalised, count, list } from '../../../lib/text.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
-import { valueText } from '../figure-text.ts';
 import { rangeText } from '../format.ts';
-import { compareLines } from '../loads/differing-figures.ts';
 import { type Experiment, isSingleLoad } from '../loads/experiments.ts';
-import type { Place } from '../loads/placed-measurement.ts';
+import { compareMeasurements } from '../loads/notable-metrics.ts';
+import type { MeasurementPlace } from '../loads/placed-measurement.ts';
+import { valueText } from '../metric-text.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import {
-  type Change,
-  type Difference,
   findDifferences,
   findTrend,
   type Levels,
   type MeasuredValue,
+  type MetricChange,
   type ParallelDifferences,
+  type SeriesDifference,
 } from './differences.ts';
 import { chooseMetrics, type NamedMetric } from './named-metrics.ts';
 import { describePlace, describeRows, joinWords, MAX_LISTED, sharedPlace } from './places.ts';
-import type { Series } from './series.ts';
+import type { MeasurementSeries } from './series.ts';
 
 /** A sentence names at most this many changes, and counts the others. */
 const MAX_CHANGES = 3;
@@ -41,8 +41,8 @@ export function explainExperiment(experiment: Experiment): string[] {
 /** Returns the sentences about one metric, whether or not it is notable; none if it was not measured. */
 export function explainMetric(name: ReportedMetricName, experiment: Experiment): string[] {
   const { measurements } = experiment;
-  const metric = { ...compareLines(name, measurements), differences: findDifferences(name, measurements) };
-  return metric.readings.length === 0 ? [] : explainMetrics([metric], experiment);
+  const metric = { ...compareMeasurements(name, measurements), differences: findDifferences(name, measurements) };
+  return metric.values.length === 0 ? [] : explainMetrics([metric], experiment);
 }
 
 function explainMetrics(metrics: readonly NamedMetric[], experiment: Experiment): string[] {
@@ -63,7 +63,7 @@ function stepNames({ measurements }: Experiment): string[] {
 }
 
 /** The first sentence names the step of an experiment that has only one, so its places do not repeat it. */
-function describePlaceIn(experiment: Experiment, place: Place): string {
+function describePlaceIn(experiment: Experiment, place: MeasurementPlace): string {
   return describePlace(stepNames(experiment).length === 1 ? { ...place, step: '' } : place);
 }
 
@@ -74,7 +74,7 @@ function describeSubject(name: ReportedMetricName, { measurements }: Experiment)
 
 /** Gives the values of the first series. It also names the others, because a reader would otherwise assume that they do not differ. */
 function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
-  const describeShared = ({ series }: Difference): string => describePlaceIn(experiment, sharedPlace(series));
+  const describeShared = ({ series }: SeriesDifference): string => describePlaceIn(experiment, sharedPlace(series));
   const predicate = first.kind === 'changes' ? describeChanges(name, first.series, first.changes) : describeLevels(name, first);
   const ofFirst = { context: describeShared(first), clause: `${describeSubject(name, experiment)} ${predicate}` };
   if (others.length === 0) return [ofFirst];
@@ -83,8 +83,8 @@ function describeDifferences(name: ReportedMetricName, [first, ...others]: Paral
   return [ofFirst, { context: '', clause: `${verb} ${elsewhere}` }];
 }
 
-function describeChanges(name: ReportedMetricName, series: Series, changes: readonly Change[]): string {
-  const size = ({ before, after }: Change): number => Math.abs(after.value - before.value);
+function describeChanges(name: ReportedMetricName, series: MeasurementSeries, changes: readonly MetricChange[]): string {
+  const size = ({ before, after }: MetricChange): number => Math.abs(after.value - before.value);
   const largest = changes.toSorted((a, b) => size(b) - size(a)).slice(0, MAX_CHANGES);
   const named = changes.filter((change) => largest.includes(change));
   const clauses = named.map((change, index) => describeChange(name, series, change, named[index - 1]));
@@ -96,7 +96,12 @@ function describeChanges(name: ReportedMetricName, series: Series, changes: read
  * Returns `rises from 128 ms to 762 ms after "kill n2"`. Two loads are named, too, because they may have no single event between them.
  * @param previous the change that the sentence names before this one; its value is not repeated
  */
-function describeChange(name: ReportedMetricName, { variable }: Series, change: Change, previous: Change | undefined): string {
+function describeChange(
+  name: ReportedMetricName,
+  { variable }: MeasurementSeries,
+  change: MetricChange,
+  previous: MetricChange | undefined,
+): string {
   const { before, after } = change;
   const describeEnd = (end: MeasuredValue): string => {
     const value = describeValue(name, end);
@@ -121,7 +126,7 @@ function describeLevels(name: ReportedMetricName, levels: Levels): string {
   return `is ${joinClauses(inOrder.map(describeLevel))}`;
 }
 
-function describeDirection({ before, after }: Change): string {
+function describeDirection({ before, after }: MetricChange): string {
   return after.value > before.value ? 'rises' : 'falls';
 }
 
@@ -132,7 +137,7 @@ function joinClauses(clauses: readonly string[]): string {
 
 /** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
 function describeValues(metric: NamedMetric, experiment: Experiment): string {
-  const { name, readings: values, isDiffering } = metric;
+  const { name, values, isDiffering } = metric;
   if (REPORTED_METRICS[name].countText !== undefined) return describeTotal(metric, experiment);
   const subject = describeSubject(name, experiment);
   const { lowest, highest } = findExtremes(values);
@@ -165,7 +170,7 @@ function describeNumber(some: number, all: number): string {
 }
 
 /** Adds up the failed or stale requests, like `7 of 55 reads were stale`. */
-function describeTotal({ name, readings, isDiffering }: NamedMetric, experiment: Experiment): string {
+function describeTotal({ name, values: readings, isDiffering }: NamedMetric, experiment: Experiment): string {
   // If all failures are clearly in one measurement that has no neighbour, a total would spread them over the others.
   const affected = readings.filter(({ value, bound }) => value > 0 || bound !== null);
   const values = isDiffering && affected.length === 1 ? affected : readings;

@@ -2,9 +2,9 @@
 
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetricName, readMetricValues } from '../../analysis/metrics/reported-metrics.ts';
-import { compareLines } from '../loads/differing-figures.ts';
+import { compareMeasurements } from '../loads/notable-metrics.ts';
 import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
-import { findSeries, type Series } from './series.ts';
+import { findSeries, type MeasurementSeries } from './series.ts';
 
 export type MeasuredValue = MetricValue<PlacedMeasurement>;
 
@@ -12,37 +12,37 @@ export type MeasuredValue = MetricValue<PlacedMeasurement>;
 type NoiseTest = (high: MeasuredValue, low: MeasuredValue) => boolean;
 
 /** A difference between an earlier and a later measurement of a series. */
-export interface Change {
+export interface MetricChange {
   readonly before: MeasuredValue;
   readonly after: MeasuredValue;
 }
 
 /** The differences between each phase or load and the next one, in the order of time. */
-interface Changes {
+interface MetricChanges {
   readonly kind: 'changes';
-  readonly series: Series;
-  readonly changes: readonly Change[];
+  readonly series: MeasurementSeries;
+  readonly changes: readonly MetricChange[];
 }
 
 /** The values of the rows of a sweep, divided into the lowest, the highest, and all others. Each list is in the order of the sweep. */
 export interface Levels {
   readonly kind: 'levels';
-  readonly series: Series;
+  readonly series: MeasurementSeries;
   readonly values: readonly MeasuredValue[];
   readonly low: readonly MeasuredValue[];
   readonly middle: readonly MeasuredValue[];
   readonly high: readonly MeasuredValue[];
 }
 
-export type Difference = Changes | Levels;
+export type SeriesDifference = MetricChanges | Levels;
 
 /** The series along one variable in which a metric differs. In a sweep of two parameters, these can be several. */
-export type ParallelDifferences = readonly [Difference, ...Difference[]];
+export type ParallelDifferences = readonly [SeriesDifference, ...SeriesDifference[]];
 
 /** Returns an entry for each variable with which the metric differs. */
 export function findDifferences(name: ReportedMetricName, measurements: readonly PlacedMeasurement[]): ParallelDifferences[] {
   // Each comparison is another chance of a false difference, so the test allows for all measurements of the experiment.
-  const { exceeds } = compareLines(name, measurements);
+  const { exceeds } = compareMeasurements(name, measurements);
   const found: ParallelDifferences[] = [];
   for (const parallel of findSeries(measurements)) {
     const [first, ...others] = parallel.flatMap((series) => findDifference(name, series, exceeds) ?? []);
@@ -51,17 +51,17 @@ export function findDifferences(name: ReportedMetricName, measurements: readonly
   return found;
 }
 
-function findDifference(name: ReportedMetricName, series: Series, exceeds: NoiseTest): Difference | null {
+function findDifference(name: ReportedMetricName, series: MeasurementSeries, exceeds: NoiseTest): SeriesDifference | null {
   const values = readMetricValues(REPORTED_METRICS[name], series.measurements);
   const isSequence = series.variable.kind === 'phase' || series.variable.kind === 'step';
   return isSequence ? findChanges(series, values, exceeds) : findLevels(series, values, exceeds);
 }
 
-function findChanges(series: Series, values: readonly MeasuredValue[], exceeds: NoiseTest): Difference | null {
+function findChanges(series: MeasurementSeries, values: readonly MeasuredValue[], exceeds: NoiseTest): SeriesDifference | null {
   // A write counts for the phase in which it was due. If it then waits through a pause of the next phase, it raises the mean of its own
   // phase. Such a value must not pass for an effect of the event that began this phase.
   const isHigher: NoiseTest = (high, low) => !high.measurement.precedesOutage && exceeds(high, low);
-  const changes: Change[] = [];
+  const changes: MetricChange[] = [];
   for (const after of values) {
     const previous = series.measurements[series.measurements.indexOf(after.measurement) - 1];
     // A phase in which every write failed has no latency. The phases around it are no neighbours, so they are not compared.
@@ -76,7 +76,7 @@ function findChanges(series: Series, values: readonly MeasuredValue[], exceeds: 
  * Of 100, 103, 400, 700 and 690 ms, the low rows are those with 100 and 103 ms, and the high rows those with 700 and 690 ms. No low row
  * exceeds another one by more than noise, and neither does a high row.
  */
-function findLevels(series: Series, values: readonly MeasuredValue[], exceeds: NoiseTest): Difference | null {
+function findLevels(series: MeasurementSeries, values: readonly MeasuredValue[], exceeds: NoiseTest): SeriesDifference | null {
   const isAboveAnother = (value: MeasuredValue): boolean => values.some((other) => exceeds(value, other));
   const isBelowAnother = (value: MeasuredValue): boolean => values.some((other) => exceeds(other, value));
   const low = values.filter((value) => isBelowAnother(value) && !isAboveAnother(value));
@@ -89,7 +89,7 @@ function findLevels(series: Series, values: readonly MeasuredValue[], exceeds: N
  * Returns the first and the last row if they are the extremes; otherwise null. Of 100, 690 and 700 ms, the last row is not the only
  * high one, and "rises from 100 to 700 ms" would put the rise at the wrong value of the sweep.
  */
-export function findTrend({ series, values, low, high }: Levels): Change | null {
+export function findTrend({ series, values, low, high }: Levels): MetricChange | null {
   const [before, after] = [values[0], values.at(-1)];
   if (!series.isOrdered || before === undefined || after === undefined) return null;
   const areExtremes = (low.includes(before) && high.includes(after)) || (high.includes(before) && low.includes(after));

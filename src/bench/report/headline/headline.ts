@@ -12,11 +12,11 @@ import { explainConclusion } from '../explain/latency.ts';
 import { explainUnreplicated } from '../explain/load.ts';
 import { explainSlowFollower } from '../explain/recommendation.ts';
 import { areSteady, type Experiment, findLoadExperiments, isQuorumSweep } from '../loads/experiments.ts';
-import { type LabelledLoad, sweepsOf } from '../loads/labels.ts';
+import { distinctSweeps, type LabelledLoad } from '../loads/labels.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
 import { failureSentences, hasShownClaim } from '../loads/verdict.ts';
 import { isSwept } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { explainExperiment, explainMetric } from './comparisons.ts';
 import { chooseMetrics, findWorst, isFailure } from './named-metrics.ts';
 import { explainOutages } from './outages.ts';
@@ -69,8 +69,8 @@ function explainQuorumSweep(rows: Loads, all: Loads): string[] {
   const [first] = rows;
   if (first === undefined) return [];
   const { sweep } = first;
-  const isOnlySweep = sweepsOf(all).filter(isSwept).length === 1;
-  const conclusion = explainConclusion(factsOf(sweep), '`writes`', isOnlySweep ? null : sweep.step);
+  const isOnlySweep = distinctSweeps(all).filter(isSwept).length === 1;
+  const conclusion = explainConclusion(analyseSweep(sweep), '`writes`', isOnlySweep ? null : sweep.step);
   return explainOnlyReads(rows) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(rows)];
 }
 

@@ -6,14 +6,14 @@ import {
   type ReportedMetricName,
   readMetricValues,
 } from '../../analysis/metrics/reported-metrics.ts';
-import { isUnended, type NotableFigure, notableFigures } from '../loads/differing-figures.ts';
 import { areSteady, type Experiment } from '../loads/experiments.ts';
 import { lostInAllSteps } from '../loads/losses.ts';
+import { type ComparedMetric, isUnended, notableMetrics } from '../loads/notable-metrics.ts';
 import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
 import { isSwept } from '../sweep.ts';
 import { findDifferences, type ParallelDifferences } from './differences.ts';
 
-export interface NamedMetric extends NotableFigure<PlacedMeasurement> {
+export interface NamedMetric extends ComparedMetric<PlacedMeasurement> {
   /** The headline has a sentence for each of these. Without any, it has one sentence that gives the values. */
   readonly differences: readonly ParallelDifferences[];
 }
@@ -26,13 +26,13 @@ const MAX_COMPARISONS = 4;
 
 /** Returns failed requests and stale reads, then the metrics that differ, and then those that do not. */
 export function chooseMetrics({ measurements }: Experiment): NamedMetric[] {
-  const notable = notableFigures(measurements);
+  const notable = notableMetrics(measurements);
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
   const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
-  const harmful = metrics.filter(({ isHarmful }) => isHarmful);
-  const differing = metrics.filter(({ isHarmful, differences }) => !isHarmful && differences.length > 0);
-  const unchanged = metrics.filter(({ isHarmful, differences }) => !isHarmful && differences.length === 0);
+  const harmful = metrics.filter(({ hasBadValue: isHarmful }) => isHarmful);
+  const differing = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length > 0);
+  const unchanged = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length === 0);
   // Beside failures or an outage, a steady latency of the remaining writes would only reassure falsely.
   const shownUnchanged = notable.some(isFailure) ? [] : unchanged;
   return limitComparisons([...harmful, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
@@ -50,25 +50,25 @@ function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
 }
 
 /** Returns true if requests failed, or if writes had an outage. */
-export function isFailure({ name, isHarmful }: NotableFigure<PlacedMeasurement>): boolean {
+export function isFailure({ name, hasBadValue: isHarmful }: ComparedMetric<PlacedMeasurement>): boolean {
   return isHarmful && name !== 'stale' && name !== 'lost';
 }
 
 /** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
-function isElapsedTime({ name, readings }: NotableFigure<PlacedMeasurement>): boolean {
+function isElapsedTime({ name, values: readings }: ComparedMetric<PlacedMeasurement>): boolean {
   return name === 'lag' && readings.some(({ measurement: line }) => line.lag?.away !== undefined);
 }
 
 /** Returns the experiment with the gravest harm, or else the first one in which a metric differs. Null if nothing was measured. */
 export function chooseExperiment(experiments: readonly Experiment[]): Experiment | null {
-  const harmed = findGravestHarm(experiments);
+  const harmed = findGravestFailure(experiments);
   if (harmed !== undefined) return harmed;
   const candidates = experiments.toSorted((a, b) => rankByDesign(a) - rankByDesign(b));
   const differing = candidates.find((each) => chooseMetrics(each).some(({ differences }) => differences.length > 0));
   return differing ?? candidates[0] ?? null;
 }
 
-function findGravestHarm(experiments: readonly Experiment[]): Experiment | undefined {
+function findGravestFailure(experiments: readonly Experiment[]): Experiment | undefined {
   const withUnendedOutage = experiments.find(({ measurements }) => readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnended));
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The figures are listed with the gravest harm first.

@@ -2,8 +2,8 @@
 
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { durationText, rangeText } from '../format.ts';
-import { eventsText, type LabelledLoad, whereOf } from '../loads/labels.ts';
-import { loadLines } from '../loads/load-lines.ts';
+import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
+import { loadMeasurements } from '../loads/load-measurements.ts';
 import { joinWords } from './places.ts';
 
 /** A sentence gives the range of more outages than this. The table has each of them. */
@@ -32,7 +32,7 @@ export function explainOutages(loads: readonly LabelledLoad[]): string[] {
 }
 
 function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
-  return loadLines(loads).flatMap((line) => {
+  return loadMeasurements(loads).flatMap((line) => {
     const when = line.events.length === 0 ? '' : `after "${eventsText(line)}"`;
     return line.outages.map(({ ms, ended_in: endedIn }) => ({ load: line.load, ms, hasEnded: endedIn !== null, when }));
   });
@@ -73,5 +73,5 @@ function commonTime(outages: readonly ShownOutage[]): string {
 }
 
 function describeRow({ load }: ShownOutage): string {
-  return whereOf({ step: '', swept: load.swept }).trim();
+  return whereClause({ step: '', swept: load.swept }).trim();
 }

@@ -2,35 +2,35 @@
 
 import { count, list } from '../../../lib/text.ts';
 import { quorums } from '../format.ts';
-import { whereOf } from '../loads/labels.ts';
-import { type Place, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
+import { whereClause } from '../loads/labels.ts';
+import { type MeasurementPlace, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
 import { nameValues } from '../sweep.ts';
-import { type Series, withoutVariable } from './series.ts';
+import { type MeasurementSeries, withoutVariable } from './series.ts';
 
 /** A sentence counts longer lists. The table has all their items. */
 export const MAX_LISTED = 4;
 
 /** Leaves out the step if its name is empty. The result is empty for the only load of a run. */
-export function describePlace(place: Place): string {
-  const parts = [whereOf(place).trim(), describePhase(place)];
+export function describePlace(place: MeasurementPlace): string {
+  const parts = [whereClause(place).trim(), describePhase(place)];
   if (place.afterMs !== null) parts.push(`after ${place.afterMs} ms`);
   return joinWords(parts);
 }
 
-function describePhase({ events }: Place): string {
+function describePhase({ events }: MeasurementPlace): string {
   if (events === null) return '';
   const event = events.at(-1);
   return event === undefined ? 'at the start' : `after "${event}"`;
 }
 
 /** Returns the place that all measurements of a series have in common. */
-export function sharedPlace({ measurements: [first], variable }: Series): Place {
+export function sharedPlace({ measurements: [first], variable }: MeasurementSeries): MeasurementPlace {
   if (first === undefined) throw new Error('a series has no measurement');
   return withoutVariable(first.place, variable);
 }
 
 /** Names some rows of a sweep together, like `at delay 100 and 110 ms`. */
-export function describeRows({ variable }: Series, rows: readonly PlacedMeasurement[]): string {
+export function describeRows({ variable }: MeasurementSeries, rows: readonly PlacedMeasurement[]): string {
   const places = rows.map(({ place }) => place);
   if (variable.kind !== 'parameter') return `after ${list(places.map(({ afterMs }) => `${afterMs}`))} ms`;
   const values = places.map((place) => sweptValue(place, variable.parameter));

@@ -9,7 +9,7 @@
  */
 
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
-import { type Place, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
+import { type MeasurementPlace, type PlacedMeasurement, sweptValue } from '../loads/placed-measurement.ts';
 import { numberOnAxis } from '../sweep.ts';
 
 /** The one thing in which the measurements of a series differ. */
@@ -20,7 +20,7 @@ export type Variable =
   /** The time of a read after the acknowledgement, in a `stale-reads` step. */
   | { readonly kind: 'time' };
 
-export interface Series {
+export interface MeasurementSeries {
   readonly variable: Variable;
   readonly measurements: readonly PlacedMeasurement[];
   /** False for the rows of a sweep whose values are no numbers, such as stores. */
@@ -28,7 +28,7 @@ export interface Series {
 }
 
 /** Returns for each variable the series along it. A variable that has only one value is left out. */
-export function findSeries(measurements: readonly PlacedMeasurement[]): Series[][] {
+export function findSeries(measurements: readonly PlacedMeasurement[]): MeasurementSeries[][] {
   const parameters = new Set(measurements.flatMap(({ place }) => Object.keys(place.swept) as Parameter[]));
   // The last parameter of a sweep is on the axis of its plot, so it comes first.
   const sweptVariables = [...parameters].reverse().map((parameter): Variable => ({ kind: 'parameter', parameter }));
@@ -36,7 +36,7 @@ export function findSeries(measurements: readonly PlacedMeasurement[]): Series[]
   return variables.map((variable) => findSeriesAlong(variable, measurements)).filter((parallel) => parallel.length > 0);
 }
 
-function findSeriesAlong(variable: Variable, measurements: readonly PlacedMeasurement[]): Series[] {
+function findSeriesAlong(variable: Variable, measurements: readonly PlacedMeasurement[]): MeasurementSeries[] {
   const groups = Map.groupBy(measurements, ({ place }) => JSON.stringify(withoutVariable(place, variable)));
   const comparable = [...groups.values()].filter(hasSeveralPlaces);
   return comparable.map((group) => toSeries(variable, group));
@@ -47,7 +47,7 @@ function hasSeveralPlaces(measurements: readonly PlacedMeasurement[]): boolean {
 }
 
 /** Returns what a measurement has in common with the others of its series. */
-export function withoutVariable(place: Place, variable: Variable): Place {
+export function withoutVariable(place: MeasurementPlace, variable: Variable): MeasurementPlace {
   switch (variable.kind) {
     case 'parameter':
       return { ...place, swept: Object.fromEntries(Object.entries(place.swept).filter(([name]) => name !== variable.parameter)) };
@@ -61,7 +61,7 @@ export function withoutVariable(place: Place, variable: Variable): Place {
 }
 
 /** Sorts the rows of a sweep by their values if these are numbers. Other measurements are in their order already. */
-function toSeries(variable: Variable, measurements: readonly PlacedMeasurement[]): Series {
+function toSeries(variable: Variable, measurements: readonly PlacedMeasurement[]): MeasurementSeries {
   if (variable.kind !== 'parameter') return { variable, measurements, isOrdered: true };
   const { parameter } = variable;
   const position = ({ place }: PlacedMeasurement): number => numberOnAxis(parameter, sweptValue(place, parameter));

@@ -14,7 +14,7 @@ export function findingText(judgement: Judgement): string {
   const [first] = judgement.violations;
   if (first === undefined) return conclusionText(judgement);
   const wrong = wrongRead(first);
-  return wrong === null ? `no order of the operations on ${keyOf(first)} explains all answers` : sentenceOf(wrong, first);
+  return wrong === null ? `no order of the operations on ${keyText(first)} explains all answers` : describeWrongRead(wrong, first);
 }
 
 /** Returns the read whose answer is wrong whatever the order was; null if the operations only contradict each other. */
@@ -23,39 +23,39 @@ export function wrongRead({ operations }: ShownViolation): ShownOperation | null
   const [only] = operations;
   // A single operation is a violation if nothing could have written its value.
   if (operations.length === 1 && only !== undefined && reads.includes(only)) return only;
-  return reads.findLast((read) => isOld(read, operations) || isEarly(read, operations)) ?? null;
+  return reads.findLast((read) => isStaleRead(read, operations) || isReadBeforeWrite(read, operations)) ?? null;
 }
 
-function sentenceOf(wrong: ShownOperation, violation: ShownViolation): string {
+function describeWrongRead(wrong: ShownOperation, violation: ShownViolation): string {
   const value = wrong.value.length > MAX_VALUE ? `${wrong.value.slice(0, MAX_VALUE)}…` : wrong.value;
-  const read = `client ${processText(wrong)} read ${visible(value)} from ${keyOf(violation)}`;
+  const read = `client ${processText(wrong)} read ${visible(value)} from ${keyText(violation)}`;
   if (violation.operations.length === 1) return `${read}, but no client wrote that value`;
-  return isEarly(wrong, violation.operations) ? `${read} before that value was written` : `${read} after that value was replaced`;
+  return isReadBeforeWrite(wrong, violation.operations) ? `${read} before that value was written` : `${read} after that value was replaced`;
 }
 
-function keyOf({ key }: ShownViolation): string {
+function keyText({ key }: ShownViolation): string {
   return `key ${visible(JSON.stringify(key))}`;
 }
 
 /** Returns true if a later write had certainly taken effect before the read began: it was acknowledged, or another client had read it. */
-function isOld(read: ShownOperation, operations: readonly ShownOperation[]): boolean {
-  const written = writeOf(read.value, operations);
+function isStaleRead(read: ShownOperation, operations: readonly ShownOperation[]): boolean {
+  const written = findWriteInterval(read.value, operations);
   if (written === null) return false;
   return operations.some(({ f, outcome, value, end }) => {
     if (f === 'cas' || outcome !== 'ok' || value === read.value || end === null || end >= read.call) return false;
-    const newer = writeOf(value, operations);
+    const newer = findWriteInterval(value, operations);
     return newer !== null && written.end < newer.call;
   });
 }
 
 /** Returns true if the read had ended before its value could have been written. */
-function isEarly({ value, end }: ShownOperation, operations: readonly ShownOperation[]): boolean {
-  const written = writeOf(value, operations);
+function isReadBeforeWrite({ value, end }: ShownOperation, operations: readonly ShownOperation[]): boolean {
+  const written = findWriteInterval(value, operations);
   return written !== null && end !== null && end < written.call;
 }
 
 /** Returns when this value was written; null if several operations may have written it, or one that may still happen. */
-function writeOf(value: string, operations: readonly ShownOperation[]): { readonly call: number; readonly end: number } | null {
+function findWriteInterval(value: string, operations: readonly ShownOperation[]): { readonly call: number; readonly end: number } | null {
   const writers = operations.filter((each) => each.f !== 'read' && each.value === value);
   const [writer] = writers;
   // Without a writer, only the absence at the beginning can be read.

@@ -172,11 +172,11 @@ export function timelineSvg(
   order: readonly number[] = [],
   wrong: ShownOperation | null = null,
 ): string {
-  const moments = momentsOf(operations);
-  const xs = positionsOf(operations, moments.length);
+  const moments = momentTimes(operations);
+  const xs = momentPositions(operations, moments.length);
   const x = (position: number) => xs[position] as number;
   const right = x(moments.length);
-  const lanes = lanesOf(operations);
+  const lanes = clientLanes(operations);
   const bottom = TOP_MARGIN_PX + lanes.length * LANE_PX;
   const width = Math.round(right + RIGHT_MARGIN_PX);
   const height = bottom + AXIS_PX;
@@ -187,24 +187,26 @@ export function timelineSvg(
     ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP_MARGIN_PX}" y2="${bottom}"/>`),
     ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, TOP_MARGIN_PX + lane * LANE_PX, right)),
     ...marks.map(({ position, text }) => markParts(text, (x(Math.max(0, position - 1)) + x(position)) / 2, bottom)),
-    ...lanes.flatMap(({ members }, lane) =>
+    ...lanes.flatMap(({ operations: members }, lane) =>
       members.map((each) => barParts(each, TOP_MARGIN_PX + lane * LANE_PX, x, moments.length, { first, unit })),
     ),
-    ...(wrong === null ? [] : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ members }) => members.includes(wrong)) * LANE_PX, x)),
+    ...(wrong === null
+      ? []
+      : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ operations: members }) => members.includes(wrong)) * LANE_PX, x)),
     ...effectParts(operations, order, lanes, x),
     ...axisParts(moments, x, bottom, { first, unit }),
     '</svg>',
   ].join('');
 }
 
-interface Clock {
+interface TimeOrigin {
   /** The time of the first moment, from which the displayed times count. */
   readonly first: number;
   readonly unit: Judgement['time_unit'];
 }
 
 /** Returns the time of each call and completion. The members `call` and `end` of an operation are indexes into this list. */
-function momentsOf(operations: readonly ShownOperation[]): number[] {
+function momentTimes(operations: readonly ShownOperation[]): number[] {
   const moments: number[] = [];
   for (const { call, end, invoked_at: called, completed_at: completed } of operations) {
     moments[call] = called;
@@ -214,13 +216,13 @@ function momentsOf(operations: readonly ShownOperation[]): number[] {
 }
 
 /** Returns the position of each moment and of the right end, in px, so far apart that every label fits its bar. */
-function positionsOf(operations: readonly ShownOperation[], moments: number): number[] {
+function momentPositions(operations: readonly ShownOperation[], moments: number): number[] {
   const evenStepPx = Math.floor((PAGE_PX - LEFT_MARGIN_PX - RIGHT_MARGIN_PX) / moments);
   const steps = Array.from({ length: moments }, () => Math.max(MIN_STEP_PX, Math.min(MAX_STEP_PX, evenStepPx)));
   const spans = operations.map(({ call, end, text }) => ({
     from: call,
     to: end ?? moments,
-    needed: labelOf(text).length * CHARACTER_PX + 14,
+    needed: barLabel(text).length * CHARACTER_PX + 14,
   }));
   // Widen the shortest bars first, because that also widens the bars that overlap them.
   for (const { from, to, needed } of spans.sort((a, b) => a.to - a.from - (b.to - b.from))) {
@@ -236,17 +238,17 @@ interface Lane {
   readonly name: string;
   /** False for further rows of a client, which it needs if an operation may still take effect while its next ones run. */
   readonly isFirst: boolean;
-  readonly members: ShownOperation[];
+  readonly operations: ShownOperation[];
 }
 
-function lanesOf(operations: readonly ShownOperation[]): Lane[] {
+function clientLanes(operations: readonly ShownOperation[]): Lane[] {
   const lanes: Lane[] = [];
   for (const [name, clientOperations] of Map.groupBy(operations, processText)) {
     const rows: Lane[] = [];
     for (const operation of clientOperations) {
-      const free = rows.find(({ members }) => members.every(({ end }) => end !== null && end < operation.call));
-      if (free === undefined) rows.push({ name, isFirst: rows.length === 0, members: [operation] });
-      else free.members.push(operation);
+      const free = rows.find(({ operations: members }) => members.every(({ end }) => end !== null && end < operation.call));
+      if (free === undefined) rows.push({ name, isFirst: rows.length === 0, operations: [operation] });
+      else free.operations.push(operation);
     }
     lanes.push(...rows);
   }
@@ -260,7 +262,7 @@ function laneParts(name: string, isFirst: boolean, top: number, right: number): 
 }
 
 function markParts(text: string, x: number, bottom: number): string {
-  const label = escapeHtml(labelOf(text));
+  const label = escapeHtml(barLabel(text));
   return (
     `<g><title>${escapeHtml(visible(text))}</title>` +
     `<line class="mark" x1="${x}" x2="${x}" y1="${TOP_MARGIN_PX - 6}" y2="${bottom}"/>` +
@@ -270,14 +272,14 @@ function markParts(text: string, x: number, bottom: number): string {
 
 const BAR_CLASSES = { ok: 'bar', fail: 'bar refused', info: 'bar doubt' } as const;
 
-function barParts(operation: ShownOperation, top: number, x: (position: number) => number, moments: number, clock: Clock): string {
+function barParts(operation: ShownOperation, top: number, x: (position: number) => number, moments: number, clock: TimeOrigin): string {
   const { call, end, f, outcome, text } = operation;
   const left = x(call) + 1;
   const width = x(end ?? moments) - left - 1;
   return [
-    `<g class="${BAR_CLASSES[outcome]}"><title>${escapeHtml(detailsOf(operation, clock))}</title>`,
+    `<g class="${BAR_CLASSES[outcome]}"><title>${escapeHtml(barTooltip(operation, clock))}</title>`,
     `<rect x="${left}" y="${top + (LANE_PX - BAR_PX) / 2}" width="${width}" height="${BAR_PX}" rx="4" fill="${FILL[f]}"/>`,
-    `<text x="${left + 6}" y="${top + LANE_PX / 2 + 4}">${escapeHtml(labelOf(text))}</text></g>`,
+    `<text x="${left + 6}" y="${top + LANE_PX / 2 + 4}">${escapeHtml(barLabel(text))}</text></g>`,
   ].join('');
 }
 
@@ -302,7 +304,7 @@ function effectParts(
   const effects = order.map((index, i) => {
     const operation = operations[index] as ShownOperation;
     after = Math.max(after, operation.call);
-    return { number: i + 1, after, lane: lanes.findIndex(({ members }) => members.includes(operation)) };
+    return { number: i + 1, after, lane: lanes.findIndex(({ operations: members }) => members.includes(operation)) };
   });
   return [...Map.groupBy(effects, (effect) => effect.after)].flatMap(([moment, together]) =>
     together.map(({ number, lane }, i) => {
@@ -317,7 +319,7 @@ function effectParts(
 }
 
 /** Returns the title of a bar, one fact per line. */
-function detailsOf(operation: ShownOperation, { first, unit }: Clock): string {
+function barTooltip(operation: ShownOperation, { first, unit }: TimeOrigin): string {
   const { text, invoked_at: called, completed_at: completed, line, completed_line: completedLine, version, node, error, value } = operation;
   const end = completed === null ? 'never completed' : `completed ${momentText(completed, first, unit)} (line ${completedLine})`;
   return [
@@ -330,7 +332,7 @@ function detailsOf(operation: ShownOperation, { first, unit }: Clock): string {
   ].join('\n');
 }
 
-function axisParts(moments: readonly number[], x: (position: number) => number, bottom: number, { first, unit }: Clock): string[] {
+function axisParts(moments: readonly number[], x: (position: number) => number, bottom: number, { first, unit }: TimeOrigin): string[] {
   const parts: string[] = [`<line class="lane" x1="0" x2="${x(moments.length)}" y1="${bottom}" y2="${bottom}"/>`];
   let free = Number.NEGATIVE_INFINITY;
   for (const [position, time] of moments.entries()) {
@@ -343,6 +345,6 @@ function axisParts(moments: readonly number[], x: (position: number) => number, 
   return parts;
 }
 
-function labelOf(text: string): string {
+function barLabel(text: string): string {
   return visible(short(text, MAX_LABEL_LENGTH));
 }

@@ -6,7 +6,7 @@ import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts, titleWithCluster } from '../captions.ts';
 import { timeChart } from '../charts/time.ts';
-import { chartBlocks, headlineFrom, type Section, tableBlock, titledBlocks } from '../document.ts';
+import { chartBlocks, headlineFrom, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
 import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
@@ -19,7 +19,7 @@ import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { notableNames } from '../loads/load-table.ts';
 import { changesChart, changesFiles } from '../loads/row-charts.ts';
 import { clusterMethod } from '../method.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { latencyTable } from '../tables/latency-tables.ts';
 import { failoverTable, quorumLegend } from '../tables/quorum-tables.ts';
@@ -35,16 +35,16 @@ export function benchReport(result: Run): ReportKind {
   const [sweep] = measuredSweeps(result);
   const loads = labelledLoads(result);
   const headline = headlineFrom(explainOnlyReads(loads) ?? explainSweep(sweep, loads));
-  return { headline, body: (input) => ({ ...frameOf(result), ...(sweep && measurementsOf(input, sweep, loads)) }) };
+  return { headline, body: (input) => ({ ...bodyWithoutMeasurements(result), ...(sweep && measuredContent(input, sweep, loads)) }) };
 }
 
 function explainSweep(sweep: BenchResult | undefined, loads: readonly LabelledLoad[]): string[] {
   if (sweep === undefined) return [];
   if (sweep.sweep.parameter !== 'quorum') return explainExperiment(sweepExperiment(loads));
-  return [...explainConclusion(factsOf(sweep)), ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
+  return [...explainConclusion(analyseSweep(sweep)), ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
 }
 
-function frameOf(result: RunResult): ReportBody {
+function bodyWithoutMeasurements(result: RunResult): ReportBody {
   const [planned] = result.sweeps;
   return {
     title: titleWithCluster('What a write quorum costs', sharedConditions(planned?.results ?? [])),
@@ -56,7 +56,7 @@ function frameOf(result: RunResult): ReportBody {
   };
 }
 
-function measurementsOf(
+function measuredContent(
   input: RunInput,
   sweep: BenchResult,
   loads: readonly LabelledLoad[],
@@ -68,7 +68,7 @@ function measurementsOf(
   const shown = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? ofLatency) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
-  const sentences = [...explainChance(factsOf(sweep), '--runs 5'), ...explainDetails(sweep)];
+  const sentences = [...explainChance(analyseSweep(sweep), '--runs 5'), ...explainDetails(sweep)];
   const legend = [...quorumLegend(sweep), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
   const notable = loads.length > 1 ? notableNames(loads) : [];
@@ -85,7 +85,7 @@ function measurementsOf(
       ...(hasWrites ? [readsSection(result)] : []),
       raceSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [shown] }),
-      ...failover.map(({ title, table }): Section => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
+      ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),
     ],
   };

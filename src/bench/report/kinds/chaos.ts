@@ -14,10 +14,10 @@ import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 
 export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
-  return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => bodyOf(input, chaos) };
+  return { headline: { text: `${capitalised(result.verdict)}: ${result.reason}.`, reason: '' }, body: (input) => chaosBody(input, chaos) };
 }
 
-function bodyOf({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
+function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
   const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement }];
   return {

@@ -21,7 +21,7 @@ import { explainOnlyReads } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
 import { labelledLoads } from '../loads/labels.ts';
 import { warmUpTerms } from '../method.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { ESTIMATE_MARK, estimateNote } from '../tables/advice-tables.ts';
 import { latencyTable } from '../tables/latency-tables.ts';
 import { loadVerdict } from '../verdict.ts';
@@ -38,11 +38,11 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const headline =
     sweep === undefined
       ? headlineFrom([database.outage, database.risk].filter((alarm) => alarm !== undefined))
-      : databaseHeadline(database, sweep, advice, ofReads ?? explainConclusion(factsOf(sweep)));
-  return { headline, body: (input) => bodyOf(input, database, advice) };
+      : databaseHeadline(database, sweep, advice, ofReads ?? explainConclusion(analyseSweep(sweep)));
+  return { headline, body: (input) => databaseBody(input, database, advice) };
 }
 
-function bodyOf(input: RunInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
+function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
   const { result } = input;
   const store = result.sweeps[0]?.cluster.store ?? 'postgres';
   const sweeps = result.sweeps.map((each) => ({ ...each, results: each.results.filter((row) => !isUntimed(row)) }));

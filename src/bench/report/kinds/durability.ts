@@ -10,10 +10,10 @@ import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
 
 export function durabilityReport(result: RunResult, durability: DurabilityResult): ReportKind {
-  return { headline: { text: durabilitySentence(durability), reason: '' }, body: () => bodyOf(result, durability) };
+  return { headline: { text: durabilitySentence(durability), reason: '' }, body: () => durabilityBody(result, durability) };
 }
 
-function bodyOf(result: RunResult, durability: DurabilityResult): ReportBody {
+function durabilityBody(result: RunResult, durability: DurabilityResult): ReportBody {
   const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
   const storage = durability.cluster.fsync === false ? [describeStore(durability.cluster)] : [];

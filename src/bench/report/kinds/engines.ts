@@ -22,10 +22,10 @@ export function enginesReport(result: Run, names: readonly string[]): ReportKind
   const loads = labelledLoads(result);
   const findings = explainOnlyReads(loads) ?? [`${engineFinding(comparedEngines(result))}.`, ...explainStaleReads(loads)];
   const headline = headlineFrom([...findings, ...explainSteps(result)]);
-  return { headline, body: (input) => bodyOf(input, names) };
+  return { headline, body: (input) => enginesBody(input, names) };
 }
 
-function bodyOf(input: RunInput, names: readonly string[]): ReportBody {
+function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
   const { result } = input;
   const [measured, compared] = [measuredSweeps(result), comparedEngines(result)];
   const latencies =

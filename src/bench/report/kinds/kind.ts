@@ -5,7 +5,7 @@ import type { Metric } from '../../analysis/metrics/metric.ts';
 import type { ExpectationResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeGot, resolveThreshold, worstNodeOf } from '../../analysis/verdict/run-verdict.ts';
 import { statedExpectations } from '../../analysis/verdict/step-checks.ts';
-import { type Block, type Headline, type ReportDocument, type Section, type Terms, type TonedLine, tableBlock } from '../document.ts';
+import { type Block, type Headline, type ReportDocument, type ReportSection, type Terms, type TonedLine, tableBlock } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { expectationsTable } from '../tables/run-tables.ts';
 
@@ -74,7 +74,7 @@ function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run
   return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');
 }
 
-export function expectationSection(result: RunResult): Section {
+export function expectationSection(result: RunResult): ReportSection {
   const blocks = statedExpectations(result).length === 0 ? [] : [tableBlock(expectationsTable(result), 'One row per expectation')];
   return { title: 'Expectations of each row', level: 'reference', blocks };
 }

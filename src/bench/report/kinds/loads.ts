@@ -9,10 +9,10 @@ import type { Chart } from '../charts/chart.ts';
 import { tradeoffChart } from '../charts/runs.ts';
 import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { terminalChart } from '../charts/terminal-chart.ts';
-import { type Block, chartBlocks, type Section, tableBlock, textBlocks, titledBlocks } from '../document.ts';
+import { type Block, chartBlocks, type ReportSection, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
-import { explainRace, explainWrongValues, raceChart, raceOf, raceTable } from '../race.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { explainRace, explainWrongValues, raceChart, raceTable, totalReordering } from '../race.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { detailsTable } from '../tables/latency-tables.ts';
 import { parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { readsTable } from '../tables/reads-table.ts';
@@ -30,7 +30,7 @@ function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult):
 export function unprefixedCharts({ result, distributions }: RunInput): (Chart | null)[] {
   const [first] = result.sweeps;
   if (first?.name !== 'sweep' || first.results.length < 2 || chartPrefix(result, first) === '') return [];
-  const race = raceOf(first.results) === null ? null : raceChart(first, '');
+  const race = totalReordering(first.results) === null ? null : raceChart(first, '');
   return [...sweepCharts(first, distributions.get(first.name) ?? []), race];
 }
 
@@ -44,7 +44,7 @@ export function readsBlocks(result: RunResult): Block[] {
   return titledBlocks(readsTable(result));
 }
 
-export function readsSection(result: RunResult): Section {
+export function readsSection(result: RunResult): ReportSection {
   return { title: 'Reads', level: 'detail', blocks: readsBlocks(result) };
 }
 
@@ -69,9 +69,9 @@ export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTa
 }
 
 /** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */
-export function raceSection(result: Run, { isExplained = false } = {}): Section {
-  const sweeps = result.sweeps.filter(({ results }) => raceOf(results) !== null);
-  const race = raceOf(result.sweeps.flatMap(({ results }) => results));
+export function raceSection(result: Run, { isExplained = false } = {}): ReportSection {
+  const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
+  const race = totalReordering(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
     { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
     ...chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]),
@@ -91,7 +91,7 @@ interface SweepDetails {
   readonly shown: readonly (Chart | null)[];
 }
 
-export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): Section {
+export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): ReportSection {
   const names = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
   const charts = chartsOfSweep(input, sweep)
     .filter(({ name }) => !names.has(name))
@@ -99,7 +99,7 @@ export function sweepSection(input: RunInput, sweep: BenchResult, { title, sente
   const blocks = [
     ...textBlocks(...sentences),
     tableBlock(detailsTable(sweep), `Details of ${sweep.name}, one row per load`),
-    ...chartBlocks(charts, (width) => terminalChart(factsOf(sweep), width)),
+    ...chartBlocks(charts, (width) => terminalChart(analyseSweep(sweep), width)),
   ];
   return { title, level: 'detail', blocks };
 }

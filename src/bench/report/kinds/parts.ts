@@ -3,20 +3,20 @@
 import type { Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
-import { type Block, type Part, titledBlocks } from '../document.ts';
+import { type Block, type ReportPart, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';
 import { explainLatency } from '../explain/run.ts';
-import { explainRace, raceOf } from '../race.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { explainRace, totalReordering } from '../race.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { explainLag, mismatchTable } from '../tables/parity-table.ts';
 import { parityBlocks } from './loads.ts';
 
 /** `latency` has the plot and the tables of the first part. A run without followers has no second part. */
-export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): Part[] {
-  const isRiseExplained = explainRise(factsOf(sweep)) !== null;
-  const race = raceOf(sweep.results);
+export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): ReportPart[] {
+  const isRiseExplained = explainRise(analyseSweep(sweep)) !== null;
+  const race = totalReordering(sweep.results);
   const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';
-  const parts: Part[] = [
+  const parts: ReportPart[] = [
     {
       title: isRiseExplained ? 'Why does the latency rise with the quorum?' : `How long does a ${request} take?`,
       explanation: explainLatency(sweep),

@@ -18,10 +18,10 @@ export function programReport(result: Run, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   const ofReads = explainOnlyReads(labelledLoads(result));
   const headline = sweep !== undefined && ofReads === null ? labHeadline(lab, sweep) : headlineFrom(ofReads ?? []);
-  return { headline, body: (input) => bodyOf(input, lab) };
+  return { headline, body: (input) => programBody(input, lab) };
 }
 
-function bodyOf(input: RunInput, lab: LabResult): ReportBody {
+function programBody(input: RunInput, lab: LabResult): ReportBody {
   const { result } = input;
   const [[planned], [sweep]] = [result.sweeps, measuredSweeps(result)];
   const shown = sweep === undefined ? null : mainChart(input, sweep);

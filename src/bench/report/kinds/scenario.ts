@@ -13,7 +13,7 @@ import {
   chartsIn,
   listBlocks,
   type ReportDocument,
-  type Section,
+  type ReportSection,
   tableBlock,
   textBlocks,
   titledBlocks,
@@ -25,7 +25,7 @@ import { explainDamage, scenarioHeadline } from '../headline/headline.ts';
 import { chooseExperiment } from '../headline/named-metrics.ts';
 import type { RunInput } from '../input.ts';
 import { type Experiment, findExperiments, findLoadExperiments } from '../loads/experiments.ts';
-import { measurementsOf, onlySteadySweep, steadyCharts } from '../loads/first-screen.ts';
+import { firstScreenBlocks, onlySteadySweep, steadyCharts } from '../loads/first-screen.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { phasesTable } from '../loads/load-table.ts';
 import { outageTable } from '../loads/outage-table.ts';
@@ -35,7 +35,7 @@ import { timelineChart } from '../loads/timeline-chart.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { loadsTable } from '../tables/latency-tables.ts';
 import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
@@ -47,15 +47,15 @@ import { sweepParts } from './parts.ts';
 export function scenarioReport(run: Run): ReportKind {
   const loads = labelledLoads(run);
   const focus = chooseExperiment(findExperiments(run, loads));
-  return { headline: scenarioHeadline(run, loads, focus), body: (input) => bodyOf(input, loads, focus) };
+  return { headline: scenarioHeadline(run, loads, focus), body: (input) => scenarioBody(input, loads, focus) };
 }
 
-function bodyOf(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): ReportBody {
+function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
-  const shown = measurementsOf(input, loads, focus);
+  const shown = firstScreenBlocks(input, loads, focus);
   const phased = loads.filter(({ timeline }) => timeline !== undefined);
-  const plain = plainSweep(result);
+  const plain = findLoneSweep(result);
   const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
   const ofLoads = [
@@ -97,7 +97,7 @@ function loneLoadsTimeline({ requests, lag }: RunInput, loads: readonly Labelled
 }
 
 /** Returns the sweep of a scenario that has no other measurement, and no action. */
-function plainSweep(result: RunResult): BenchResult | undefined {
+function findLoneSweep(result: RunResult): BenchResult | undefined {
   const sweeps = measuredSweeps(result);
   const isPlain = sweeps.length === 1 && result.marks.length === 0 && result.stale_reads.length === 0;
   return isPlain ? sweeps[0] : undefined;
@@ -119,7 +119,7 @@ function benchLayout(input: RunInput, sweep: BenchResult, measurements: readonly
 /** Begins with charts and tables only, and leaves the explanations to the sections. */
 function generalLayout(input: RunInput, measurements: readonly Block[], isOneSweep: boolean): Layout {
   const { result } = input;
-  const responses = result.loads.length === 0 ? responsesOf(result) : [];
+  const responses = result.loads.length === 0 ? responseBlocks(result) : [];
   const parity = isOneSweep ? parityTable(result) : briefParityTable(result);
   const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, measurements, explainLatency(sweep)));
   return {
@@ -130,36 +130,41 @@ function generalLayout(input: RunInput, measurements: readonly Block[], isOneSwe
 }
 
 /** Returns the section of one sweep, without the charts that `measurements` already show. */
-function detailsSection(input: RunInput, sweep: BenchResult, measurements: readonly Block[], explanation: readonly string[]): Section {
+function detailsSection(
+  input: RunInput,
+  sweep: BenchResult,
+  measurements: readonly Block[],
+  explanation: readonly string[],
+): ReportSection {
   const { parameter, values } = sweep.sweep;
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
-  const chance = isSwept(sweep) ? explainChance(factsOf(sweep), '--seed N') : [];
+  const chance = isSwept(sweep) ? explainChance(analyseSweep(sweep), '--seed N') : [];
   const sentences = [sweepCaption(sweep), ...explanation, ...chance, ...explainDetails(sweep)];
   return sweepSection(input, sweep, { title, sentences, shown: chartsIn(measurements) });
 }
 
-function timeSection({ result, requests }: RunInput): Section {
+function timeSection({ result, requests }: RunInput): ReportSection {
   const blocks = [...chartBlocks([timeChart(result, requests)]), ...marksBlocks(result)];
   return { title: 'The run over time', level: 'reference', blocks };
 }
 
 /** Without any measurement, the responses are the result. */
-function responsesOf(result: RunResult): Block[] {
+function responseBlocks(result: RunResult): Block[] {
   return result.stale_reads.length === 0 ? titledBlocks(responsesTable(result)) : listBlocks(notableResponses(result));
 }
 
-function paritySection(ofLoads: TitledTable | null, result: RunResult): Section {
+function paritySection(ofLoads: TitledTable | null, result: RunResult): ReportSection {
   return { title: 'All comparisons of the replicas', level: 'detail', blocks: titledBlocks(ofLoads, parityStepsTable(result)) };
 }
 
-function percentilesSection(result: RunResult, loads: readonly LabelledLoad[]): Section {
+function percentilesSection(result: RunResult, loads: readonly LabelledLoad[]): ReportSection {
   const sweeps = measuredSweeps(result).filter(({ results }) => !results.every(hasOnlyReads));
   const areInFirstTable = onlySteadySweep(loads)?.results.every(({ thin }) => !thin.includes('p99_latency_ms')) ?? false;
   const table = sweeps.length === 0 || areInFirstTable ? null : loadsTable(sweeps, { marks: result.marks });
   return { title: 'Percentiles and throughput', level: 'detail', blocks: titledBlocks(table) };
 }
 
-function stepsSection(result: RunResult): Section {
+function stepsSection(result: RunResult): ReportSection {
   const blocks = result.steps.length === 0 ? [] : [tableBlock(stepsTable(result), 'Every step, in order')];
   return { title: 'Steps', level: 'detail', blocks, isOpen: result.steps.some(({ status }) => status !== 'done') };
 }

@@ -6,7 +6,7 @@ import { withLoads } from '../../analysis/loads.ts';
 import type { PooledRuns } from '../../analysis/pool-runs.ts';
 import { isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
-import { describeDifferences, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
+import { groupByDifferingConditions, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
 import { seriesChart } from '../charts/runs.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
 import { engineFinding } from '../explain/engine.ts';
@@ -16,7 +16,7 @@ import { explainOnlyReads, explainStaleReads } from '../headline/headline.ts';
 import type { ReportInput } from '../input.ts';
 import { labelledLoads } from '../loads/labels.ts';
 import { referenceSections, startText } from '../reference.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { repeatedParityTable } from '../tables/parity-table.ts';
 import { estimateNotes, seriesTable } from '../tables/series-table.ts';
 import { uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
@@ -39,8 +39,8 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
   const { pooled, verdict, reason } = input;
   const { results, sweeps } = pooled;
   const runs = results.flatMap(measuredSweeps);
-  const findings = findingsOf(pooled);
-  const caption = captionOf(input);
+  const findings = seriesHeadline(pooled);
+  const caption = seriesCaption(input);
   const [first, ...others] = sweeps;
   const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
   const plotted = { runs, staleIntervals, caption: caption.join(' · ') };
@@ -61,13 +61,13 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
 }
 
 /** Names the number of runs, what they share, and what changed between them. */
-function captionOf({ pooled: { results, sweeps }, plannedRuns }: SeriesInput): string[] {
+function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput): string[] {
   const measured = results.filter((result) => measuredSweeps(result).length > 0);
   const planned = count(plannedRuns, 'run');
   const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
   const rows = measured.flatMap((result) => result.sweeps.flatMap((sweep) => sweep.results));
   const byName = [...Map.groupBy(rows, ({ row }) => row).values()];
-  const changes = new Set(byName.flatMap((own) => [...describeDifferences(own, () => ['seed']).keys()]));
+  const changes = new Set(byName.flatMap((own) => [...groupByDifferingConditions(own, () => ['seed']).keys()]));
   const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));
   return [
     `${runs} from seed ${results[0]?.seed}`,
@@ -77,7 +77,7 @@ function captionOf({ pooled: { results, sweeps }, plannedRuns }: SeriesInput): s
   ];
 }
 
-function findingsOf({ results, sweeps }: PooledRuns): Headline {
+function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
   const [sweep, otherSweep] = sweeps;
   if (sweep === undefined) return headlineFrom(lossesOfRuns(results));
   const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
@@ -98,9 +98,9 @@ function lossesOfRuns(results: readonly RunResult[]): string[] {
 /** The interval of two or three runs is very wide. A trend that each run shows by itself holds nevertheless. */
 function explainTrend(pooled: BenchResult, results: readonly RunResult[]): readonly string[] {
   if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
-  const facts = factsOf(pooled);
+  const facts = analyseSweep(pooled);
   const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
-  const [trend = facts.trend, otherTrend] = new Set(complete.map((run) => factsOf(run).trend));
+  const [trend = facts.trend, otherTrend] = new Set(complete.map((run) => analyseSweep(run).trend));
   const isShownByEach = facts.trend === 'undecided' && otherTrend === undefined;
   return explainConclusion({ ...facts, isSeries: true, trend: isShownByEach ? trend : facts.trend }, '--runs');
 }

@@ -2,14 +2,14 @@
 import type { Advice } from '../../../databases/advice/topology.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { type Block, type Section, tableBlock, textBlocks } from '../document.ts';
+import { type Block, type ReportSection, tableBlock, textBlocks } from '../document.ts';
 import {
   candidatesTable,
-  changesOf,
   hasSettingsTable,
   linesNotes,
   linesTable,
   linesText,
+  settingChanges,
   UNLESS_MANAGED,
 } from '../tables/advice-tables.ts';
 
@@ -33,8 +33,8 @@ export function candidateBlocks(advice: Advice, store: MeasuredStore): Block[] {
 }
 
 /** Returns how to get from the present setting of an existing database to each other one. */
-export function changeSection(advice: Advice, store: MeasuredStore): Section {
-  const changes = changesOf(advice, store).map(
+export function changeSection(advice: Advice, store: MeasuredStore): ReportSection {
+  const changes = settingChanges(advice, store).map(
     ({ title, lines }): Block => ({
       kind: 'configuration',
       title,

@@ -8,8 +8,8 @@ import type { Run } from '../../analysis/loads.ts';
 import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { isSwept } from '../sweep.ts';
-import { eventsText, type LabelledLoad, sweepsOf } from './labels.ts';
-import { type LoadLine, loadLines } from './load-lines.ts';
+import { distinctSweeps, eventsText, type LabelledLoad } from './labels.ts';
+import { type LoadMeasurement, loadMeasurements } from './load-measurements.ts';
 import type { PlacedMeasurement } from './placed-measurement.ts';
 import { staleMeasurements } from './stale-reads.ts';
 
@@ -63,7 +63,7 @@ function splitAtOtherLoads(group: Loads, all: Loads): Loads[] {
 }
 
 function measureLoads(loads: Loads, marks: readonly Mark[]): PlacedMeasurement[] {
-  return loadLines(loads).map((line) => {
+  return loadMeasurements(loads).map((line) => {
     if (line.phase !== null) return measurePhase(line, line.phase);
     const { load } = line;
     const place = { step: load.sweep.step, swept: load.swept, events: null, afterMs: null };
@@ -73,7 +73,7 @@ function measureLoads(loads: Loads, marks: readonly Mark[]): PlacedMeasurement[]
   });
 }
 
-function measurePhase(line: LoadLine, index: number): PlacedMeasurement {
+function measurePhase(line: LoadMeasurement, index: number): PlacedMeasurement {
   const { sweep, swept, timeline } = line.load;
   const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
   return {
@@ -111,7 +111,7 @@ export function isSingleLoad({ sweep, timeline }: LabelledLoad): boolean {
 
 /** Returns true if these loads are the rows of one sweep of the quorum. */
 export function isQuorumSweep(loads: Loads): boolean {
-  const [sweep, other] = sweepsOf(loads);
+  const [sweep, other] = distinctSweeps(loads);
   return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1;
 }
 

@@ -9,14 +9,14 @@ import { type Block, chartBlocks, titledBlocks } from '../document.ts';
 import { namedMetricNames } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
 import { readsTradeoff } from '../kinds/loads.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { latencyTable } from '../tables/latency-tables.ts';
 import { quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
 import { notableResponses } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import type { Experiment } from './experiments.ts';
-import { type LabelledLoad, sweepsOf } from './labels.ts';
+import { distinctSweeps, type LabelledLoad } from './labels.ts';
 import { loadTable, notableNames } from './load-table.ts';
 import { changesChart, type DrawnLoads, latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
@@ -24,7 +24,7 @@ import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
 /** The first chart is the plot that the terminal names, so it is that of the focus. */
-export function measurementsOf(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): Block[] {
+export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): Block[] {
   const { result } = input;
   // The table comes first, because a timeline can be higher than the screen.
   const ofLoads = [
@@ -60,7 +60,7 @@ export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], 
 
 /** Returns the sweep if all loads are its rows, wrote, and had no events. */
 export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | undefined {
-  const [sweep, other] = sweepsOf(loads);
+  const [sweep, other] = distinctSweeps(loads);
   const areSteady = loads.every(({ timeline, rows }) => timeline === undefined && !rows.some(hasOnlyReads));
   return areSteady && other === undefined ? sweep : undefined;
 }
@@ -83,7 +83,7 @@ function firstTable(result: Run, loads: readonly LabelledLoad[], focus: Experime
 
 /** Returns the table of `bench`. `loads` are the rows of the sweep. */
 function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: readonly ReportedMetricName[]): TitledTable {
-  const { isQuorumSweep } = factsOf(sweep);
+  const { isQuorumSweep } = analyseSweep(sweep);
   return latencyTable(sweep, {
     legend: isQuorumSweep ? quorumLegend(sweep) : [],
     notable: notableNames(loads),
@@ -97,7 +97,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: r
 /** Returns the loads that are drawn over time. */
 function timedLoads(loads: readonly LabelledLoad[], focus: Experiment | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
-  const withEvents = sweepsOf(loads.filter(({ timeline }) => timeline !== undefined));
+  const withEvents = distinctSweeps(loads.filter(({ timeline }) => timeline !== undefined));
   // A lone load has nothing to be compared with.
   const lone = focus?.loads.length === 1 ? focus.loads : [];
   return loads.filter((load) => withEvents.includes(load.sweep) || lone.includes(load));

@@ -8,12 +8,12 @@ import type { TimeScale } from '../charts/time-marks.ts';
 import { lagText, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 
-export interface Plot {
+export interface TimelinePlot {
   readonly height: number;
   readonly layer: readonly ChartSpec[];
 }
 
-interface Frame extends TimeScale {
+interface FollowerPlotOptions extends TimeScale {
   readonly colorOf: (node: string) => string;
 }
 
@@ -26,7 +26,7 @@ const MAX_MARKS_PER_LANE = 300;
 export const GAP_LEGEND = 'A line of lag has a gap where the lag is unknown. In a grey area, no leader reported any.';
 
 /** Draws a line for each follower, and names them from the greatest lag down. `topMs` is the upper end of the axis. */
-export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: Frame): Plot {
+export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: FollowerPlotOptions): TimelinePlot {
   const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
   const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(betweenGaps);
   // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
@@ -90,12 +90,12 @@ const READ_MARKS = {
 } as const;
 
 /** Draws a lane for each node, with a mark for each read. */
-export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf }: Frame): Plot {
+export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf }: FollowerPlotOptions): TimelinePlot {
   const byNode = [...Map.groupBy(reads, ({ node }) => node ?? '')].sort(([a], [b]) => compareNodeIds(a, b));
   const y = onAxis('lane', [byNode.length - 0.5, -0.5], null);
   const marks = Object.entries(READ_MARKS).map(([outcome, mark]) => {
     const values = byNode.flatMap(([, own], lane) => {
-      const alike = own.filter((read) => outcomeOf(read) === outcome);
+      const alike = own.filter((read) => readOutcome(read) === outcome);
       const shown = thinOut(alike, (read) => [(read.at_ms / endMs) * width, 0], MAX_MARKS_PER_LANE);
       return shown.map((read) => ({ s: read.at_ms / 1000, lane }));
     });
@@ -115,7 +115,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
   return { height: byNode.length * LINE_HEIGHT, layer: [...marks, labels] };
 }
 
-function outcomeOf({ ok, isStale }: RawRequest): keyof typeof READ_MARKS {
+function readOutcome({ ok, isStale }: RawRequest): keyof typeof READ_MARKS {
   if (!ok) return 'failed';
   return isStale ? 'stale' : 'current';
 }

@@ -11,7 +11,7 @@ import {
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
-import { AMOUNTS, conditionColumn, describeDifferences } from '../captions.ts';
+import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition, TableColumn } from '../tables/table.ts';
 
@@ -36,23 +36,23 @@ export function labelledLoads({ loads, sweeps }: Run): LabelledLoad[] {
   });
 }
 
-export function sweepsOf(loads: readonly LabelledLoad[]): BenchResult[] {
+export function distinctSweeps(loads: readonly LabelledLoad[]): BenchResult[] {
   return [...new Set(loads.map(({ sweep }) => sweep))];
 }
 
 /** Returns a label for a chart, like `crash, quorum 2`; empty for the only load of a run. */
-export function labelOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
-  return [step, ...valuesOf(swept)].filter((part) => part !== '').join(', ');
+export function loadLabel({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
+  return [step, ...sweptValueTexts(swept)].filter((part) => part !== '').join(', ');
 }
 
 /** Returns the same label for a sentence, like ` at quorum 2 in "crash"`. It begins with a space, unless it is empty. */
-export function whereOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
-  const values = valuesOf(swept).join(' and ');
+export function whereClause({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
+  const values = sweptValueTexts(swept).join(' and ');
   const at = values === '' ? '' : ` at ${values}`;
   return step === '' ? at : `${at} in "${step}"`;
 }
 
-function valuesOf(swept: Conditions): string[] {
+function sweptValueTexts(swept: Conditions): string[] {
   return Object.entries(swept).map(([parameter, value]) => nameValues(parameter as Parameter, [`${value}`]));
 }
 
@@ -85,7 +85,7 @@ export function conditionIn({ swept, conditions }: LabelledLoad, name: Condition
 }
 
 /** A narrow terminal keeps what was swept. It leaves out the conditions of the load before those of the cluster. */
-export function priorityOf(name: ConditionName, loads: readonly LabelledLoad[]): TableColumn['priority'] {
+export function conditionPriority(name: ConditionName, loads: readonly LabelledLoad[]): TableColumn['priority'] {
   if (loads.some(({ swept }) => name in swept)) return 'essential';
   return CONDITIONS[name].of === 'cluster' ? 'high' : 'low';
 }
@@ -100,10 +100,10 @@ export function chartNote(all: readonly Labelled[]): string {
 
 /** Returns notes like `delay 50 ms in "far"`. A note names single loads only if their step has others, too. */
 function differenceNotes(all: readonly Labelled[]): string[] {
-  const differences = describeDifferences(all, ({ swept }) => Object.keys(swept));
+  const differences = groupByDifferingConditions(all, ({ swept }) => Object.keys(swept));
   return [...differences].map(([text, own]) => {
     const isWholeStep = ({ step }: Labelled): boolean => all.every((load) => load.step !== step || own.includes(load));
-    const places = own.map((load) => whereOf(isWholeStep(load) ? { ...load, swept: {} } : load).trim());
+    const places = own.map((load) => whereClause(isWholeStep(load) ? { ...load, swept: {} } : load).trim());
     return `${text} ${list([...new Set(places)])}`;
   });
 }

@@ -11,24 +11,32 @@ import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
 import type { LossCount, Outage, Row, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
-import { figureCell } from '../figure-text.ts';
-import { BOUND_NOTE, durationText, figure, latencyCell, short, tenths } from '../format.ts';
+import { BOUND_NOTE, durationText, latencyCell, numberText, short, tenths } from '../format.ts';
+import { metricCell } from '../metric-text.ts';
 import { lostCell } from '../tables/columns.ts';
-import { lagCellNotes } from '../tables/figure-notes.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
+import { lagCellNotes } from '../tables/metric-notes.ts';
 import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
-import { notableFigures } from './differing-figures.ts';
 import { areSteady, isQuorumSweep } from './experiments.ts';
-import { conditionIn, eventsText, type LabelledLoad, labelledConditions, priorityOf, startNote, sweepsOf } from './labels.ts';
-import { beginsLoad, endsLoad, isRowReliable, type LoadLine, loadLines, omitsTimeouts, phaseLines } from './load-lines.ts';
+import { conditionIn, conditionPriority, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, startNote } from './labels.ts';
+import {
+  beginsLoad,
+  endsLoad,
+  isRowReliable,
+  type LoadMeasurement,
+  loadMeasurements,
+  omitsTimeouts,
+  phaseMeasurements,
+} from './load-measurements.ts';
+import { notableMetrics } from './notable-metrics.ts';
 
-type Column = ColumnDefinition<LoadLine>;
-type LinesTest = (lines: readonly LoadLine[]) => boolean;
+type LoadColumn = ColumnDefinition<LoadMeasurement>;
+type MeasurementsTest = (lines: readonly LoadMeasurement[]) => boolean;
 
-interface OptionalColumn extends Column {
-  readonly isShown?: LinesTest;
+interface OptionalColumn extends LoadColumn {
+  readonly isShown?: MeasurementsTest;
   /** It also appears if this figure is notable. */
-  readonly figure?: ReportedMetricName;
+  readonly metric?: ReportedMetricName;
   /** It always appears if the headline names one of these figures. */
   readonly neededBy?: readonly ReportedMetricName[];
   /** True if only the table of all phases has it. */
@@ -46,7 +54,7 @@ const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a six
 const TIMEOUT_NOTE = `${CAVEAT_MARK} Writes that timed out are not in this mean, so it is too low.`;
 
 const NUMBER = { isNumber: true, wrapAt: 6 } as const;
-const HARM = { ...NUMBER, isBrief: true } as const;
+const FAILURE_COLUMN = { ...NUMBER, isBrief: true } as const;
 
 const COLUMNS: readonly OptionalColumn[] = [
   {
@@ -54,33 +62,33 @@ const COLUMNS: readonly OptionalColumn[] = [
     unit: 's',
     ...NUMBER,
     isDetail: true,
-    isShown: inAnyLine((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS),
+    isShown: inAnyMeasurement((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS),
     value: (line) => (beginsLoad(line) ? null : tenths(line.done_ms)),
   },
   { heading: 'leader', isDetail: true, isShown: varies(({ leader }) => leader), value: ({ leader }) => leader },
-  { heading: 'writes', ...NUMBER, isShown: inAnyLine(({ writes }) => writes), value: ({ writes }) => `${writes}` },
+  { heading: 'writes', ...NUMBER, isShown: inAnyMeasurement(({ writes }) => writes), value: ({ writes }) => `${writes}` },
   {
     heading: 'failed',
-    ...HARM,
-    isShown: inAnyLine(({ failed }) => failed),
+    ...FAILURE_COLUMN,
+    isShown: inAnyMeasurement(({ failed }) => failed),
     isBad: ({ failed }) => failed > 0,
     value: ({ failed }) => `${failed}`,
   },
   {
     heading: 'unreplicated',
-    ...HARM,
-    isShown: inAnyLine(({ unreplicated }) => unreplicated),
+    ...FAILURE_COLUMN,
+    isShown: inAnyMeasurement(({ unreplicated }) => unreplicated),
     value: ({ unreplicated = 0 }) => `${unreplicated}`,
   },
-  { ...lossColumn('lost', lostIn), isShown: inAnyLine(({ load }) => load.has_new_leader || hasLost(load)) },
+  { ...lossColumn('lost', lostIn), isShown: inAnyMeasurement(({ load }) => load.has_new_leader || hasLost(load)) },
   lossColumn('lost later', (row) => row.lost_writes?.later),
-  { heading: 'write outage', ...HARM, isShown: inAnyLine(({ outages }) => outages.length), value: outagesCell },
+  { heading: 'write outage', ...FAILURE_COLUMN, isShown: inAnyMeasurement(({ outages }) => outages.length), value: outagesCell },
   {
     heading: 'mean',
     unit: 'ms',
     ...NUMBER,
     isBrief: true,
-    isShown: inAnyLine(({ writes }) => writes),
+    isShown: inAnyMeasurement(({ writes }) => writes),
     isUnreliable: ({ isMeanUnreliable }) => isMeanUnreliable,
     value: (line) => latencyCell(line.mean_ms),
   },
@@ -89,7 +97,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     unit: 'ms',
     ...NUMBER,
     isDetail: true,
-    isShown: inAnyLine(({ writes }) => writes),
+    isShown: inAnyMeasurement(({ writes }) => writes),
     isThin: ({ writes, failed }) => isThinPercentile(95, writes - failed),
     value: (line) => latencyCell(line.p95_ms),
   },
@@ -99,7 +107,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     // It must not stay without the column of the concurrency or the rate that explains it.
     priority: 'lowest',
-    figure: 'throughput',
+    metric: 'throughput',
     neededBy: ['throughput'],
     value: rateCell('throughput'),
   },
@@ -108,7 +116,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     unit: '/s',
     ...NUMBER,
     priority: 'lowest',
-    figure: 'requests',
+    metric: 'requests',
     neededBy: ['requests'],
     value: rateCell('requests'),
   },
@@ -117,13 +125,13 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     neededBy: ['failedReads'],
     priority: 'high',
-    isShown: inAnyLine(({ reads }) => reads),
+    isShown: inAnyMeasurement(({ reads }) => reads),
     value: ({ reads }) => `${reads}`,
   },
   {
     heading: 'failed reads',
-    ...HARM,
-    isShown: inAnyLine((line) => line.reads_failed),
+    ...FAILURE_COLUMN,
+    isShown: inAnyMeasurement((line) => line.reads_failed),
     isBad: (line) => line.reads_failed > 0,
     value: (line) => `${line.reads_failed}`,
   },
@@ -141,28 +149,33 @@ const COLUMNS: readonly OptionalColumn[] = [
   {
     heading: 'stale reads',
     neededBy: ['stale'],
-    ...HARM,
-    isShown: inAnyLine((line) => line.readsAtFollowers),
-    value: (line) => figureCell(REPORTED_METRICS.stale, line),
+    ...FAILURE_COLUMN,
+    isShown: inAnyMeasurement((line) => line.readsAtFollowers),
+    value: (line) => metricCell(REPORTED_METRICS.stale, line),
   },
   {
     heading: 'max lag',
     ...NUMBER,
     priority: 'medium',
-    figure: 'lag',
+    metric: 'lag',
     neededBy: ['lag'],
-    isShown: inAnyLine(({ lag, phase }) => lag && phase !== null),
-    value: (line) => figureCell(REPORTED_METRICS.lag, line),
+    isShown: inAnyMeasurement(({ lag, phase }) => lag && phase !== null),
+    value: (line) => metricCell(REPORTED_METRICS.lag, line),
   },
-  { heading: 'lag of', isDetail: true, isShown: inAnyLine(({ lag }) => lag?.max_ms), value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
+  {
+    heading: 'lag of',
+    isDetail: true,
+    isShown: inAnyMeasurement(({ lag }) => lag?.max_ms),
+    value: ({ lag }) => (lag?.max_ms ? lag.node : null),
+  },
 ];
 
 /** @param named the figures whose values the headline gives */
 export function loadTable(loads: readonly LabelledLoad[], named: readonly ReportedMetricName[]): TitledTable {
-  const lines = loadLines(loads);
+  const lines = loadMeasurements(loads);
   const values = shownColumns(lines, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
-  const ofLag = values.some(({ figure: own }) => own === 'lag') ? lagCellNotes(lines.map(({ lag }) => lag)) : [];
+  const ofLag = values.some(({ metric: own }) => own === 'lag') ? lagCellNotes(lines.map(({ lag }) => lag)) : [];
   const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(lines)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
@@ -174,70 +187,70 @@ export function loadTable(loads: readonly LabelledLoad[], named: readonly Report
 export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   const loads = all.filter(({ timeline }) => timeline !== undefined);
   if (loads.length === 0) return null;
-  const lines = loads.flatMap(phaseLines);
+  const lines = loads.flatMap(phaseMeasurements);
   const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(lines), ...shownColumns(lines)];
   return { title: 'Phases', table: tableOf(columns, lines, [startNote(loads), ...markNotes(lines), THIN_NOTE]) };
 }
 
 /** Returns the figures that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
 export function notableNames(loads: readonly LabelledLoad[]): ReportedMetricName[] {
-  return isQuorumSweep(loads) ? [] : notableFigures(loadLines(loads)).map(({ name }) => name);
+  return isQuorumSweep(loads) ? [] : notableMetrics(loadMeasurements(loads)).map(({ name }) => name);
 }
 
 /** The columns of the `named` figures stay even in a narrow terminal, so that a reader finds each value of the headline. */
-function shownColumns(lines: readonly LoadLine[], named: readonly ReportedMetricName[] = []): OptionalColumn[] {
-  const notable = notableFigures(lines).map(({ name }) => name);
+function shownColumns(lines: readonly LoadMeasurement[], named: readonly ReportedMetricName[] = []): OptionalColumn[] {
+  const notable = notableMetrics(lines).map(({ name }) => name);
   return COLUMNS.flatMap((column): OptionalColumn[] => {
     if (column.neededBy?.some((name) => named.includes(name))) return [{ ...column, priority: 'essential' }];
-    const isNotable = column.figure !== undefined && notable.includes(column.figure);
+    const isNotable = column.metric !== undefined && notable.includes(column.metric);
     return isNotable || column.isShown?.(lines) ? [column] : [];
   });
 }
 
 /** The count of a whole load stands in its last line. */
 function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | undefined): OptionalColumn {
-  const hasLoss = ({ load }: LoadLine): boolean => Boolean(countIn(load.lastRow)?.lost);
+  const hasLoss = ({ load }: LoadMeasurement): boolean => Boolean(countIn(load.lastRow)?.lost);
   return {
     heading,
-    ...HARM,
-    isShown: inAnyLine(hasLoss),
+    ...FAILURE_COLUMN,
+    isShown: inAnyMeasurement(hasLoss),
     isBad: (line) => endsLoad(line) && hasLoss(line),
     value: (line) => (endsLoad(line) ? lostCell(countIn(line.load.lastRow)) : ''),
   };
 }
 
 /** The heading has the unit. */
-function rateCell(name: ReportedMetricName): Column['value'] {
+function rateCell(name: ReportedMetricName): LoadColumn['value'] {
   return (line) => {
     const rate = REPORTED_METRICS[name].read(line);
-    return rate === null ? null : figure(rate.value);
+    return rate === null ? null : numberText(rate.value);
   };
 }
 
 /** The first line of a load has the name of its step, and each further one the events that began it. */
-function nameColumn(maxEventsLength: number): Column {
-  const eventsCell = (line: LoadLine): string => `+${tenths(line.from_ms)} s ${short(eventsText(line), maxEventsLength)}`;
+function nameColumn(maxEventsLength: number): LoadColumn {
+  const eventsCell = (line: LoadMeasurement): string => `+${tenths(line.from_ms)} s ${short(eventsText(line), maxEventsLength)}`;
   return { heading: 'load', value: (line) => (beginsLoad(line) ? line.load.sweep.step : eventsCell(line)) };
 }
 
 /** Events change the quorum and the nodes that are down. Any other condition stands only in the first line of its load. */
-function conditionColumns(lines: readonly LoadLine[]): Column[] {
+function conditionColumns(lines: readonly LoadMeasurement[]): LoadColumn[] {
   const loads = lines.map(({ load }) => load);
   const names = new Set(labelledConditions(loads));
   if (varies(({ quorum }) => quorum)(lines)) names.add('quorum');
-  const cellOf = (name: ConditionName, line: LoadLine): string | null | undefined => {
+  const cellOf = (name: ConditionName, line: LoadMeasurement): string | null | undefined => {
     if (name === 'quorum') return `${line.quorum}`;
     if (name === 'down') return line.down;
     return beginsLoad(line) ? conditionIn(line.load, name) : '';
   };
   return [...names].map((name) => ({
-    ...conditionColumn(name, (line: LoadLine) => cellOf(name, line)),
-    priority: priorityOf(name, loads),
+    ...conditionColumn(name, (line: LoadMeasurement) => cellOf(name, line)),
+    priority: conditionPriority(name, loads),
   }));
 }
 
 /** An outage has its length in the line in which it began. */
-function outagesCell({ outages, phase, load }: LoadLine): string | null {
+function outagesCell({ outages, phase, load }: LoadMeasurement): string | null {
   const lengths = outages.map((outage) => withBound(durationText(outage.ms), outage.ended_in === null ? { side: 'lower' } : null));
   if (lengths.length > 0) return lengths.join(', ');
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
@@ -246,7 +259,7 @@ function outagesCell({ outages, phase, load }: LoadLine): string | null {
 }
 
 /** For a sweep whose phases have no lines, names its actions, and says where the phases are. A failover is no action, and its time differs between the rows. */
-function actionNotes(lines: readonly LoadLine[]): string[] {
+function actionNotes(lines: readonly LoadMeasurement[]): string[] {
   const loads = lines.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
   return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, own]) => {
     const phases = own.flatMap(({ timeline }) => timeline?.phases ?? []);
@@ -261,10 +274,10 @@ function actionNotes(lines: readonly LoadLine[]): string[] {
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
   const revised = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
-  return loadNotes(sweepsOf(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
+  return loadNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
 }
 
-function markNotes(lines: readonly LoadLine[]): string[] {
+function markNotes(lines: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
   if (lines.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
   if (lines.some((line) => line.is_unreliable && isRowReliable(line.load, line.from_ms))) notes.push(OVERHEAD_NOTE);
@@ -275,15 +288,15 @@ function markNotes(lines: readonly LoadLine[]): string[] {
 }
 
 /** Beside failed writes, a reader would assume that reads failed, too. */
-function servedReadsNotes(lines: readonly LoadLine[]): string[] {
+function servedReadsNotes(lines: readonly LoadMeasurement[]): string[] {
   const hasReadsBesideHarm = lines.some(({ reads, failed }) => reads > 0 && failed > 0);
   return hasReadsBesideHarm && lines.every((line) => line.reads_failed === 0) ? ['No read failed.'] : [];
 }
 
-function inAnyLine(has: (line: LoadLine) => unknown): LinesTest {
+function inAnyMeasurement(has: (line: LoadMeasurement) => unknown): MeasurementsTest {
   return (lines) => lines.some(has);
 }
 
-function varies(valueIn: (line: LoadLine) => unknown): LinesTest {
+function varies(valueIn: (line: LoadMeasurement) => unknown): MeasurementsTest {
   return (lines) => new Set(lines.map(valueIn)).size > 1;
 }

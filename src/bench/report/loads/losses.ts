@@ -3,7 +3,7 @@ import { capitalised, count, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { lostText } from '../format.ts';
-import { type LabelledLoad, whereOf } from './labels.ts';
+import { type LabelledLoad, whereClause } from './labels.ts';
 
 /** The tables have all faults, and all loads. */
 const MAX_LISTED = 5;
@@ -24,7 +24,7 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
   const placed = (countIn: (row: RowValues) => LossCount | undefined): string[] =>
     loads.flatMap((load) => {
       const losses = countIn(load.lastRow);
-      return losses?.lost ? lostText(losses) + whereOf(load) : [];
+      return losses?.lost ? lostText(losses) + whereClause(load) : [];
     });
   const own = placed(lostIn);
   const destroyed = placed((row) => row.lost_writes?.of_earlier_rows);
@@ -44,7 +44,7 @@ export function explainUnknownLosses(loads: readonly LabelledLoad[]): string[] {
   });
   if (unknown.length === 0) return [];
   if (loads.length === 1) return ['The run does not show whether writes were lost during the load.'];
-  const places = unknown.map((load) => whereOf(load).trim());
+  const places = unknown.map((load) => whereClause(load).trim());
   return [`The run does not show whether writes were lost ${shortList(places, 'more load')}.`];
 }
 

@@ -4,7 +4,7 @@ import type { Conditions } from '../../analysis/conditions.ts';
 import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 
-export interface Place {
+export interface MeasurementPlace {
   /** The name of its step. */
   readonly step: string;
   /** The values that its step sweeps, like `{ delay: '100', quorum: '2' }`; none for a single load. */
@@ -19,7 +19,7 @@ export interface Place {
 }
 
 export interface PlacedMeasurement extends Measurement {
-  readonly place: Place;
+  readonly place: MeasurementPlace;
   /** The event that alone distinguishes it from the previous phase or load; absent if there is none, or if several things changed. */
   readonly event?: string | undefined;
   /** True for a phase whose last writes may have waited through an outage that began in the next phase. */
@@ -27,7 +27,7 @@ export interface PlacedMeasurement extends Measurement {
 }
 
 /** Returns the value as the scenario file has it; empty if the step does not sweep this parameter. */
-export function sweptValue({ swept }: Place, parameter: Parameter): string {
+export function sweptValue({ swept }: MeasurementPlace, parameter: Parameter): string {
   const values: Partial<Record<Parameter, string | null | undefined>> = swept;
   return values[parameter] ?? '';
 }

@@ -5,26 +5,26 @@ import { hasLost } from '../../analysis/loads.ts';
 import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
-import { fromZeroWithFigures } from '../charts/axes.ts';
+import { fromZeroWithLabelRoom } from '../charts/axes.ts';
 import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
-import { formatOf, noteOf, pointOf } from '../charts/figures.ts';
+import { pointText } from '../charts/curves.ts';
 import { latencyPanel } from '../charts/latency.ts';
-import { chartOfPanels, figurePanel } from '../charts/runs.ts';
-import { pointText } from '../charts/series.ts';
+import { metricNote, metricPoint, valueFormatter } from '../charts/metric-points.ts';
+import { chartOfPanels, metricPanel } from '../charts/runs.ts';
 import { shortLabels } from '../charts/short-labels.ts';
 import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
 import { slug } from '../format.ts';
 import { chooseMetrics } from '../headline/named-metrics.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { curvesPanel } from './curves-panel.ts';
-import { notableFigures } from './differing-figures.ts';
 import { areSteady, type Experiment, groupComparableLoads, isQuorumSweep } from './experiments.ts';
-import { chartNote, type LabelledLoad, labelOf, sweepsOf } from './labels.ts';
-import { loadLines } from './load-lines.ts';
+import { chartNote, distinctSweeps, type LabelledLoad, loadLabel } from './labels.ts';
+import { loadMeasurements } from './load-measurements.ts';
 import { lostInAllSteps } from './losses.ts';
+import { notableMetrics } from './notable-metrics.ts';
 
 /** A chart, and the loads that it shows. */
 export interface DrawnLoads {
@@ -57,7 +57,7 @@ export function changesChart(result: RunResult, focus: Experiment, all: readonly
   const hasLoss = loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
   if (hasLoss) figures.unshift(LOST_IN_ALL_STEPS);
   if (figures.every((figure) => figure === REPORTED_METRICS.latency)) return latencyChart(result, loads);
-  return chartOfFigures(loads, figures.slice(0, MAX_PANELS));
+  return chartOfMetrics(loads, figures.slice(0, MAX_PANELS));
 }
 
 /**
@@ -67,9 +67,9 @@ export function changesChart(result: RunResult, focus: Experiment, all: readonly
 export function changesFiles(result: RunResult, all: readonly LabelledLoad[]): Chart[] {
   const groups = groupComparableLoads(all).filter(hasChangesChart);
   return groups.flatMap((loads) => {
-    const notable = notableFigures(loadLines(loads)).map(({ name }) => REPORTED_METRICS[name]);
+    const notable = notableMetrics(loadMeasurements(loads)).map(({ name }) => REPORTED_METRICS[name]);
     const figures = notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS);
-    return [chartOfFigures(loads, figures), latencyChart(result, loads)];
+    return [chartOfMetrics(loads, figures), latencyChart(result, loads)];
   });
 }
 
@@ -79,15 +79,15 @@ function hasChangesChart(loads: readonly LabelledLoad[]): boolean {
 
 /** Returns the first sweep of these loads if it has several rows; undefined if the loads are drawn as bars. */
 function findDrawnSweep(loads: readonly LabelledLoad[]): BenchResult | undefined {
-  const [first] = sweepsOf(loads);
+  const [first] = distinctSweeps(loads);
   return first !== undefined && isSwept(first) && first.results.length > 1 ? first : undefined;
 }
 
 function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart {
-  return findDrawnSweep(loads) === undefined ? meansChart(loads) : figureChart(result, loads, 'latency');
+  return findDrawnSweep(loads) === undefined ? meansChart(loads) : metricChart(result, loads, 'latency');
 }
 
-function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly ReportedMetric[]): Chart {
+function chartOfMetrics(loads: readonly LabelledLoad[], figures: readonly ReportedMetric[]): Chart {
   const sweep = findDrawnSweep(loads);
   const panels = figures.map((figure) => changesPanel(loads, figure));
   const name = `changes-by-${sweep === undefined ? 'load' : slug(sweep.sweep.parameter)}`;
@@ -102,15 +102,15 @@ function chartOfFigures(loads: readonly LabelledLoad[], figures: readonly Report
 function changesPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
   const sweep = findDrawnSweep(loads);
   if (sweep === undefined) return loadsPanel(loads, figure);
-  if (sweepsOf(loads).length > 1) return curvesPanel(loads, figure);
-  return figurePanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, figure);
+  if (distinctSweeps(loads).length > 1) return curvesPanel(loads, figure);
+  return metricPanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, figure);
 }
 
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
 export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): DrawnLoads[] {
   const groups = byParameter(loads);
   if (groups.length === 0 && loads.length > 1) return [{ chart: meansChart(loads), loads }];
-  return groups.map((group) => ({ chart: figureChart(result, group, 'latency'), loads: group }));
+  return groups.map((group) => ({ chart: metricChart(result, group, 'latency'), loads: group }));
 }
 
 /** Returns the charts whose files scripts rely on. Their figures cover all phases of a load, so the report does not begin with them. */
@@ -121,21 +121,21 @@ export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): C
     const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
     return latencyCharts(result, comparable).flatMap((drawn) => drawn.chart ?? []);
   }
-  const charts = groups.flatMap((group) => figuresOf(group).map((name) => figureChart(result, group, name)));
+  const charts = groups.flatMap((group) => metricsWithFiles(group).map((name) => metricChart(result, group, name)));
   return [...charts, ...situationsChart(loads)];
 }
 
 /** Compares the sweeps of the quorum, if there are several: by their outages if a leader was replaced, and otherwise by latency. */
 function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
   const ofQuorums = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
-  const sweeps = sweepsOf(ofQuorums);
+  const sweeps = distinctSweeps(ofQuorums);
   if (sweeps.length < 2) return [];
   const figure = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
   return [chart('situations', curvesPanel(ofQuorums, figure))];
 }
 
 /** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
-function figuresOf(loads: readonly LabelledLoad[]): ReportedMetricName[] {
+function metricsWithFiles(loads: readonly LabelledLoad[]): ReportedMetricName[] {
   const figures: ReportedMetricName[] = ['latency', 'throughput'];
   if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
   if (loads.some(hasLost)) figures.push('lost');
@@ -148,13 +148,13 @@ function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
   return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
-function figureChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
-  const [first, other] = sweepsOf(loads) as [BenchResult, BenchResult?];
+function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
+  const [first, other] = distinctSweeps(loads) as [BenchResult, BenchResult?];
   const parameter = slug(first.sweep.parameter);
   if (other !== undefined) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
   const prefix = chartPrefix(result, first);
-  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(factsOf(first)));
-  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(factsOf(first), REPORTED_METRICS[name]));
+  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(analyseSweep(first)));
+  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(analyseSweep(first), REPORTED_METRICS[name]));
 }
 
 function meansChart(loads: readonly LabelledLoad[]): Chart {
@@ -166,14 +166,14 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Pan
   const { title, axis } = figure;
   const bars = loads.map((load, place) => ({
     place,
-    label: labelOf(load),
-    ms: pointOf(load.row, figure)?.ms ?? 0,
+    label: loadLabel(load),
+    ms: metricPoint(load.row, figure)?.ms ?? 0,
     text: barText(load, figure),
   }));
   const values = bars.map((bar) => bar.ms);
-  const { encoding } = fromZeroWithFigures(values, axis, 'ms');
-  const legend = loads.some(({ row }) => pointOf(row, figure)?.mark) ? [UNRELIABLE_SIGN] : [];
-  const labels = shortLabels(loads.map(labelOf), MAX_LABEL);
+  const { encoding } = fromZeroWithLabelRoom(values, axis, 'ms');
+  const legend = loads.some(({ row }) => metricPoint(row, figure)?.mark) ? [UNRELIABLE_SIGN] : [];
+  const labels = shortLabels(loads.map(loadLabel), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
   return {
     title,
@@ -194,10 +194,10 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Pan
 }
 
 function barText({ row }: LabelledLoad, figure: ReportedMetric): string {
-  const point = pointOf(row, figure);
+  const point = metricPoint(row, figure);
   const isLatency = figure === REPORTED_METRICS.latency;
   const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
   if (point === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
-  const note = noteOf(row, figure);
-  return pointText(point, formatOf(figure)) + (note === null ? '' : ` (${note})`) + failures;
+  const note = metricNote(row, figure);
+  return pointText(point, valueFormatter(figure)) + (note === null ? '' : ` (${note})`) + failures;
 }

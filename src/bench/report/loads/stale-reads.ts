@@ -7,12 +7,12 @@ import { injectedFaults, networkConditions } from '../../analysis/rows/row-condi
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
-import { staleByQuorumChart, staleLinesChart, staleReadsChart } from '../charts/stale-reads.ts';
-import { type Block, chartBlocks, type Section, tableBlock, titledBlocks } from '../document.ts';
-import { figure } from '../format.ts';
+import { staleByQuorumChart, staleCurvesChart, staleReadsChart } from '../charts/stale-reads.ts';
+import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
+import { numberText } from '../format.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
-import { chartNote, labelOf, whereOf } from './labels.ts';
+import { chartNote, loadLabel, whereClause } from './labels.ts';
 import type { PlacedMeasurement } from './placed-measurement.ts';
 
 interface StaleRow {
@@ -23,11 +23,11 @@ interface StaleRow {
   readonly conditions: Conditions;
 }
 
-type Column = ColumnDefinition<StaleRow>;
+type StaleColumn = ColumnDefinition<StaleRow>;
 
 const TITLE = 'Stale reads: reads at followers that missed an acknowledged write';
 
-function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
+function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   const hasSeveralSteps = new Set(all.map(({ step }) => step)).size > 1;
   return all.map((reads) => {
     const beganMs = steps.find(({ step }) => step === reads.name)?.began_ms ?? 0;
@@ -39,7 +39,7 @@ function rowsOf({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
 
 /** Returns the measurements of each step. A row has one for its writes, and one for its reads at each time. */
 export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
-  const byStep = Map.groupBy(rowsOf(result), ({ reads }) => reads.step);
+  const byStep = Map.groupBy(staleRows(result), ({ reads }) => reads.step);
   return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
 }
 
@@ -56,11 +56,11 @@ function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): Placed
 }
 
 function failureNotes(result: RunResult): string[] {
-  return rowsOf(result).flatMap((row) => {
+  return staleRows(result).flatMap((row) => {
     const { step, writes = 0, failed = 0, points } = row.reads;
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
-    const place = `${whereOf({ ...row, step: '' })} in "${step}"`;
+    const place = `${whereClause({ ...row, step: '' })} in "${step}"`;
     const ofWrites = failed === 0 ? [] : [`${failed} of ${writes} writes failed${place}.`];
     return failedReads === 0 ? ofWrites : [...ofWrites, `${failedReads} of ${reads} reads failed${place}.`];
   });
@@ -71,31 +71,31 @@ export function staleBlocks(result: RunResult): Block[] {
   const all = result.stale_reads;
   const [first] = all;
   if (first === undefined) return [];
-  const rows = rowsOf(result);
+  const rows = staleRows(result);
   const cluster = clusterNote(rows);
   const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
   if (isSingleCurve(all)) {
-    const place = first.nodes === undefined ? [] : [`Read at ${placeOf(first)}.`];
+    const place = first.nodes === undefined ? [] : [`Read at ${readNodesText(first)}.`];
     const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`, ...failureNotes(result)] };
     return [...chartBlocks([curveChart(rows[0] as StaleRow)]), ...titledBlocks({ title: TITLE, table })];
   }
   const others = differingConditions(rows).filter((name) => name !== 'quorum');
-  const columns: Column[] = [];
+  const columns: StaleColumn[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
-  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => placeOf(reads) });
+  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => readNodesText(reads) });
   for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
-  const linePerRow = rows.map((row) => ({ ...row, label: labelOf(row) }));
+  const linePerRow = rows.map((row) => ({ ...row, label: loadLabel(row) }));
   const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
-  const chart = times.length > 1 ? staleLinesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
+  const chart = times.length > 1 ? staleCurvesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
   const byTime = tableByTime(columns, rows, times, cluster);
   const table = { ...byTime, notes: [...byTime.notes, ...failureNotes(result)] };
   return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
 /** Returns the chart and all figures of each row, unless the report begins with them. */
-export function staleSections(result: RunResult): Section[] {
+export function staleSections(result: RunResult): ReportSection[] {
   if (isSingleCurve(result.stale_reads)) return [];
-  return rowsOf(result).map((row) => {
+  return staleRows(result).map((row) => {
     const { reads } = row;
     const chart = reads.points.length > 1 ? curveChart(row) : null;
     const table = tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`);
@@ -105,7 +105,7 @@ export function staleSections(result: RunResult): Section[] {
 
 /** Returns the chart of each row, whether or not the report shows it. */
 export function staleFileCharts(result: RunResult): (Chart | null)[] {
-  return rowsOf(result).map(curveChart);
+  return staleRows(result).map(curveChart);
 }
 
 function curveChart({ reads, conditions }: StaleRow): Chart | null {
@@ -116,13 +116,13 @@ function isSingleCurve(all: readonly StaleReads[]): boolean {
   return all.length === 1 && all.every(({ points }) => points.length > 1);
 }
 
-function placeOf({ nodes }: StaleReads): string {
+function readNodesText({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
 }
 
 /** Has the counts and the model if there is one time, and else the share at each time. */
-function tableByTime(labels: readonly Column[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
-  const percentage = (share: number | null): string | null => (share === null ? null : figure(share * 100));
+function tableByTime(labels: readonly StaleColumn[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
+  const percentage = (share: number | null): string | null => (share === null ? null : numberText(share * 100));
   if (times.length > 1) {
     const shares = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
     return tableOf([...labels, ...shares], rows, ['Stale reads in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
@@ -137,7 +137,7 @@ function tableByTime(labels: readonly Column[], rows: readonly StaleRow[], times
   return tableOf([...labels, ...figures], rows, [`Each read was due ${afterMs} ms after the acknowledgement.`, `Cluster: ${cluster}.`]);
 }
 
-function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): Column {
+function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): StaleColumn {
   const value = ({ reads }: StaleRow): string | null => {
     const point = reads.points.find((each) => each.after_ms === afterMs);
     return point === undefined ? null : textOf(point);

@@ -5,13 +5,13 @@ import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts
 import { lostIn } from '../../analysis/loads.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { roundUp } from '../charts/axes.ts';
-import { type Chart, type ChartSpec, COLORS, fitted, lineColor, onAxis, stackViews, TEXT, widthOf } from '../charts/chart.ts';
-import { type LatencyAxis, latencyAxis, outcomeText, requestsPanel, withScale } from '../charts/time.ts';
-import { lanesOf, type TimeScale } from '../charts/time-marks.ts';
+import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf, wrapToWidth } from '../charts/chart.ts';
+import { addScaleRemark, type LatencyAxis, latencyAxis, outcomeText, requestsPanel } from '../charts/time.ts';
+import { assignLanes, type TimeScale } from '../charts/time-marks.ts';
 import { lagWithNode, lostClause, short, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
-import { GAP_LEGEND, lagPlot, type Plot, readLanes } from './follower-panels.ts';
-import { eventsText, type LabelledLoad, labelOf, startNote } from './labels.ts';
+import { GAP_LEGEND, lagPlot, readLanes, type TimelinePlot } from './follower-panels.ts';
+import { eventsText, type LabelledLoad, loadLabel, startNote } from './labels.ts';
 
 /** Sizes in px. The timelines share `TOTAL_HEIGHT` until each is down to `MIN_HEIGHT`. */
 const WIDTH = 800;
@@ -37,7 +37,7 @@ const UNJUDGED_LEGEND = 'A read has no ring if the write that it missed may be l
 const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits earlier requests that still wait for their response.';
 
 /** What a load has recorded. Its times count from its beginning. */
-interface Recording {
+interface LoadRecording {
   readonly load: LabelledLoad;
   readonly writes: readonly RawRequest[];
   readonly reads: readonly RawRequest[];
@@ -53,7 +53,7 @@ interface Axes {
   readonly maxPoints: number;
 }
 
-interface Strip extends Plot {
+interface Strip extends TimelinePlot {
   readonly heading: string;
 }
 
@@ -67,15 +67,15 @@ export function timelineChart(
   const drawn = [...new Set([...preferred.filter((load) => timed.includes(load)), ...timed])].slice(0, MAX_LOADS);
   const loads = timed.filter((load) => drawn.includes(load));
   const byRow = Map.groupBy(requests, ({ row }) => row);
-  const recordings = loads.map((load) => recordingOf(load, byRow, lag?.get(load.name) ?? []));
+  const recordings = loads.map((load) => loadRecording(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
   if (all.length === 0) return null;
-  const axes = axesOf(recordings);
+  const axes = sharedAxes(recordings);
   const strips = recordings.flatMap((recording) => {
     const phases = recording.load.timeline?.phases.slice(1) ?? [];
     const events = phases.map((phase) => ({ s: phase.from_ms / 1000, text: eventsText(phase) }));
     // Only the first strip of a load names its events.
-    return stripsOf(recording, axes).map((strip, index) => ({ ...strip, events, named: index === 0 ? events : [] }));
+    return loadStrips(recording, axes).map((strip, index) => ({ ...strip, events, named: index === 0 ? events : [] }));
   });
   const views = strips.flatMap(({ heading, height, layer, events, named }, index) => {
     const rules = { data: { values: events }, mark: { type: 'rule', color: COLORS.text } };
@@ -94,18 +94,18 @@ export function timelineChart(
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
   if (lagSamples.some(({ isBound }) => isBound)) notes.push(UNREACHED_LEGEND);
   if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
-  const subtitle = [fitted(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
+  const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
   return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
 }
 
-function recordingOf(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>, lag: readonly LagSample[]): Recording {
+function loadRecording(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>, lag: readonly LagSample[]): LoadRecording {
   const own = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
   const sinceStart = own.map((request) => ({ ...request, at_ms: request.at_ms - load.row.began_ms }));
   const { put: writes = [], get: reads = [] } = Object.groupBy(sinceStart, ({ op }) => op);
   return { load, writes, reads, lag };
 }
 
-function axesOf(recordings: readonly Recording[]): Axes {
+function sharedAxes(recordings: readonly LoadRecording[]): Axes {
   const writes = recordings.flatMap((each) => each.writes);
   const reads = recordings.flatMap((each) => each.reads);
   const lagging = knownByLag(recordings.flatMap((each) => each.lag)).filter(({ lagMs }) => lagMs > 0);
@@ -125,16 +125,16 @@ function axesOf(recordings: readonly Recording[]): Axes {
   };
 }
 
-function stripsOf({ load, writes, reads, lag }: Recording, axes: Axes): Strip[] {
+function loadStrips({ load, writes, reads, lag }: LoadRecording, axes: Axes): Strip[] {
   const { time, maxPoints: most } = axes;
-  const label = labelOf(load) || load.name;
+  const label = loadLabel(load) || load.name;
   const ids = load.sweep.cluster.nodes.map(({ id }) => id);
   const nodes = [...new Set([...ids, ...lag.map(({ node }) => node)])];
   const colorOf = (node: string): string => lineColor(Math.max(0, nodes.indexOf(node)));
   const strips: Strip[] = [];
   if (writes.length > 0) {
     const lost = lostClause([lostIn(load.lastRow), load.lastRow.lost_writes?.later]);
-    const heading = withScale(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
+    const heading = addScaleRemark(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
     strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most }) });
   }
   if (lag.length > 0) {
@@ -150,7 +150,7 @@ function stripsOf({ load, writes, reads, lag }: Recording, axes: Axes): Strip[] 
     strips.push({ heading, ...readLanes(reads, { ...time, colorOf }) });
   }
   const subject = hasLanes ? '; their latency, in the colours of the nodes' : ' at the leader';
-  const heading = withScale(`${label}: ${outcomeText(reads, 'read')}${subject}`, axes.reads);
+  const heading = addScaleRemark(`${label}: ${outcomeText(reads, 'read')}${subject}`, axes.reads);
   return [...strips, { heading, ...requestsPanel(reads, time, axes.reads, { most, colorOf: hasLanes ? colorOf : undefined }) }];
 }
 
@@ -169,7 +169,7 @@ function headerView(heading: string, events: readonly { readonly s: number; read
     return { text, from, to: from, labelWidth: widthOf(text, FONT_SIZE) };
   });
   // A label may reach beyond the plot, so that it is always to the right of its line.
-  const places = lanesOf(spans, Number.POSITIVE_INFINITY, MAX_LANES);
+  const places = assignLanes(spans, Number.POSITIVE_INFINITY, MAX_LANES);
   const labels = spans.flatMap(({ text, from }, index) => {
     const lane = places[index]?.lane ?? null;
     return lane === null ? [] : { text, left: from, top: HEADING_HEIGHT + lane * LINE_HEIGHT };

@@ -11,7 +11,7 @@ import type { TonedLine } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';
 import { expectLine, verdictLine } from '../verdict.ts';
-import { omitsTimeouts, timeoutsIn } from './load-lines.ts';
+import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
 export function failureSentences(result: Run): readonly string[] {
@@ -48,7 +48,7 @@ export function lossAdvice(result: RunResult): string[] {
 }
 
 /**
- * The failed writes of a load with events belong to some of its phases, which judge their own means (load-lines.ts). They speak against the
+ * The failed writes of a load with events belong to some of its phases, which judge their own means (load-measurements.ts). They speak against the
  * mean of the whole load only if they timed out.
  */
 export function withoutFailureCaveats(result: RunResult): RunResult {

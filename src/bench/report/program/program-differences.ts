@@ -8,24 +8,24 @@ import { ms } from '../format.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
 type LabDifference = LabResult['differences'][number];
-type Experiment = NonNullable<LabResult['experiments']>[number];
-type Findings = Pick<LabResult, 'differences' | 'experiments'>;
+type StoredExperiment = NonNullable<LabResult['experiments']>[number];
+type DifferenceFindings = Pick<LabResult, 'differences' | 'experiments'>;
 
-interface Loads {
+interface MeasuredLoads {
   readonly followers: number;
   /** None if the latency was not measured. */
   readonly rows: readonly Row[];
 }
 
 /** Returns nothing if no follower stayed different. */
-export function explainDifferences({ differences, experiments = [] }: Findings, loads: Loads): string[] {
+export function explainDifferences({ differences, experiments = [] }: DifferenceFindings, loads: MeasuredLoads): string[] {
   if (differences.length === 0) return [];
   const complete = experiments.filter(({ is_complete: isComplete }) => isComplete);
   const failures = differences.some(({ writes }) => writes.some(({ ok }) => !ok)) ? [FAILED_WRITE] : [];
   if (complete.length === 0)
     return [
       'The cause of the differences between the replicas is unknown.',
-      possible(['a write does not reach a follower', ...ORDER, ...failures]),
+      possibleCausesText(['a write does not reach a follower', ...ORDER, ...failures]),
     ];
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
@@ -39,16 +39,16 @@ const FAILED_WRITE = 'a write that failed was stored on only some nodes';
 const ORDER = ['a follower applies two writes of a key in another order than the leader', 'a follower ignores the later write of a key'];
 
 /** Returns true if the experiment found acknowledged writes that a follower does not have. */
-export function foundMissing({ missing_spaced: spaced, missing_concurrent: concurrent }: Experiment): boolean {
+export function foundMissing({ missing_spaced: spaced, missing_concurrent: concurrent }: StoredExperiment): boolean {
   return spaced.found + concurrent.found > 0;
 }
 
 /** `wasValueRead` is true if a follower that differs has returned a value, so that kvctl reads it correctly. */
-function missingWrites(experiment: Experiment, { followers, rows }: Loads, wasValueRead: boolean): string[] {
+function missingWrites(experiment: StoredExperiment, { followers, rows }: MeasuredLoads, wasValueRead: boolean): string[] {
   if (!foundMissing(experiment)) return [];
   const { quorum, missing_spaced: spaced, missing_concurrent: concurrent, waited_ms: waitedMs } = experiment;
   const [found, keys] = [spaced.found + concurrent.found, spaced.keys + concurrent.keys];
-  const finding = at(
+  const finding = atQuorum(
     quorum,
     `followers miss acknowledged writes: ${found} of ${keys} keys that were written only once ${found === 1 ? 'was' : 'were'} still ` +
       `missing on a follower after ${ms(waitedMs)}.`,
@@ -66,12 +66,12 @@ function missingWrites(experiment: Experiment, { followers, rows }: Loads, wasVa
     isOrderExcluded ? 'a follower discards the write' : 'a follower discards a write, for example if it arrives after a later one',
     ...(found === keys && !wasValueRead ? ['a follower has another read than kvctl uses (see --mapping)'] : []),
   ];
-  return [finding, possible(causes)];
+  return [finding, possibleCausesText(causes)];
 }
 
-function reorderedWrites({ quorum, reordered: { found, keys } }: Experiment, hasAdvice: boolean): string[] {
+function reorderedWrites({ quorum, reordered: { found, keys } }: StoredExperiment, hasAdvice: boolean): string[] {
   if (found === 0) return [];
-  const finding = at(
+  const finding = atQuorum(
     quorum,
     `followers apply writes in another order than the leader: for ${found} of ${keys} keys that were written twice, a follower had the ` +
       'leader’s final value and then replaced it.',
@@ -79,20 +79,23 @@ function reorderedWrites({ quorum, reordered: { found, keys } }: Experiment, has
   return [finding, ...(hasAdvice ? ['If the leader numbers its writes, a follower can ignore an older one.'] : [])];
 }
 
-function nothingFound({ quorum, missing_spaced: spaced, missing_concurrent: concurrent }: Experiment, more: readonly string[]): string[] {
+function nothingFound(
+  { quorum, missing_spaced: spaced, missing_concurrent: concurrent }: StoredExperiment,
+  more: readonly string[],
+): string[] {
   const keys = spaced.keys + concurrent.keys;
   const seen = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
   return [
-    at(quorum, `the cause of the differences is unknown${seen}.`),
-    possible([...ORDER, 'a few writes do not reach a follower', ...more]),
+    atQuorum(quorum, `the cause of the differences is unknown${seen}.`),
+    possibleCausesText([...ORDER, 'a few writes do not reach a follower', ...more]),
   ];
 }
 
-function possible(causes: readonly string[]): string {
+function possibleCausesText(causes: readonly string[]): string {
   return `Possible causes: ${causes.join('; ')}.`;
 }
 
-function at(quorum: number | null, sentence: string): string {
+function atQuorum(quorum: number | null, sentence: string): string {
   return quorum === null ? capitalised(sentence) : `At quorum ${quorum}, ${sentence}`;
 }
 

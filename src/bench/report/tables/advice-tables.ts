@@ -31,7 +31,7 @@ function awaitedText({ setting }: Evaluation): string {
 }
 
 /** Returns the candidates that differ from the present setting. */
-function alternativesOf({ present, candidates }: Advice): readonly Evaluation[] {
+function alternativeSettings({ present, candidates }: Advice): readonly Evaluation[] {
   const isPresent = ({ setting }: Evaluation): boolean =>
     present !== null && (isSameSetting(setting, present.setting) || awaitedCount(setting) + awaitedCount(present.setting) === 0);
   return candidates.filter((candidate) => !isPresent(candidate));
@@ -45,7 +45,7 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
   const { present, chosen, topology } = advice;
   const isExisting = topology.source === 'observed';
   const isChosen = ({ setting }: Evaluation): boolean => !isExisting && chosen !== null && isSameSetting(setting, chosen.setting);
-  const rows = [...(present === null ? [] : [present]), ...alternativesOf(advice)];
+  const rows = [...(present === null ? [] : [present]), ...alternativeSettings(advice)];
   const labelOf = (row: Evaluation): string => {
     if (row === present) return 'present';
     if (row.times_out) return 'times out';
@@ -75,8 +75,8 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
   const notes = [
     ...(hasEstimate ? [estimateNote(store)] : []),
     ...unknownNotes(rows),
-    ...notesOf(advice),
-    ...(isExisting && changesOf(advice, store).length > 0 ? ['The report and `--wide` show the statements for each row.'] : []),
+    ...settingNotes(advice),
+    ...(isExisting && settingChanges(advice, store).length > 0 ? ['The report and `--wide` show the statements for each row.'] : []),
   ];
   return { ...tableOf(columns, rows, notes), chosenRow: rows.findIndex((row) => row === present || isChosen(row)) };
 }
@@ -113,7 +113,7 @@ function lossTexts({ setting }: Evaluation, topology: Topology): readonly string
   return losses.flatMap(textsOf);
 }
 
-function notesOf({ topology: { primary, replicas, source }, candidates, present }: Advice): readonly string[] {
+function settingNotes({ topology: { primary, replicas, source }, candidates, present }: Advice): readonly string[] {
   const level = candidates[0]?.setting.level;
   const zones = ['n1', ...replicas.map(({ id }) => id)].map((id) => `${id}=…`).join(',');
   return [
@@ -132,7 +132,7 @@ function notesOf({ topology: { primary, replicas, source }, candidates, present 
 export const UNLESS_MANAGED = 'unless a failover manager or an operator manages it';
 
 /** Returns the statements that lead from the present setting of an existing database to each other row. */
-export function changesOf(
+export function settingChanges(
   advice: Advice,
   store: MeasuredStore,
 ): readonly { readonly title: string; readonly lines: readonly ConfigLine[] }[] {
@@ -140,7 +140,7 @@ export function changesOf(
   const record = descriptorOf(store);
   if (record === null || topology.manager?.owns_setting) return [];
   // The warning about a primary that is not persistent has its own commands.
-  return alternativesOf(advice)
+  return alternativeSettings(advice)
     .filter(({ setting }) => present !== null || setting.quorum > 0)
     .map((row) => ({
       title: `To wait for ${awaitedText(row)}`,

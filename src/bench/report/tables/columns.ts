@@ -8,14 +8,14 @@ import { toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
 import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/schemas/result-schema.ts';
-import { figureCell, staleShare } from '../figure-text.ts';
 import { lagWithNode, latencyCell, signed } from '../format.ts';
+import { metricCell, stalePercentageCell } from '../metric-text.ts';
 import type { SweptRow } from '../sweep.ts';
-import { lagCellNotes } from './figure-notes.ts';
+import { lagCellNotes } from './metric-notes.ts';
 import type { ColumnDefinition } from './table.ts';
 
 /** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */
-export interface TableLine {
+export interface QuorumEntry {
   readonly row?: SweptRow | undefined;
   readonly tradeoff?: QuorumTradeoffs['quorums'][number] | undefined;
   /** True if the mean of this quorum or of the one before is not reliable. */
@@ -27,7 +27,7 @@ export type TableId = 'latency' | 'details' | 'failover' | 'forecast' | 'series'
 
 /** What decides whether a table has a column. */
 export interface TableFacts {
-  readonly lines: readonly TableLine[];
+  readonly entries: readonly QuorumEntry[];
   /** False for a user's own program, whose rules and single delays kvctl does not know. */
   readonly hasKnownRules: boolean;
   /** True if the copies and the followers that may be down follow from the quorum of each row. */
@@ -42,7 +42,7 @@ export interface TableFacts {
   readonly isDisturbed: boolean;
 }
 
-interface Column extends ColumnDefinition<TableLine> {
+interface QuorumColumn extends ColumnDefinition<QuorumEntry> {
   readonly tables: readonly TableId[];
   readonly isShown?: (facts: TableFacts) => boolean;
   /** It always appears, even in a narrow terminal, if the headline names one of these figures. */
@@ -54,7 +54,7 @@ const MS = { isNumber: true, unit: 'ms' } as const;
 
 const OF_READS = { isNumber: true, wrapAt: 6, tables: ['latency', 'series'] } as const;
 
-const MAY_BE_DOWN: Omit<Column, 'heading'> = {
+const MAY_BE_DOWN: Omit<QuorumColumn, 'heading'> = {
   ...COUNT,
   wrapAt: 14,
   tables: ['latency', 'forecast'],
@@ -62,30 +62,30 @@ const MAY_BE_DOWN: Omit<Column, 'heading'> = {
   value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
 };
 
-const COLUMNS: readonly Column[] = [
-  { heading: 'ok', ...COUNT, tables: ['details'], priority: 'lowest', value: of(({ successes }) => `${successes}`) },
+const COLUMNS: readonly QuorumColumn[] = [
+  { heading: 'ok', ...COUNT, tables: ['details'], priority: 'lowest', value: fromRow(({ successes }) => `${successes}`) },
   {
     heading: 'writes',
     ...COUNT,
     tables: ['latency'],
     priority: 'high',
     isShown: hasUnplannedCount,
-    value: of(({ requests }) => `${requests}`),
+    value: fromRow(({ requests }) => `${requests}`),
   },
   {
     heading: 'failed',
     ...COUNT,
     tables: ['latency', 'details', 'series'],
     isBrief: true,
-    isShown: ({ lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
-    value: of(({ fails }) => `${fails}`),
+    isShown: ({ entries: lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
+    value: fromRow(({ fails }) => `${fails}`),
   },
   {
     heading: 'unreplicated',
     ...COUNT,
     tables: ['latency'],
-    isShown: ({ lines }) => lines.some(({ row }) => row?.unreplicated),
-    value: of(({ unreplicated = 0 }) => `${unreplicated}`),
+    isShown: ({ entries: lines }) => lines.some(({ row }) => row?.unreplicated),
+    value: fromRow(({ unreplicated = 0 }) => `${unreplicated}`),
   },
   {
     heading: 'longest outage',
@@ -93,7 +93,7 @@ const COLUMNS: readonly Column[] = [
     wrapAt: 7,
     tables: ['latency'],
     isShown: ({ isDisturbed }) => isDisturbed,
-    value: of(outageOf),
+    value: fromRow(outageCell),
   },
   {
     heading: 'took over',
@@ -101,21 +101,21 @@ const COLUMNS: readonly Column[] = [
     tables: ['latency'],
     priority: 'high',
     isShown: hasNewLeader,
-    value: of(({ leaders = [] }) => leaders.slice(1).join(' ') || null),
+    value: fromRow(({ leaders = [] }) => leaders.slice(1).join(' ') || null),
   },
   {
     heading: 'lost',
     ...COUNT,
     tables: ['latency'],
     isShown: hasNewLeader,
-    value: of((row) => lostCell(lostIn(row))),
+    value: fromRow((row) => lostCell(lostIn(row))),
   },
   {
     heading: 'lost later',
     ...COUNT,
     tables: ['latency'],
-    isShown: ({ lines }) => lines.some(({ row }) => row?.lost_writes?.later.lost),
-    value: of((row) => lostCell(row.lost_writes?.later)),
+    isShown: ({ entries: lines }) => lines.some(({ row }) => row?.lost_writes?.later.lost),
+    value: fromRow((row) => lostCell(row.lost_writes?.later)),
   },
   {
     heading: 'mean',
@@ -125,13 +125,21 @@ const COLUMNS: readonly Column[] = [
     value: ({ row, tradeoff }) => (row === undefined ? (tradeoff?.ms ?? null) : latencyCell(row.avg_latency_ms)),
     isUnreliable: ({ row }) => row?.verdict === 'inconclusive',
   },
-  { heading: '±95 %', ...MS, tables: ['details'], priority: 'medium', isBrief: true, value: of(halfInterval) },
+  { heading: '±95 %', ...MS, tables: ['details'], priority: 'medium', isBrief: true, value: fromRow(halfInterval) },
   { heading: 'median', ...MS, tables: ['latency'], priority: 'high', isBrief: true, value: latency('median_latency_ms') },
   { heading: 'p95', ...percentile('p95_latency_ms'), tables: ['latency'], priority: 'high', isBrief: true },
   { heading: 'p99', ...percentile('p99_latency_ms'), tables: ['latency'], priority: 'medium', isBrief: true },
   { heading: 'p99.9', ...percentile('p999_latency_ms'), tables: ['details'], priority: 'wide' },
   { heading: 'max', ...MS, tables: ['details'], priority: 'wide', value: latency('max_latency_ms') },
-  { heading: 'writes', ...COUNT, unit: '/s', tables: ['latency'], priority: 'medium', neededBy: ['throughput'], value: of(throughputIn) },
+  {
+    heading: 'writes',
+    ...COUNT,
+    unit: '/s',
+    tables: ['latency'],
+    priority: 'medium',
+    neededBy: ['throughput'],
+    value: fromRow(throughputIn),
+  },
   {
     heading: 'requests',
     ...COUNT,
@@ -140,7 +148,7 @@ const COLUMNS: readonly Column[] = [
     priority: 'high',
     neededBy: ['requests'],
     isShown: isNotable('requests'),
-    value: of(requestsPerSecond),
+    value: fromRow(requestsPerSecond),
   },
   {
     heading: 'reads',
@@ -148,13 +156,13 @@ const COLUMNS: readonly Column[] = [
     neededBy: ['failedReads'],
     priority: 'medium',
     isShown: hasReads(),
-    value: ofReads(({ requests }) => `${requests}`),
+    value: fromReads(({ requests }) => `${requests}`),
   },
   {
     heading: 'failed reads',
     ...OF_READS,
     isShown: hasReads(({ reads }) => Boolean(reads?.fails)),
-    value: ofReads(({ fails }) => `${fails}`),
+    value: fromReads(({ fails }) => `${fails}`),
   },
   {
     heading: 'read mean',
@@ -162,7 +170,7 @@ const COLUMNS: readonly Column[] = [
     ...OF_READS,
     priority: 'high',
     isShown: hasReads(),
-    value: ofReads((reads) => latencyCell(reads.avg_latency_ms)),
+    value: fromReads((reads) => latencyCell(reads.avg_latency_ms)),
   },
   {
     heading: 'stale reads',
@@ -170,7 +178,7 @@ const COLUMNS: readonly Column[] = [
     neededBy: ['stale'],
     isBrief: true,
     isShown: hasReads(mayHaveStaleReads),
-    value: ofReads(staleShare),
+    value: fromReads(stalePercentageCell),
   },
   {
     heading: 'max lag',
@@ -178,14 +186,14 @@ const COLUMNS: readonly Column[] = [
     priority: 'high',
     neededBy: ['lag'],
     isShown: showsLag,
-    value: of((row) => figureCell(REPORTED_METRICS.lag, toMeasurement(row))),
+    value: fromRow((row) => metricCell(REPORTED_METRICS.lag, toMeasurement(row))),
   },
   {
     heading: 'increase',
     ...MS,
     tables: ['details', 'forecast'],
     priority: 'high',
-    isShown: ({ lines }) => lines.some(({ tradeoff }) => tradeoff?.more != null),
+    isShown: ({ entries: lines }) => lines.some(({ tradeoff }) => tradeoff?.more != null),
     value: ({ tradeoff }) => (tradeoff?.more == null ? null : signed(tradeoff.more.ms)),
     isUnreliable: ({ isIncreaseUnreliable = false }) => isIncreaseUnreliable,
   },
@@ -195,7 +203,7 @@ const COLUMNS: readonly Column[] = [
     wrapAt: 15,
     tables: ['details'],
     priority: 'lowest',
-    isShown: ({ lines }) => lines.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
+    isShown: ({ entries: lines }) => lines.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
     value: increaseInterval,
   },
   {
@@ -216,14 +224,14 @@ const COLUMNS: readonly Column[] = [
     isShown: (facts) => !hasKnownRules(facts),
     value: latency('model_ms'),
   },
-  { heading: 'sampling', ...MS, tables: ['details'], priority: 'medium', isShown: hasKnownRules, value: of(samplingOf) },
+  { heading: 'sampling', ...MS, tables: ['details'], priority: 'medium', isShown: hasKnownRules, value: fromRow(samplingCell) },
   {
     heading: 'overhead',
     ...MS,
     tables: ['details'],
     priority: 'medium',
     isShown: hasKnownRules,
-    value: of((row) => row.overhead_ms?.mean ?? null),
+    value: fromRow((row) => row.overhead_ms?.mean ?? null),
   },
   {
     heading: 'overhead p99',
@@ -231,7 +239,7 @@ const COLUMNS: readonly Column[] = [
     tables: ['details'],
     priority: 'wide',
     isShown: hasKnownRules,
-    value: of((row) => row.overhead_ms?.p99 ?? null),
+    value: fromRow((row) => row.overhead_ms?.p99 ?? null),
     isThin: isThin('overhead_ms.p99'),
   },
   {
@@ -240,7 +248,7 @@ const COLUMNS: readonly Column[] = [
     tables: ['details'],
     priority: 'lowest',
     isShown: hasKnownRules,
-    value: of((row) => row.replication_ms?.mean ?? null),
+    value: fromRow((row) => row.replication_ms?.mean ?? null),
   },
   {
     heading: 'replication p95',
@@ -248,7 +256,7 @@ const COLUMNS: readonly Column[] = [
     tables: ['details'],
     priority: 'wide',
     isShown: hasKnownRules,
-    value: of((row) => row.replication_ms?.p95 ?? null),
+    value: fromRow((row) => row.replication_ms?.p95 ?? null),
     isThin: isThin('replication_ms.p95'),
   },
   {
@@ -256,10 +264,10 @@ const COLUMNS: readonly Column[] = [
     ...COUNT,
     tables: ['details'],
     priority: 'low',
-    isShown: ({ lines }) => lines.some(({ row }) => greatestLag(row?.lag)),
-    value: of(({ lag }) => lagWithNode(greatestLag(lag))),
+    isShown: ({ entries: lines }) => lines.some(({ row }) => greatestLag(row?.lag)),
+    value: fromRow(({ lag }) => lagWithNode(greatestLag(lag))),
   },
-  { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesOf },
+  { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesCell },
   { heading: 'followers that may be down', ...MAY_BE_DOWN, isShown: (facts) => hasProtectionColumns(facts) && !lacksFollowers(facts) },
   { heading: 'more followers that may fail', ...MAY_BE_DOWN, isShown: (facts) => hasProtectionColumns(facts) && lacksFollowers(facts) },
   {
@@ -285,41 +293,41 @@ const COLUMNS: readonly Column[] = [
   },
 ];
 
-export function columnsOf(table: TableId, facts: TableFacts): readonly ColumnDefinition<TableLine>[] {
+export function chooseColumns(table: TableId, facts: TableFacts): readonly ColumnDefinition<QuorumEntry>[] {
   const candidates = COLUMNS.filter(({ tables }) => tables.includes(table));
-  return candidates.flatMap((column): Column[] => {
+  return candidates.flatMap((column): QuorumColumn[] => {
     if (column.neededBy?.some((name) => facts.named?.includes(name))) return [{ ...column, priority: 'essential' }];
     return (column.isShown?.(facts) ?? true) ? [column] : [];
   });
 }
 
-function of<Value>(value: (row: SweptRow) => Value): (line: TableLine) => Value | null {
+function fromRow<Value>(value: (row: SweptRow) => Value): (line: QuorumEntry) => Value | null {
   return ({ row }) => (row === undefined ? null : value(row));
 }
 
-function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (line: TableLine) => string | null {
+function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (line: QuorumEntry) => string | null {
   return ({ row }) => latencyCell(row?.[member]);
 }
 
-function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<Column, 'heading' | 'tables'> {
+function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<QuorumColumn, 'heading' | 'tables'> {
   return { ...MS, value: latency(member), isThin: isThin(member) };
 }
 
-function isThin(member: string): (line: TableLine) => boolean {
+function isThin(member: string): (line: QuorumEntry) => boolean {
   return ({ row }) => row?.thin.includes(member) ?? false;
 }
 
-function ofReads(value: (reads: ReadResult) => string | null): (line: TableLine) => string | null {
+function fromReads(value: (reads: ReadResult) => string | null): (line: QuorumEntry) => string | null {
   return ({ row }) => (row?.reads == null ? null : value(row.reads));
 }
 
 function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: TableFacts) => boolean {
-  return ({ lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
+  return ({ entries: lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
 }
 
 /** Returns the notes that the column of the lag needs; none if the table lacks it. */
 export function lagNotes(facts: TableFacts): string[] {
-  return showsLag(facts) ? lagCellNotes(facts.lines.map(({ row }) => greatestLag(row?.lag))) : [];
+  return showsLag(facts) ? lagCellNotes(facts.entries.map(({ row }) => greatestLag(row?.lag))) : [];
 }
 
 function showsLag(facts: TableFacts): boolean {
@@ -331,7 +339,7 @@ function isNotable(name: ReportedMetricName): (facts: TableFacts) => boolean {
 }
 
 /** True if a row sent another number of writes than its title or its label says. */
-function hasUnplannedCount({ lines }: TableFacts): boolean {
+function hasUnplannedCount({ entries: lines }: TableFacts): boolean {
   return lines.some(({ row }) => {
     const { writes, writes_per_client: perClient, concurrency } = row?.conditions ?? {};
     const planned = perClient == null ? writes : `${Number(perClient) * Number(concurrency)}`;
@@ -343,7 +351,7 @@ function hasKnownRules(facts: TableFacts): boolean {
   return facts.hasKnownRules;
 }
 
-function lacksFollowers({ lines }: TableFacts): boolean {
+function lacksFollowers({ entries: lines }: TableFacts): boolean {
   return lines.some(({ row }) => row !== undefined && row.parity_at_last_ack.unreachable + (row.cut_off ?? 0) > 0);
 }
 
@@ -351,7 +359,7 @@ function hasProtectionColumns(facts: TableFacts): boolean {
   return facts.showsProtection && !hasNewLeader(facts);
 }
 
-function hasNewLeader({ lines }: TableFacts): boolean {
+function hasNewLeader({ entries: lines }: TableFacts): boolean {
   return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 
@@ -359,23 +367,23 @@ export function lostCell(losses: LossCount | undefined): string | null {
   return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
 }
 
-function outageOf({ gap = null }: SweptRow): number | string | null {
+function outageCell({ gap = null }: SweptRow): number | string | null {
   return gap === null || gap.is_over ? (gap?.ms ?? null) : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });
 }
 
 /** Without an acknowledged write there is no copy to count. */
-function copiesOf({ row, tradeoff }: TableLine): string | null {
+function copiesCell({ row, tradeoff }: QuorumEntry): string | null {
   const quorum = row?.quorum ?? tradeoff?.quorum;
   return quorum === undefined || row?.successes === 0 ? null : `${quorum + 1}`;
 }
 
 /** Returns how far the delays that were drawn lie from their expected mean. */
-function samplingOf({ floor_ms: drawn, model_ms: model }: SweptRow): string | null {
+function samplingCell({ floor_ms: drawn, model_ms: model }: SweptRow): string | null {
   return drawn === null || model === null ? null : signed(drawn - model);
 }
 
 /** Returns `39 to 72`, or both ends with their signs if one is negative. */
-function increaseInterval({ tradeoff }: TableLine): string | null {
+function increaseInterval({ tradeoff }: QuorumEntry): string | null {
   if (tradeoff?.more?.ci95_ms == null) return null;
   const [low, high] = tradeoff.more.ci95_ms;
   const end = (value: number): string => (low < 0 ? signed(value) : signed(value).replace('+', ''));

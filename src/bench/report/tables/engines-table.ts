@@ -6,14 +6,14 @@ import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
-import { staleShare } from '../figure-text.ts';
 import { latencyCell } from '../format.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { stalePercentageCell } from '../metric-text.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** @param system the operating system on which they were measured */
 export function enginesTable(sweeps: readonly BenchResult[], system?: string): TitledTable {
-  const all = sweeps.map(factsOf);
+  const all = sweeps.map(analyseSweep);
   const rows = all.flatMap((facts) => facts.rows);
   const quorums = [...new Set(rows.map(({ quorum }) => quorum))].sort((a, b) => a - b);
   const columns: readonly ColumnDefinition<number>[] = [
@@ -48,7 +48,7 @@ export function enginesTable(sweeps: readonly BenchResult[], system?: string): T
 function staleColumn({ name, results }: BenchResult): ColumnDefinition<number> {
   const value = (quorum: number): string | null => {
     const reads = results.find((row) => row.quorum === quorum)?.reads;
-    return reads == null ? null : staleShare(reads);
+    return reads == null ? null : stalePercentageCell(reads);
   };
   return { heading: `stale reads on ${name}`, isNumber: true, wrapAt: 11, value };
 }

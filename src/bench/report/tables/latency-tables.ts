@@ -15,9 +15,9 @@ import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { BOUND_NOTE } from '../format.ts';
 import { rowsInRunOrder, sweptHeading } from '../sweep.ts';
-import { factsOf } from '../sweep-analysis.ts';
-import { columnsOf, lagNotes, type TableFacts, type TableLine } from './columns.ts';
-import { correlationNotes, rampDownNotes } from './figure-notes.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
+import { chooseColumns, lagNotes, type QuorumEntry, type TableFacts } from './columns.ts';
+import { correlationNotes, rampDownNotes } from './metric-notes.ts';
 import { type ColumnDefinition, type Table, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
 export interface LatencyOptions {
@@ -47,32 +47,32 @@ export function latencyTable(sweep: BenchResult, options: LatencyOptions = {}): 
 
 /** Explains row locks, failed writes and unreliable means. */
 export function loadNotes(sweeps: readonly BenchResult[]): string[] {
-  const all = sweeps.map(factsOf);
+  const all = sweeps.map(analyseSweep);
   const remarks = [...new Set(all.map(explainRowLocks)), explainFailures({ rows: all.flatMap(({ rows }) => rows) })];
   return [...remarks.filter((note) => note !== null), ...explainCaveats(all)];
 }
 
 /** Returns the loads of several sweeps in one table, in which each row has its whole name, like `one-down quorum=3`. */
 export function loadsTable(sweeps: readonly BenchResult[], options: LatencyOptions = {}): TitledTable {
-  const name: ColumnDefinition<TableLine> = { heading: 'load', value: ({ row }) => row?.row ?? null };
-  const notes = explainCaveats(sweeps.map(factsOf));
+  const name: ColumnDefinition<QuorumEntry> = { heading: 'load', value: ({ row }) => row?.row ?? null };
+  const notes = explainCaveats(sweeps.map(analyseSweep));
   return { title: 'Latency of writes in ms', table: buildLatencyTable(sweeps, [name], options, notes) };
 }
 
 /** Returns the rows of the sweeps in one table, which begins with the columns `labels`. */
 function buildLatencyTable(
   sweeps: readonly BenchResult[],
-  labels: readonly ColumnDefinition<TableLine>[],
+  labels: readonly ColumnDefinition<QuorumEntry>[],
   options: LatencyOptions,
   remarks: readonly string[],
 ): Table {
   const facts = tableFacts(sweeps, options);
   const rows = sweeps.flatMap(({ results }) => results);
   const notes = [...(options.legend ?? []), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
-  const isOmitted = ({ isThin }: ColumnDefinition<TableLine>): boolean =>
-    options.omitsThin === true && facts.lines.some((line) => isThin?.(line));
-  const values = columnsOf('latency', facts).filter((column) => !isOmitted(column));
-  return tableOf([...labels, ...values.map(withoutMs)], facts.lines, [...notes, ...lagNotes(facts), BOUND_NOTE]);
+  const isOmitted = ({ isThin }: ColumnDefinition<QuorumEntry>): boolean =>
+    options.omitsThin === true && facts.entries.some((line) => isThin?.(line));
+  const values = chooseColumns('latency', facts).filter((column) => !isOmitted(column));
+  return tableOf([...labels, ...values.map(withoutMs)], facts.entries, [...notes, ...lagNotes(facts), BOUND_NOTE]);
 }
 
 /** Returns the intervals of the means, and the parts of their distance from the model. */
@@ -81,8 +81,8 @@ export function detailsTable(sweep: BenchResult): Table {
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
   if (sweep.results.some((row) => REPORTED_METRICS.lag.read(toMeasurement(row))?.bound)) notes.push(BOUND_NOTE);
   const facts = tableFacts([sweep], {});
-  const columns = [...labelColumns(sweep), ...columnsOf('details', facts)];
-  return tableOf(columns, facts.lines, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
+  const columns = [...labelColumns(sweep), ...chooseColumns('details', facts)];
+  return tableOf(columns, facts.entries, [...notes, ...correlationNotes(sweep.results), ...smallSampleNote(sweep.results)]);
 }
 
 function tableFacts(
@@ -94,7 +94,7 @@ function tableFacts(
   const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: Row): boolean =>
     gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);
   return {
-    lines: sweeps.flatMap(withTradeoffs),
+    entries: sweeps.flatMap(quorumEntries),
     hasKnownRules,
     showsReads,
     notable,
@@ -105,7 +105,7 @@ function tableFacts(
 }
 
 /** Pairs each measured row with what its quorum costs and protects. */
-function withTradeoffs(sweep: BenchResult): TableLine[] {
+function quorumEntries(sweep: BenchResult): QuorumEntry[] {
   const tradeoffs = sweep.answer?.quorums ?? [];
   return rowsInRunOrder(sweep).map((row) => {
     const index = tradeoffs.findIndex(({ quorum }) => quorum === row.quorum);
@@ -115,18 +115,18 @@ function withTradeoffs(sweep: BenchResult): TableLine[] {
 }
 
 /** Returns the swept value, and the settings that differ between the rows besides it. */
-function labelColumns(sweep: BenchResult): ColumnDefinition<TableLine>[] {
+function labelColumns(sweep: BenchResult): ColumnDefinition<QuorumEntry>[] {
   const { parameter } = sweep.sweep;
   const others = differingConditions(sweep.results).filter((name) => name !== parameter);
-  const columns = others.map((name): ColumnDefinition<TableLine> => {
-    const column = conditionColumn(name, ({ row }: TableLine) => row?.conditions[name]);
+  const columns = others.map((name): ColumnDefinition<QuorumEntry> => {
+    const column = conditionColumn(name, ({ row }: QuorumEntry) => row?.conditions[name]);
     return name === 'quorum' ? column : { ...column, priority: 'medium' };
   });
   return [{ ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null }, ...columns];
 }
 
 /** The title of the table has the unit. */
-function withoutMs(column: ColumnDefinition<TableLine>): ColumnDefinition<TableLine> {
+function withoutMs(column: ColumnDefinition<QuorumEntry>): ColumnDefinition<QuorumEntry> {
   return column.unit === 'ms' ? { ...column, unit: '' } : column;
 }
 

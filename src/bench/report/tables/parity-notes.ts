@@ -5,7 +5,7 @@ import { count } from '../../../lib/text.ts';
 import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
 import { followersOf } from '../../analysis/rows/row-values.ts';
 import { ms } from '../format.ts';
-import { raceOf } from '../race.ts';
+import { totalReordering } from '../race.ts';
 import type { ColumnDefinition, Table } from './table.ts';
 
 export const IN_SYNC = '✓';
@@ -29,7 +29,7 @@ export function reachedIn(rows: readonly ParityRow[]): ParityRow[] {
 }
 
 /** `isByPosition` is true for an existing database, whose replicas are compared by their replication positions. */
-export function titleOf(loads: readonly Load[], isByPosition: boolean): string {
+export function parityTitle(loads: readonly Load[], isByPosition: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
   const what = 'Parity: keys that were out of date';
   const acknowledged = loads.filter(hasAck);
@@ -102,7 +102,7 @@ export function outcomeNotes(run: Run): string[] {
   const who = matchingFollowers(sent);
   const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
   const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
-  const race = raceOf(sent.map(({ lastRow }) => lastRow));
+  const race = totalReordering(sent.map(({ lastRow }) => lastRow));
   if (race === null) return [`${when} ${who} matched the leader.`, ...limits];
   return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
 }

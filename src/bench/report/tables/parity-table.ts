@@ -22,10 +22,10 @@ import {
   isExact,
   legendNotes,
   outcomeNotes,
+  parityTitle,
   reachedIn,
   readDelayText,
   spreadNotes,
-  titleOf,
   UNKNOWN,
 } from './parity-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
@@ -75,7 +75,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const hasMixedMethods = acknowledged.some(isExact) && !acknowledged.every(isExact) && !isByPosition;
   const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
   const label = labelColumn(run.loads);
-  const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceOf(node, load.name, run));
+  const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceWord(node, load.name, run));
   const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
@@ -85,7 +85,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const table = tableOf(columns, loads);
   const outcome = finalStepNotes(run) ?? outcomeNotes(run);
   const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
-  return { title: titleOf(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
+  return { title: parityTitle(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }
 
 /** The loads of a single sweep are labelled with their swept values, and other loads with their names. */
@@ -124,7 +124,7 @@ export function parityStepsTable(run: RunResult): TitledTable | null {
       ({ rows, step }, node) =>
         stateText(
           rows.find((row) => row.node === node),
-          absenceOf(node, step, run),
+          absenceWord(node, step, run),
         ),
       ({ rows }) => rows,
     ),
@@ -232,7 +232,7 @@ function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
     heading,
     isNumber: true,
     value: (load) => {
-      const keys = load.atLastAck.filter(isCompared).map(keysOf);
+      const keys = load.atLastAck.filter(isCompared).map(differingKeys);
       return hasAck(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
     },
   });
@@ -247,7 +247,7 @@ function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
   return loads.some((load) => behind(load).length > 0) ? [...columns, atTheEnd] : columns;
 }
 
-function keysOf({ missing, stale, extra, corrupt }: ParityRow): number {
+function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
   return missing + stale + extra + corrupt;
 }
 
@@ -263,7 +263,7 @@ function loadCell(load: Load, node: string, absence: string): string | null {
 }
 
 /** Returns the word for a node that did not respond to a comparison of this step. `unreachable` is for one that may be running. */
-function absenceOf(node: string, step: string, { parity, marks, cluster_settings: found }: RunResult): string {
+function absenceWord(node: string, step: string, { parity, marks, cluster_settings: found }: RunResult): string {
   const faults = parity.filter((each) => each.step === step).flatMap((each) => faultsAt(marks, each.at_ms));
   const kinds = faults.filter(({ nodes }) => nodes.includes(node)).map(({ kind }) => kind);
   if (kinds.includes('kill') || found?.stopped?.includes(node)) return 'down';
@@ -281,7 +281,7 @@ function stayedDifferent({ settled, isInterrupted }: Load): boolean {
 /** Returns null for a node that was not compared, such as the leader. */
 function stateText(row: ParityRow | undefined, absence: string): string | null {
   if (row === undefined) return null;
-  const keys = keysOf(row);
+  const keys = differingKeys(row);
   switch (row.status) {
     case 'match':
       return IN_SYNC;

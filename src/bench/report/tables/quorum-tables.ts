@@ -1,10 +1,10 @@
 /** The tables and the legend that follow from the rules of a store, with one row per quorum. They need no measurement. */
 import { traitsOf } from '../../../databases/traits.ts';
 import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { columnsOf, type TableId, type TableLine } from './columns.ts';
+import { chooseColumns, type QuorumEntry, type TableId } from './columns.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
-export const QUORUM_COLUMN: ColumnDefinition<TableLine> = {
+export const QUORUM_COLUMN: ColumnDefinition<QuorumEntry> = {
   heading: 'quorum',
   isNumber: true,
   value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}`,
@@ -35,6 +35,6 @@ export function forecastTable(answer: QuorumTradeoffs): Table {
 
 function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
   const lines = quorums.map((tradeoff) => ({ tradeoff }));
-  const columns = columnsOf(id, { lines, hasKnownRules: true, showsProtection: true, isDisturbed: false });
+  const columns = chooseColumns(id, { entries: lines, hasKnownRules: true, showsProtection: true, isDisturbed: false });
   return tableOf([QUORUM_COLUMN, ...columns], lines, notes);
 }

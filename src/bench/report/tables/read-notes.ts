@@ -6,12 +6,12 @@ import { followersOf, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { Row, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema.ts';
 import { explainCaveats } from '../explain/load.ts';
-import { factsOf } from '../sweep-analysis.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
 
 /** A load begins with all followers in sync. After this many times the lag, that beginning lowers the percentage of stale reads only a little. */
 const MIN_DURATION_PER_LAG = 4;
 
-interface ReadingRow {
+interface RowWithWorkload {
   readonly row: Row;
   readonly workload: Workload;
   /** Writes the name of a setting as the user types it. */
@@ -32,7 +32,7 @@ export function distortionNotes({ sweeps, kind, compares_engines: comparesEngine
   return [...new Set(notes)];
 }
 
-function absentKeysNote({ row: { reads, load }, option }: ReadingRow): string | null {
+function absentKeysNote({ row: { reads, load }, option }: RowWithWorkload): string | null {
   if (!reads?.without_value) return null;
   if (load.filled_keys !== undefined) {
     const advice = `use fewer ${option('keys')}, or fill all with --initial-warmup`;
@@ -48,13 +48,13 @@ const WHY_OLDER_VALUES: Readonly<Record<OlderValues, string>> = {
   failed_writes: 'some of these writes failed',
 };
 
-function olderValuesNote({ row: { reads, load } }: ReadingRow): string | null {
+function olderValuesNote({ row: { reads, load } }: RowWithWorkload): string | null {
   const hasFoundValues = reads !== null && reads.successes > (reads.without_value ?? 0);
   if (load.older_values === undefined || !hasFoundValues) return null;
   return `A row read older values of another size: kvctl did not write its keys in its size first, because ${WHY_OLDER_VALUES[load.older_values]}.`;
 }
 
-function shortLoadNote({ row, workload, option }: ReadingRow): string | null {
+function shortLoadNote({ row, workload, option }: RowWithWorkload): string | null {
   // The lag that a fault causes grows with the load, so a longer one would not help.
   const hasFault = isDisturbed(row.load) || row.settle_ms === null;
   if (hasFault || !readsCanMissWrites(row, workload)) return null;
@@ -64,7 +64,7 @@ function shortLoadNote({ row, workload, option }: ReadingRow): string | null {
   return `A load was too short for its lag, which lowers the percentage of stale reads: use a longer ${option('duration')}.`;
 }
 
-function ownWritesNote({ row, workload, option }: ReadingRow): string | null {
+function ownWritesNote({ row, workload, option }: RowWithWorkload): string | null {
   if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row, workload)) return null;
   return `Each client reads right after its own write, which raises the percentage of stale reads: set ${option('rate')}.`;
 }
@@ -76,5 +76,5 @@ function readsCanMissWrites(row: Row, workload: Workload): boolean {
 /** A steady load of reads alone is in no table of writes, which would explain its mark. */
 function caveatsWithoutWrites(sweeps: RunResult['sweeps']): string[] {
   const isSteadyReading = (row: Row): boolean => hasOnlyReads(row) && !isDisturbed(row.load);
-  return explainCaveats(sweeps.map((sweep) => factsOf({ ...sweep, results: sweep.results.filter(isSteadyReading) })));
+  return explainCaveats(sweeps.map((sweep) => analyseSweep({ ...sweep, results: sweep.results.filter(isSteadyReading) })));
 }

@@ -6,25 +6,25 @@ import { isThinPercentile, LATENCY_PERCENTILES } from '../../analysis/rows/row-r
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, ReadResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
-import { staleShare } from '../figure-text.ts';
 import { BOUND_NOTE, lagText, latencyCell } from '../format.ts';
+import { stalePercentageCell } from '../metric-text.ts';
 import { sweptHeading } from '../sweep.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
 
-interface ReadsLine extends ReadResult {
+interface NodeReads extends ReadResult {
   readonly row: Row;
   readonly node: string;
   /** Undefined for the leader. */
   readonly lag: PeakLag | undefined;
 }
 
-type Column = ColumnDefinition<ReadsLine>;
+type ReadsColumn = ColumnDefinition<NodeReads>;
 
 const STALE_NOTE = 'A read is stale if a newer write of its key was acknowledged before it was sent.';
 const MACHINE_NOTE = 'All nodes share one machine, so reads per second do not show how reads scale.';
 
-const COLUMNS: readonly Column[] = [
+const COLUMNS: readonly ReadsColumn[] = [
   { heading: 'node', isBrief: true, value: ({ node }) => node },
   { heading: 'reads', isNumber: true, value: ({ requests }) => `${requests}` },
   { heading: 'failed', isNumber: true, isBrief: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
@@ -41,13 +41,13 @@ const COLUMNS: readonly Column[] = [
   { ...percentileColumn('p999_latency_ms'), priority: 'lowest' },
 ];
 /** These are left out if they have no value. */
-const STALE: Column = { heading: 'stale', isNumber: true, isBrief: true, value: staleShare };
-const LAG: Column = { heading: 'max lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
+const STALE: ReadsColumn = { heading: 'stale', isNumber: true, isBrief: true, value: stalePercentageCell };
+const LAG: ReadsColumn = { heading: 'max lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
 
 /** Returns null if there were no reads. */
 export function readsTable(result: RunResult): TitledTable | null {
   const { sweeps } = result;
-  const lines = sweeps.flatMap(({ results }) => results.flatMap(linesOf));
+  const lines = sweeps.flatMap(({ results }) => results.flatMap(readsByNode));
   if (lines.length === 0) return null;
   const measured = [STALE, LAG].filter(({ value }) => lines.some((line) => value(line) !== null));
   const notes: string[] = [];
@@ -59,20 +59,20 @@ export function readsTable(result: RunResult): TitledTable | null {
   return { title: 'Reads by node, with their latency in ms', table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], lines, notes) };
 }
 
-function linesOf(row: Row): ReadsLine[] {
+function readsByNode(row: Row): NodeReads[] {
   if (row.reads === null) return [];
   const byNode = row.reads_by_node ?? [{ ...row.reads, node: AT_LEADER }];
   return byNode.map((reads) => ({ ...reads, row, lag: row.lag?.find(({ node }) => node === reads.node) }));
 }
 
-function labelColumn([first, other]: readonly BenchResult[]): Column {
+function labelColumn([first, other]: readonly BenchResult[]): ReadsColumn {
   if (first === undefined || other !== undefined) return { heading: 'load', value: ({ row }) => row.row };
   return { ...sweptHeading(first), value: ({ row }) => row.value };
 }
 
-function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): Column {
+function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): ReadsColumn {
   const rank = LATENCY_PERCENTILES[member];
-  const isThin = ({ successes }: ReadsLine): boolean => isThinPercentile(rank, successes);
+  const isThin = ({ successes }: NodeReads): boolean => isThinPercentile(rank, successes);
   return { heading: `p${rank}`, isNumber: true, isThin, value: (line) => latencyCell(line[member]) };
 }
 

@@ -15,7 +15,7 @@ import type {
 import { describeGot } from '../../analysis/verdict/run-verdict.ts';
 import { marksInOrder } from '../charts/time-marks.ts';
 import { type Block, tableBlock } from '../document.ts';
-import { figure, short } from '../format.ts';
+import { numberText, short } from '../format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {
@@ -23,12 +23,12 @@ export function expectationsTable({ expectations }: RunResult): Table {
     { heading: 'of', value: (row) => row.step },
     { heading: 'expected', value: (row) => row.threshold },
     { heading: 'got', isNumber: true, value: (row) => describeGot(row) },
-    { heading: 'verdict', value: verdictOf, isBad: (row) => verdictOf(row) === 'not met' },
+    { heading: 'verdict', value: expectationVerdict, isBad: (row) => expectationVerdict(row) === 'not met' },
   ];
   return tableOf(columns, expectations);
 }
 
-function verdictOf({ is_met: isMet, is_inconclusive: isInconclusive }: ExpectationResult): 'met' | 'not met' | 'inconclusive' {
+function expectationVerdict({ is_met: isMet, is_inconclusive: isInconclusive }: ExpectationResult): 'met' | 'not met' | 'inconclusive' {
   if (isMet) return 'met';
   return isInconclusive ? 'inconclusive' : 'not met';
 }
@@ -61,7 +61,7 @@ const CONTRADICTIONS: Readonly<Record<Contradiction, string>> = {
 export function notableResponses(result: RunResult): string[] {
   const requests = result.steps.filter(({ kind }) => REQUEST_KINDS.includes(kind));
   const notable = requests.filter(({ status, contradiction }) => status === 'failed' || contradiction !== undefined);
-  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseOf(step)}${remarkOn(step, result)}`);
+  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseText(step)}${remarkOn(step, result)}`);
 }
 
 /** Returns what follows the response of a step, like ` (stale: the key was deleted)` or `, as expected`; may be empty. */
@@ -81,14 +81,14 @@ export function responsesTable(result: RunResult): TitledTable | null {
       heading: 'response',
       isBrief: true,
       isWrapped: true,
-      value: (step) => responseOf(step) + remarkOn(step, result) || null,
+      value: (step) => responseText(step) + remarkOn(step, result) || null,
       isBad: ({ status }) => status === 'failed',
     },
   ];
   return shown.length === 0 ? null : { title: 'Steps and their responses', table: tableOf(columns, shown) };
 }
 
-function responseOf({ title, detail }: StepResult): string {
+function responseText({ title, detail }: StepResult): string {
   return detail.startsWith(title) ? detail.slice(title.length).replace(/^: /, '') : detail;
 }
 
@@ -113,7 +113,7 @@ export function marksBlocks({ marks }: RunResult): Block[] {
 }
 
 export function staleTable({ points }: StaleReads): Table {
-  const share = (value: number | null | undefined) => (value === null || value === undefined ? null : figure(value * 100));
+  const share = (value: number | null | undefined) => (value === null || value === undefined ? null : numberText(value * 100));
   const columns: readonly ColumnDefinition<StalePoint>[] = [
     { heading: 'after the ack', unit: 'ms', isNumber: true, value: (row) => `${Number(row.after_ms.toPrecision(6))}` },
     { heading: 'sent', unit: 'ms', isNumber: true, priority: 'low', value: (row) => row.sent_ms },

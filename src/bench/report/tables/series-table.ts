@@ -7,33 +7,33 @@ import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithWorkload } from '../captions.ts';
 import { estimatedQuorums } from '../existing-database.ts';
-import { type Spread, spreadOf } from '../exports/series-rows.ts';
+import { type Spread, seriesSpread } from '../exports/series-rows.ts';
 import { BOUND_NOTE, latencyCell, quorums } from '../format.ts';
 import { isOneQuorumSweep, rowsInRunOrder } from '../sweep.ts';
-import { columnsOf, lagNotes, type TableLine } from './columns.ts';
+import { chooseColumns, lagNotes, type QuorumEntry } from './columns.ts';
 import { loadNotes } from './latency-tables.ts';
 import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 /** A level of `synchronous_commit` has no `row`. */
-interface SeriesLine extends TableLine {
+interface SeriesEntry extends QuorumEntry {
   readonly spread: Spread;
 }
 
-type Column = ColumnDefinition<SeriesLine>;
+type SeriesColumn = ColumnDefinition<SeriesEntry>;
 
 const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the runs.';
 
 export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
   const rows = sweeps.flatMap(rowsInRunOrder);
-  const lines = spreadOf(pooled).map((spread): SeriesLine => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
+  const lines = seriesSpread(pooled).map((spread): SeriesEntry => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
   const isByQuorum = isOneQuorumSweep(sweeps) && lines.length === rows.length;
-  const label: Column = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
+  const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  const facts = { lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
-  const counts = columnsOf('series', facts);
+  const facts = { entries: lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
+  const counts = chooseColumns('series', facts);
   const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(lines)] : column));
   const columns = hasWrites ? [label, ...latencyColumns(lines), ...ofReads] : [label, ...ofReads];
   const ofWrites = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
@@ -46,8 +46,8 @@ function leftOutNotes(rows: readonly PooledRow[]): string[] {
   return names.length === 0 ? [] : [`The interrupted run is left out at ${list(names)}, because it lacks its slowest requests.`];
 }
 
-function staleIntervalColumns(lines: readonly SeriesLine[]): Column[] {
-  const value = ({ spread: { stale_share_ci95_low: low, stale_share_ci95_high: high } }: SeriesLine): string | null =>
+function staleIntervalColumns(lines: readonly SeriesEntry[]): SeriesColumn[] {
+  const value = ({ spread: { stale_share_ci95_low: low, stale_share_ci95_high: high } }: SeriesEntry): string | null =>
     low === null || high === null ? null : `${percent(low).replace(' %', '')}-${percent(high)}`;
   return lines.some(value) ? [{ heading: 'its 95 % interval', isNumber: true, wrapAt: 8, priority: 'high', value }] : [];
 }
@@ -57,17 +57,17 @@ export function estimateNotes(results: readonly RunResult[]): string[] {
   return estimated.length === 0 ? [] : [`The latencies at ${quorums(estimated)} are estimates.`];
 }
 
-function latencyColumns(lines: readonly SeriesLine[]): Column[] {
-  const latency = (heading: string, msIn: (line: SeriesLine) => number | null | undefined): Column => {
+function latencyColumns(lines: readonly SeriesEntry[]): SeriesColumn[] {
+  const latency = (heading: string, msIn: (line: SeriesEntry) => number | null | undefined): SeriesColumn => {
     return { heading, isNumber: true, isBrief: true, value: (line) => latencyCell(msIn(line)) };
   };
-  const columns: Column[] = [
+  const columns: SeriesColumn[] = [
     { heading: 'runs', isNumber: true, value: ({ spread }) => `${spread.runs}` },
     { ...latency('mean', ({ spread }) => spread.mean_ms), isUnreliable: ({ spread }) => spread.inconclusive > 0 },
     latency('±95 %', ({ spread }) => halfInterval({ ci95_ms: spread.ci95_ms, avg_latency_ms: spread.mean_ms })),
     { ...latency('lowest', ({ spread }) => spread.lowest_ms), priority: 'medium', isBrief: false },
     { ...latency('highest', ({ spread }) => spread.highest_ms), priority: 'medium', isBrief: false },
   ];
-  const model: Column = { ...latency('model', ({ spread }) => spread.model_ms), priority: 'high' };
+  const model: SeriesColumn = { ...latency('model', ({ spread }) => spread.model_ms), priority: 'high' };
   return lines.some(model.value) ? [...columns, model] : columns;
 }

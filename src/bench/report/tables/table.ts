@@ -63,7 +63,7 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
 
 /** Returns a table with one row for each of `rows`. */
 export function tableOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[], notes: readonly string[] = []): Table {
-  return selectColumns({ columns: columns.map((column) => columnOf(column, rows)), rows: cellsOf(columns, rows), notes });
+  return selectColumns({ columns: columns.map((column) => resolveColumn(column, rows)), rows: formatCells(columns, rows), notes });
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
@@ -93,7 +93,7 @@ function wrapWords(text: string, wrapAt: number): string[] {
  */
 export function fitTable(table: Table, width: number, gap: number): Table {
   if (fits(unwrapped(table), width, gap)) return selectColumns(unwrapped(table));
-  const widths = widthsOf(table, gap);
+  const widths = columnWidths(table, gap);
   const kept = table.columns.map((_, i) => i);
   const total = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
   const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
@@ -132,7 +132,7 @@ export function mainColumns(table: Table): Table {
  */
 export function splitTable(table: Table, width: number, gap: number): readonly Table[] {
   if (fits(unwrapped(table), width, gap)) return [selectColumns(unwrapped(table))];
-  const widths = widthsOf(table, gap);
+  const widths = columnWidths(table, gap);
   const groups: number[][] = [];
   let used = Number.POSITIVE_INFINITY;
   for (let i = 1; i < table.columns.length; i++) {
@@ -148,14 +148,14 @@ export function splitTable(table: Table, width: number, gap: number): readonly T
 }
 
 export function fits(table: Table, width: number, gap: number): boolean {
-  return widthsOf(table, gap).reduce((sum, each) => sum + each, 0) <= width;
+  return columnWidths(table, gap).reduce((sum, each) => sum + each, 0) <= width;
 }
 
 function unwrapped(table: Table): Table {
   return { ...table, columns: table.columns.map(({ wrapAt: _, ...column }) => column) };
 }
 
-function widthsOf({ columns, rows }: Table, gap: number): number[] {
+function columnWidths({ columns, rows }: Table, gap: number): number[] {
   return columns.map(
     (column, i) => Math.max(...[...headingLines(column), ...rows.map((row) => row[i] as string)].map(({ length }) => length)) + gap,
   );
@@ -173,7 +173,7 @@ function selectColumns(table: Table, kept: readonly number[] = [...table.columns
   };
 }
 
-function columnOf<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
+function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
   const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad } = column;
   const badRows = isBad && rows.flatMap((row, index) => (isBad(row) ? [index] : []));
   return {
@@ -188,7 +188,7 @@ function columnOf<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): Tab
   };
 }
 
-function cellsOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {
+function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {
   const decimals = columns.map(({ value }) =>
     decimalsFor(Math.max(0, ...rows.map(value).map((cell) => (typeof cell === 'number' ? Math.abs(cell) : 0)))),
   );

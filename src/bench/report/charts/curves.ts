@@ -1,12 +1,12 @@
 /** Lines with their names and figures: the layers that the line charts share. */
 
-import { BOUND_MARK, figure } from '../format.ts';
+import { BOUND_MARK, numberText } from '../format.ts';
 import { spreadLabels } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, TEXT } from './chart.ts';
-import { type Box, LABEL_HEIGHT, labelWidth, overlap } from './label-room.ts';
+import { LABEL_HEIGHT, type LabelBox, labelWidth, overlap } from './label-room.ts';
 import type { SweptAxis } from './swept-axis.ts';
 
-export interface Point {
+export interface ChartPoint {
   /** Position on the horizontal axis. */
   readonly x: number | string;
   readonly ms: number;
@@ -16,12 +16,12 @@ export interface Point {
   readonly mark?: string;
 }
 
-export interface Series {
+export interface ChartCurve {
   /** Name at the right end of the line. The figure of the last point is added to it. */
   readonly label: string;
   readonly color: string;
   /** Points in the order of the axis. A series without points is not drawn. */
-  readonly points: readonly Point[];
+  readonly points: readonly ChartPoint[];
   /** `plain` is `thin` without points. */
   readonly style: 'strong' | 'thin' | 'plain' | 'faint' | 'dashed' | 'rings';
 }
@@ -41,13 +41,13 @@ const AT_FOOT = 0.07;
 /** Distance between the baselines of two labels, in px. */
 const LINE_HEIGHT = 15;
 
-export function lines(all: readonly Series[]): ChartSpec[] {
+export function curveLayers(all: readonly ChartCurve[]): ChartSpec[] {
   return all
     .filter((series) => series.points.length > 0)
-    .flatMap((series) => marksOf(series).map((mark) => ({ data: { values: series.points }, mark })));
+    .flatMap((series) => vegaMarks(series).map((mark) => ({ data: { values: series.points }, mark })));
 }
 
-function marksOf({ points, color, style }: Series): ChartSpec[] {
+function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
   // A ring stays visible around the point of a strong line.
   if (style === 'rings') return [{ type: 'point', opacity: 1, color, size: 150, strokeWidth: 1.5 }];
   const line = { type: 'line', color, ...STROKE[style] };
@@ -57,13 +57,13 @@ function marksOf({ points, color, style }: Series): ChartSpec[] {
 }
 
 /** Covers points, each of which has a `color`, with hollow ones. */
-export function hollowPoints(values: readonly Point[], shape: string): ChartSpec[] {
+export function hollowPoints(values: readonly ChartPoint[], shape: string): ChartSpec[] {
   const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
   return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
 }
 
 /** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */
-export function intervalBars(values: readonly (Point & { readonly high: number })[]): ChartSpec {
+export function intervalBars(values: readonly (ChartPoint & { readonly high: number })[]): ChartSpec {
   return {
     data: { values },
     mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
@@ -72,7 +72,7 @@ export function intervalBars(values: readonly (Point & { readonly high: number }
 }
 
 /** Draws 95 % intervals as thin lines with a cap at `ms` and at `high`. */
-export function errorBars(values: readonly (Point & { readonly high: number })[], color: string): ChartSpec[] {
+export function errorBars(values: readonly (ChartPoint & { readonly high: number })[], color: string): ChartSpec[] {
   const ends = values.flatMap(({ x, ms, high }) => [ms, high].map((end) => ({ x, ms: end })));
   return [
     { data: { values }, mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
@@ -80,26 +80,29 @@ export function errorBars(values: readonly (Point & { readonly high: number })[]
   ];
 }
 
-export function pointText(point: Point, format: (value: number) => string): string {
+export function pointText(point: ChartPoint, format: (value: number) => string): string {
   return `${point.isOpen ? BOUND_MARK : ''}${format(point.ms)}${point.mark ?? ''}`;
 }
 
-export interface Plot {
+export interface PlotArea {
   readonly top: number;
   /** Height of the plot, in px. */
   readonly height: number;
   /** Height of a strip at the lower end that other labels take, in px; by default none. */
   readonly foot?: number;
   /** Positions on the horizontal axis, from left to right. */
-  readonly places: readonly Point['x'][];
+  readonly places: readonly ChartPoint['x'][];
   /** Formats the value at the end of a line; by default as a number with three digits. */
-  readonly figureOf?: (value: number) => string;
+  readonly formatValue?: (value: number) => string;
   /** Stands between the name and the figure; by default a space. */
   readonly separator?: string;
 }
 
 /** Puts the name of each series beside its last point. A series that ends before the others gets no name. */
-export function endLabels(all: readonly Series[], { places, figureOf = figure, separator = ' ', ...plot }: Plot): ChartSpec[] {
+export function endLabels(
+  all: readonly ChartCurve[],
+  { places, formatValue: figureOf = numberText, separator = ' ', ...plot }: PlotArea,
+): ChartSpec[] {
   const ends = all.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, figureOf)}`.trim() }];
@@ -112,15 +115,15 @@ export function endLabels(all: readonly Series[], { places, figureOf = figure, s
 }
 
 /** Puts the name of each series beside its last point, wherever the series ends. */
-export function ownEndLabels(all: readonly Series[], plot: Plot): ChartSpec[] {
+export function labelsAtEachEnd(all: readonly ChartCurve[], plot: PlotArea): ChartSpec[] {
   const byEnd = Map.groupBy(all, ({ points }) => points.at(-1)?.x);
   return [...byEnd.values()].flatMap((own) => endLabels(own, { ...plot, separator: ': ' }));
 }
 
 /** Writes a name to the right of each point, far enough apart to be read. */
 export function namesBeside(
-  points: readonly (Point & Omit<Series, 'points'>)[],
-  { top, height, foot = 0 }: Pick<Plot, 'top' | 'height' | 'foot'>,
+  points: readonly (ChartPoint & Omit<ChartCurve, 'points'>)[],
+  { top, height, foot = 0 }: Pick<PlotArea, 'top' | 'height' | 'foot'>,
   dx = 12,
 ): ChartSpec[] {
   const lowest = foot === 0 ? 0 : ((foot + LINE_HEIGHT / 2) / height) * top;
@@ -147,17 +150,17 @@ const BEYOND = { top: 6, right: 12 };
  * Puts figures beside the points of a line, except the last one, which endLabels labels. A figure is left out if it has no room beside
  * the others.
  */
-export function pointLabels(points: readonly Point[], color: string, plot: Plot, { placeOf }: SweptAxis): ChartSpec {
+export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx: placeOf }: SweptAxis): ChartSpec {
   const { top, height, foot = 0 } = plot;
   const labelled = points.length > MAX_LABELLED ? [] : points.slice(0, -1);
   const right = placeOf(points.at(-1)?.x ?? 0) + BEYOND.right;
-  const taken: Box[] = [];
-  const hasRoom = (box: Box): boolean => box.left >= 0 && box.left + box.width <= right && !taken.some((other) => overlap(box, other));
+  const taken: LabelBox[] = [];
+  const hasRoom = (box: LabelBox): boolean => box.left >= 0 && box.left + box.width <= right && !taken.some((other) => overlap(box, other));
   const beside = labelled.flatMap((point, i) => {
-    const text = pointText(point, figure);
+    const text = pointText(point, numberText);
     const width = labelWidth(text);
     const [x, y] = [placeOf(point.x), height * (1 - point.ms / top)];
-    const boxes = offsetsFor(point, points[i + 1] as Point, top, width).map(({ dx, dy }): Box => {
+    const boxes = offsetsFor(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
       const upperEdge = Math.max(-BEYOND.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
       return { left: x + dx, top: upperEdge, width, height: LABEL_HEIGHT };
     });
@@ -173,7 +176,7 @@ export function pointLabels(points: readonly Point[], color: string, plot: Plot,
  * Returns the possible distances of a label from its point in px, the best first. The label stands above its point, on the side where the
  * line leaves room. Below, it would hide the model.
  */
-function offsetsFor(point: Point, next: Point, top: number, width: number): { dx: number; dy: number }[] {
+function offsetsFor(point: ChartPoint, next: ChartPoint, top: number, width: number): { dx: number; dy: number }[] {
   const right = { dx: 7, dy: -16 };
   const left = { dx: -width - 2, dy: -19 };
   const middle = { dx: -10, dy: -22 };

@@ -10,7 +10,7 @@ import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { Outage, Phase, Timeline } from '../../analysis/schemas/result-schema.ts';
 import type { LabelledLoad } from './labels.ts';
 
-export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Measurement, keyof Phase> {
+export interface LoadMeasurement extends Omit<Phase, 'down' | 'leader'>, Omit<Measurement, keyof Phase> {
   readonly load: LabelledLoad;
   /** The index of its phase; null for a whole load. */
   readonly phase: number | null;
@@ -25,20 +25,20 @@ export interface LoadLine extends Omit<Phase, 'down' | 'leader'>, Omit<Measureme
 const MAX_PHASES_OF_SWEEP = 9;
 
 /** Returns the lines in the order in which they happened. */
-export function loadLines(loads: readonly LabelledLoad[]): LoadLine[] {
+export function loadMeasurements(loads: readonly LabelledLoad[]): LoadMeasurement[] {
   return [...Map.groupBy(loads, ({ sweep }) => sweep.step).values()].flatMap((ofStep) => {
-    const phases = ofStep.flatMap(phaseLines);
+    const phases = ofStep.flatMap(phaseMeasurements);
     const isLongSweep = ofStep.length > 1 && phases.length > MAX_PHASES_OF_SWEEP;
-    return isLongSweep ? ofStep.flatMap(wholeLines) : phases;
+    return isLongSweep ? ofStep.flatMap(wholeLoadMeasurements) : phases;
   });
 }
 
-export function phaseLines(load: LabelledLoad): LoadLine[] {
+export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const { timeline } = load;
-  if (timeline === undefined) return wholeLines(load);
+  if (timeline === undefined) return wholeLoadMeasurements(load);
   return timeline.phases.map((phase, index) => ({
     ...phase,
-    ...ofLoad(
+    ...loadFields(
       load,
       timeline.outages.filter((outage) => outage.began_in === index),
     ),
@@ -50,11 +50,11 @@ export function phaseLines(load: LabelledLoad): LoadLine[] {
 }
 
 /** Returns one line, unless the load is split and its timeline is missing. */
-function wholeLines(load: LabelledLoad): LoadLine[] {
+function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
     ...toMeasurement(row),
-    ...ofLoad(load, load.timeline?.outages ?? []),
+    ...loadFields(load, load.timeline?.outages ?? []),
     // The rate of a load with phases describes none of them.
     wholeRow: load.timeline === undefined ? row : undefined,
     phase: null,
@@ -71,7 +71,7 @@ function wholeLines(load: LabelledLoad): LoadLine[] {
 }
 
 /** `outages` are those that began in the line. */
-function ofLoad(load: LabelledLoad, outages: readonly Outage[]) {
+function loadFields(load: LabelledLoad, outages: readonly Outage[]) {
   const gravest = outages.find((outage) => outage.ended_in === null) ?? outages.toSorted((a, b) => a.ms - b.ms).at(-1);
   return {
     load,
@@ -80,7 +80,7 @@ function ofLoad(load: LabelledLoad, outages: readonly Outage[]) {
     outages,
     outage: gravest && { ms: gravest.ms, is_over: gravest.ended_in !== null },
     isInLoadWithOutage: Boolean(load.timeline?.outages.length),
-  } satisfies Partial<LoadLine>;
+  } satisfies Partial<LoadMeasurement>;
 }
 
 export function timeoutsIn({ phases }: Timeline): number {
@@ -99,10 +99,10 @@ export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number):
   return row !== undefined && withoutFailureCaveat(row).verdict === 'ok';
 }
 
-export function beginsLoad({ phase }: LoadLine): boolean {
+export function beginsLoad({ phase }: LoadMeasurement): boolean {
   return phase === null || phase === 0;
 }
 
-export function endsLoad({ phase, load }: LoadLine): boolean {
+export function endsLoad({ phase, load }: LoadMeasurement): boolean {
   return phase === null || phase + 1 === load.timeline?.phases.length;
 }

@@ -14,28 +14,28 @@ import {
   readMetricValues,
 } from '../../analysis/metrics/reported-metrics.ts';
 
-export interface NotableFigure<Of extends Measurement> {
+export interface ComparedMetric<Of extends Measurement> {
   readonly name: ReportedMetricName;
   /** Of the lines that have one, in their order. */
-  readonly readings: readonly MetricValue<Of>[];
-  readonly isHarmful: boolean;
+  readonly values: readonly MetricValue<Of>[];
+  readonly hasBadValue: boolean;
   readonly isDiffering: boolean;
   /** Returns true if `high` exceeds `low` by more than noise. */
   readonly exceeds: (high: MetricValue, low: MetricValue) => boolean;
 }
 
 /** Returns the figures that show a harm or differ between these lines, and those whose equal values are a result. */
-export function notableFigures<Of extends Measurement>(lines: readonly Of[]): NotableFigure<Of>[] {
+export function notableMetrics<Of extends Measurement>(lines: readonly Of[]): ComparedMetric<Of>[] {
   return REPORTED_METRIC_NAMES.flatMap((name) => {
     const { isMirror, isAsked } = REPORTED_METRICS[name];
-    const figure = compareLines(name, lines);
-    const measured = figure.readings.map(({ measurement: line }) => line);
+    const figure = compareMeasurements(name, lines);
+    const measured = figure.values.map(({ measurement: line }) => line);
     if (measured.length === 0 || isMirror?.(measured)) return [];
-    return figure.isHarmful || figure.isDiffering || isAsked?.(lines) ? figure : [];
+    return figure.hasBadValue || figure.isDiffering || isAsked?.(lines) ? figure : [];
   });
 }
 
-export function compareLines<Of extends Measurement>(name: ReportedMetricName, lines: readonly Of[]): NotableFigure<Of> {
+export function compareMeasurements<Of extends Measurement>(name: ReportedMetricName, lines: readonly Of[]): ComparedMetric<Of> {
   const { isHarm = false, isBeyondNoise } = REPORTED_METRICS[name];
   const readings = readMetricValues(REPORTED_METRICS[name], lines);
   const z = zAmong(readings.length);
@@ -45,8 +45,8 @@ export function compareLines<Of extends Measurement>(name: ReportedMetricName, l
   };
   return {
     name,
-    readings,
-    isHarmful: isHarm && readings.some(({ value }) => value > 0),
+    values: readings,
+    hasBadValue: isHarm && readings.some(({ value }) => value > 0),
     isDiffering: readings.some((high) => readings.some((low) => exceeds(high, low))),
     exceeds,
   };

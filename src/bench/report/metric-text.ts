@@ -4,7 +4,7 @@ import { type Bound, withBound } from '../analysis/metrics/bound.ts';
 import { type Measurement, NO_REQUESTS, readCounts } from '../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import type { ReadResult } from '../analysis/schemas/result-schema.ts';
-import { durationText, figure, latencyText } from './format.ts';
+import { durationText, latencyText, numberText } from './format.ts';
 
 interface ShownValue {
   readonly value: number;
@@ -12,22 +12,22 @@ interface ShownValue {
 }
 
 /** `percent` would round a smaller share to 0, and so deny a harm. */
-const LEAST_SHARE = 0.001;
+const SMALLEST_SHOWN_FRACTION = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
 export function valueText({ unit, isLatency }: ReportedMetric, { value, bound }: ShownValue): string {
-  if (unit === 'share' && value > 0 && value < LEAST_SHARE) return bound === null ? '<0.1 %' : '>0 %';
+  if (unit === 'share' && value > 0 && value < SMALLEST_SHOWN_FRACTION) return bound === null ? '<0.1 %' : '>0 %';
   if (unit === 'share') return withBound(percent(value), bound);
   if (unit === 'ms') return withBound(isLatency ? latencyText(value) : durationText(value), bound);
-  return withBound(unit === 'count' ? `${value}` : `${figure(value)} ${unit}`, bound);
+  return withBound(unit === 'count' ? `${value}` : `${numberText(value)} ${unit}`, bound);
 }
 
 /** Returns null if the line did not measure the figure. */
-export function figureCell(entry: ReportedMetric, line: Measurement): string | null {
+export function metricCell(entry: ReportedMetric, line: Measurement): string | null {
   const reading = entry.read(line);
   return reading === null ? null : valueText(entry, reading);
 }
 
-export function staleShare(reads: ReadResult): string | null {
-  return figureCell(REPORTED_METRICS.stale, { ...NO_REQUESTS, ...readCounts(reads) });
+export function stalePercentageCell(reads: ReadResult): string | null {
+  return metricCell(REPORTED_METRICS.stale, { ...NO_REQUESTS, ...readCounts(reads) });
 }
