@@ -1,3 +1,5 @@
+/** Words the conditions of a measurement, such as the followers and the delays, for titles and for the small print of charts. */
+
 import { list } from '../../lib/text.ts';
 import {
   CONDITIONS,
@@ -26,29 +28,32 @@ export function captionParts(sweep: BenchResult): string[] {
   return [...describeWithAmount(sharedConditions(sweep.results), [sweep]), ...ofSomeRows];
 }
 
-/** Returns the same for one sweep, or for the same sweep on several stores, followed by what differs between these. */
+/** Returns the parts of the caption for one sweep, or for the same sweep on several stores. What differs between the stores comes last. */
 export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
   if (sweeps.length < 2) return sweeps.flatMap(captionParts);
   const rows = sweeps.flatMap(({ results }) => results);
   const stores = sweeps.map(({ name, results }) => ({ name, conditions: sharedConditions(results) }));
   const differences = groupByDifferingConditions(stores, () => ['store', 'quorum']);
-  const ofSomeStores = [...differences].map(([text, own]) => `${text} on ${list(own.map(({ name }) => name))}`);
-  // A database has its name in its version. The line of kvctl's own store has the name of kvctl.
+  const ofSomeStores = [...differences].map(([text, differingStores]) => `${text} on ${list(differingStores.map(({ name }) => name))}`);
+  // The version of a database begins with its name. For kvctl's store, the name of the sweep is put in front.
   const versions = stores.map(({ name, conditions: { store } }) =>
     store?.startsWith(name) ? store : `${name} (${store ?? 'unknown store'})`,
   );
   return [...describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1)), ...ofSomeStores, list([...new Set(versions)])];
 }
 
-/** Groups the rows by the words for the conditions in which they differ, except those that their labels show. */
-export function groupByDifferingConditions<Row extends Conditioned>(
-  rows: readonly Row[],
-  labelled: (row: Row) => readonly string[],
-): Map<string, Row[]> {
+/**
+ * Groups the rows by the conditions that distinguish them, under a text like `n4 down`.
+ * @param labelled returns the conditions that the label of a row shows already; the text leaves them out
+ */
+export function groupByDifferingConditions<Item extends Conditioned>(
+  rows: readonly Item[],
+  labelled: (row: Item) => readonly string[],
+): Map<string, Item[]> {
   const differing = differingConditions(rows);
   const groups = Map.groupBy(rows, (row) => {
-    const own = pickConditions(row.conditions, (name) => differing.includes(name) && !labelled(row).includes(name));
-    return describeConditions(own).join(', ');
+    const unlabelled = pickConditions(row.conditions, (name) => differing.includes(name) && !labelled(row).includes(name));
+    return describeConditions(unlabelled).join(', ');
   });
   groups.delete('');
   return groups;
@@ -82,7 +87,10 @@ export function conditionColumn<Row>(name: ConditionName, valueIn: (row: Row) =>
 /** The conditions that end a load. A table of results shows the writes that were sent instead. */
 export const AMOUNTS: readonly ConditionName[] = ['writes', 'writes_per_client', 'duration_s'];
 
-/** The amount is the first phrase. If there are several loads, it says that it holds for each. */
+/**
+ * Returns a phrase for each condition. The first one is the amount, like `100 writes`. With several loads, it becomes `100 writes per
+ * quorum`, `per row` or `per load`.
+ */
 function describeWithAmount(conditions: Conditions, [sweep, otherSweep]: readonly BenchResult[]): string[] {
   const phrases = describeConditions(conditions);
   if (sweep === undefined || !AMOUNTS.some((name) => conditions[name])) return phrases;

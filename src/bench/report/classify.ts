@@ -1,3 +1,5 @@
+/** Tells from a stored result which command made it, so that report.ts can choose the kind of report. */
+
 import type { ChaosResult, DatabaseResult, DurabilityResult, LabResult, RunResult } from '../analysis/schemas/result-schema.ts';
 
 export type ClassifiedRun =

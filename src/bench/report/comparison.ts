@@ -12,7 +12,10 @@ import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   { heading: 'row', value: ({ row }) => row },
-  { heading: 'metric', value: ({ figure, unit }) => `${findFractionMetric(figure)?.name ?? figure} ${unit === 'share' ? '%' : unit}` },
+  {
+    heading: 'metric',
+    value: ({ figure: metric, unit }) => `${findFractionMetric(metric)?.name ?? metric} ${unit === 'share' ? '%' : unit}`,
+  },
   { heading: 'a', isNumber: true, priority: 'high', value: (change) => sideText(change, change.a) },
   { heading: 'b', isNumber: true, priority: 'high', value: (change) => sideText(change, change.b) },
   {
@@ -27,7 +30,7 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
   },
 ];
 
-/** Returns one row per figure of each row. `differences` are sentences about what else differs between the runs. */
+/** Returns one row per metric of each row. `differences` are sentences about what else differs between the runs. */
 export function comparisonTable(changes: readonly Change[], differences: readonly string[]): Table {
   const paired = [...new Set(changes.filter((change) => change.is_paired).map(({ row }) => row))];
   const note = `Both runs used the same seed at ${list(paired)}, so each write is compared with the same write of the other run.`;
@@ -52,7 +55,8 @@ const MAX_LISTED = 3;
 
 /** Returns the conclusion: which run is slower or loses more, and where they cannot be distinguished. */
 export function comparisonSentence(changes: readonly Change[]): string {
-  const means = changes.filter(({ figure }) => figure === 'mean');
+  const means = changes.filter(({ figure: metric }) => metric === 'mean');
+  // `inconclusive` has both the changes within the noise and those that could not be judged.
   const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
   const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
   const by = (some: readonly Change[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
@@ -74,19 +78,19 @@ export function comparisonSentence(changes: readonly Change[]): string {
   return [...sentences, ...worsePercentiles(changes, means)].map((text) => `${capitalised(text)}.`).join(' ');
 }
 
-function changedFractionClauses({ figure, row, verdict, change }: Change): string[] {
-  const share = findFractionMetric(figure);
-  if (share === undefined || change === null || verdict === 'same' || verdict === 'inconclusive') return [];
+function changedFractionClauses({ figure: metric, row, verdict, change }: Change): string[] {
+  const fraction = findFractionMetric(metric);
+  if (fraction === undefined || change === null || verdict === 'same' || verdict === 'inconclusive') return [];
   const direction = change > 0 ? 'more' : 'fewer';
-  return [`run b has ${direction} ${share.noun} at ${row}`];
+  return [`run b has ${direction} ${fraction.noun} at ${row}`];
 }
 
 /** Names the percentiles that got worse in rows whose mean did not. */
 function worsePercentiles(changes: readonly Change[], means: readonly Change[]): string[] {
   const rows = means.filter(({ verdict }) => verdict !== 'worse').map(({ row }) => row);
   const worse = changes.filter(({ row, unit, verdict }) => unit === 'ms' && verdict === 'worse' && rows.includes(row));
-  const parts = [...Map.groupBy(worse, ({ figure }) => figure)].map(
-    ([figure, some]) => `${figure} is higher by ${msRange(some.map(({ change }) => change ?? 0))} at ${rowsText(some, means)}`,
+  const parts = [...Map.groupBy(worse, ({ figure: metric }) => metric)].map(
+    ([metric, some]) => `${metric} is higher by ${msRange(some.map(({ change }) => change ?? 0))} at ${rowsText(some, means)}`,
   );
   return parts.length === 0 ? [] : [`in run b, ${list(parts)}`];
 }
@@ -107,23 +111,23 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string
   return run === 'both' ? 'both runs are unreliable' : `run ${run} is unreliable`;
 }
 
-/** Returns a sentence for each figure, about the row in which it differs most. */
+/** Returns a sentence for each metric, about the row in which it differs most. */
 export function observationSentences(differences: readonly ObservedDifference[]): string[] {
   const sizeOf = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
-  return OBSERVED_FIGURES.flatMap((figure) => {
-    const noun = figure.unit === 'share' ? figure.noun : figure.subject;
-    const [largest, ...others] = differences.filter((each) => each.figure === figure.observedAs).sort((x, y) => sizeOf(y) - sizeOf(x));
+  return OBSERVED_FIGURES.flatMap((metric) => {
+    const noun = metric.unit === 'share' ? metric.noun : metric.subject;
+    const [largest, ...others] = differences.filter((each) => each.figure === metric.observedAs).sort((x, y) => sizeOf(y) - sizeOf(x));
     if (largest === undefined) return [];
     const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
     const place = largest.row === WHOLE_RUN ? 'of all steps' : `at ${largest.row}`;
-    return `${capitalised(noun)} ${place}: ${observedText(largest.a, figure)} in a, ${observedText(largest.b, figure)} in b${further}.`;
+    return `${capitalised(noun)} ${place}: ${observedText(largest.a, metric)} in a, ${observedText(largest.b, metric)} in b${further}.`;
   });
 }
 
-function observedText(observed: Observed | null, figure: ReportedMetric): string {
+function observedText(observed: Observed | null, metric: ReportedMetric): string {
   return observed === null
     ? 'not measured'
-    : valueText(figure, { value: observed.value, bound: observed.bound && { side: observed.bound } });
+    : valueText(metric, { value: observed.value, bound: observed.bound && { side: observed.bound } });
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [
@@ -158,8 +162,8 @@ function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {
   return others + unread === 0;
 }
 
-function findFractionMetric(figure: string): (typeof SHARE_FIGURES)[number] | undefined {
-  return SHARE_FIGURES.find((each) => each.figure === figure);
+function findFractionMetric(metric: string): (typeof SHARE_FIGURES)[number] | undefined {
+  return SHARE_FIGURES.find((each) => each.figure === metric);
 }
 
 function rowsText(some: readonly Pick<Change, 'row'>[], all: readonly Pick<Change, 'row'>[]): string {

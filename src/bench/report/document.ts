@@ -48,7 +48,7 @@ export interface TonedLine {
 
 export interface ReportPart {
   readonly title: string;
-  /** Paragraphs with the figures of this run. A terminal shows them with --wide. */
+  /** Paragraphs with the values of this run. A terminal shows them with --wide. */
   readonly explanation: readonly string[];
   readonly blocks: readonly Block[];
 }
@@ -93,12 +93,13 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
 /** Returns all charts, the main one first. */
 export function chartsOf(document: ReportDocument): readonly Chart[] {
   // Only the charts above the sections need their variant for wide screens.
-  const shown = [
-    ...chartsIn(mainBlocks(document)),
-    ...document.sections.flatMap(({ blocks }) => chartsIn(blocks)).map(({ large: _, ...chart }) => chart),
-  ];
-  const byName = Map.groupBy(document.fileCharts ?? [], ({ name }) => name);
-  const others = [...byName].flatMap(([name, alike]) => (shown.some((chart) => chart.name === name) ? [] : alike.slice(0, 1)));
+  const inSections = document.sections.flatMap(({ blocks }) => chartsIn(blocks));
+  const shown = [...chartsIn(mainBlocks(document)), ...inSections.map(({ large: _, ...chart }) => chart)];
+  const others: Chart[] = [];
+  for (const chart of document.fileCharts ?? []) {
+    const isListed = [...shown, ...others].some(({ name }) => name === chart.name);
+    if (!isListed) others.push(chart);
+  }
   return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
 }
 
@@ -130,5 +131,7 @@ export function titledBlocks(...tables: readonly (TitledTable | null)[]): Block[
 
 export function chartBlocks(charts: readonly (Chart | null)[], draw?: ChartBlock['draw']): Block[] {
   const [first, ...others] = charts.filter((chart) => chart !== null);
-  return first === undefined ? [] : [{ kind: 'charts', charts: [first, ...others], ...(draw && { draw }) }];
+  if (first === undefined) return [];
+  const block: ChartBlock = { kind: 'charts', charts: [first, ...others] };
+  return [draw === undefined ? block : { ...block, draw }];
 }

@@ -1,8 +1,6 @@
 /**
  * The results of a durability run, in which leaders are killed after they acknowledged a write: as a table, as a sentence, and as a chart
  * of lost writes against latency. In the results, `alone` stands for the unsafe promotion, and `safe` for the safe one.
- *
- * The y value of a point is named `ms` in all charts. In this chart it is a share from 0 to 1.
  */
 
 import { count } from '../../lib/text.ts';
@@ -11,7 +9,7 @@ import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schemas/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
-import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside } from './charts/curves.ts';
+import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside, pointData } from './charts/curves.ts';
 import { drawLines } from './charts/terminal-chart.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
@@ -34,11 +32,12 @@ export function durabilityTable({ results }: DurabilityResult): Table {
   const isOutside = results.some(({ alone }) => alone.is_expected === false);
   const refusedRows = results.filter(({ safe }) => safe.refused > 0);
   const refusal = 'refused: the promotion did not take place, as it could have lost an acknowledged write';
-  const notes = [
-    ...(isOutside ? [`${OUTSIDE_MARK} outside the 95 % interval, as one row in twenty is by chance`] : []),
-    ...(refusedRows.length > 0 ? [hadLeaderEveryWrite(refusedRows) ? `${refusal}; restarting the leader gave it back` : refusal] : []),
-    ...results.flatMap(({ quorum, verdict, reasons }) => reasons.map((reason) => `${verdict} at quorum ${quorum}: ${reason}`)),
-  ];
+  const notes: string[] = [];
+  if (isOutside) notes.push(`${OUTSIDE_MARK} outside the 95 % interval, as one row in twenty is by chance`);
+  if (refusedRows.length > 0) notes.push(hadLeaderEveryWrite(refusedRows) ? `${refusal}; restarting the leader gave it back` : refusal);
+  for (const { quorum, verdict, reasons } of results) {
+    for (const reason of reasons) notes.push(`${verdict} at quorum ${quorum}: ${reason}`);
+  }
   return tableOf(COLUMNS, results, notes);
 }
 
@@ -74,7 +73,7 @@ export function measuredRows({ results }: DurabilityResult): readonly Acknowledg
 
 export type AcknowledgedRow = DurabilityRow & { readonly avg_latency_ms: number };
 
-/** Returns lost writes, trials and the 95 % interval of the share in percent, like `16/20 = 80 % (58 to 92)`; `-` without trials. */
+/** Returns lost writes, trials and the 95 % interval of the fraction in percent, like `16/20 = 80 % (58 to 92)`; `-` without trials. */
 export function lossText({ lost, trials, share, ci95 }: LossRow): string {
   if (share === null) return '-';
   const interval = ci95 === null ? '' : ` (${Math.round(ci95[0] * 100)} to ${Math.round(ci95[1] * 100)})`;
@@ -149,7 +148,7 @@ function latencyCostSentence(first: AcknowledgedRow, last: AcknowledgedRow): str
 export const DURABILITY_CHART = 'loss-vs-latency';
 /** A label above a point that is higher than this would touch the title of the y axis. */
 const NEAR_TOP_FRACTION = 0.95;
-/** A label below a point that is lower than this would touch the figures of the x axis. */
+/** A label below a point that is lower than this would touch the labels of the x axis. */
 const NEAR_BOTTOM_FRACTION = 0.07;
 /** With more quorums than this, their labels would overlap. */
 const MAX_LABELLED_QUORUMS = 12;
@@ -183,29 +182,29 @@ function lossPanel(result: DurabilityResult, rows: readonly AcknowledgedRow[]): 
 
 function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec {
   const right = roundUp(Math.max(...rows.flatMap(({ avg_latency_ms, model_ms }) => [avg_latency_ms, model_ms])) * 1.05);
-  const intervals = rows.flatMap(({ avg_latency_ms: x, alone: { ci95 } }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
+  const intervals = rows.flatMap(({ avg_latency_ms: x, alone: { ci95 } }) => (ci95 === null ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
   const promoted = rows.filter(({ safe }) => safe.trials > 0);
   const alone: ChartCurve = {
     label: 'unsafe promotion',
     color: COLORS.measured,
     style: 'strong',
-    points: rows.flatMap(({ avg_latency_ms: x, alone: { share } }) => (share === null ? [] : [{ x, ms: share }])),
+    points: rows.flatMap(({ avg_latency_ms: x, alone: { share } }) => (share === null ? [] : [{ x, y: share }])),
   };
   const expected: ChartCurve = {
     label: 'expected',
     color: COLORS.model,
     style: 'dashed',
-    points: rows.map((row) => ({ x: row.model_ms, ms: row.alone.expected })),
+    points: rows.map((row) => ({ x: row.model_ms, y: row.alone.expected })),
   };
   const safe: ChartCurve = {
     label: 'safe promotion',
     color: COLORS.kept,
     style: 'thin',
-    points: promoted.map((row) => ({ x: row.avg_latency_ms, ms: row.safe.lost / row.safe.trials })),
+    points: promoted.map((row) => ({ x: row.avg_latency_ms, y: row.safe.lost / row.safe.trials })),
   };
   const ends = [alone, safe, expected].flatMap(({ points, ...line }) => {
     const end = points.at(-1);
-    return end === undefined ? [] : [{ ...line, ms: end.ms, x: right }];
+    return end === undefined ? [] : [{ ...line, y: end.y, x: right }];
   });
   return {
     encoding: {
@@ -227,14 +226,14 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
 }
 
 function pointMarks({ points, color }: ChartCurve, mark: ChartSpec): ChartSpec {
-  return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
+  return { data: pointData(points), mark: { type: 'point', opacity: 1, color, ...mark } };
 }
 
-/** Labels each point with its quorum, on the side of the line where the expected share is not. */
+/** Labels each point with its quorum, on the side of the line where the expected fraction is not. */
 function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
   const named = rows.length > MAX_LABELLED_QUORUMS ? [] : rows;
   const values = named.flatMap(({ quorum, avg_latency_ms: x, alone: { share, expected } }, i) =>
-    share === null ? [] : [{ x, ms: share, text: `k = ${quorum}`, ...labelOffset(share, expected, named[i + 1]?.alone.share ?? 0) }],
+    share === null ? [] : [{ x, y: share, text: `k = ${quorum}`, ...labelOffset(share, expected, named[i + 1]?.alone.share ?? 0) }],
   );
   return labelsBeside(values, COLORS.measured, 'middle');
 }

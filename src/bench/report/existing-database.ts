@@ -80,12 +80,17 @@ export function explainDatabase({ compared, limits }: DatabaseResult): readonly 
   ];
 }
 
-/** Returns the quorums whose latencies are computed from the times of the replicas. A semi-synchronous server has none. */
+/**
+ * Returns the quorums whose latencies are computed from the times of the replicas. kvctl changes no setting of an existing database, so
+ * its writes ran at only one quorum. A semi-synchronous server reports no such times, and has no estimates.
+ */
 export function estimatedQuorums({ database, sweeps: [sweep] }: Pick<RunResult, 'database' | 'sweeps'>): readonly number[] {
   if (database === undefined || sweep === undefined) return [];
   const { namesReplicas, withoutQuorum } = traitsOf(sweep.cluster.store);
-  const rows = namesReplicas ? sweep.results.filter((row) => row.avg_latency_ms !== null).map(({ quorum }) => quorum) : [];
-  return rows.filter((quorum) => quorum !== (withoutQuorum === 'waits for a time' ? (database.waits_for ?? 0) : 0));
+  if (!namesReplicas) return [];
+  const measuredQuorum = withoutQuorum === 'waits for a time' ? (database.waits_for ?? 0) : 0;
+  const withLatency = sweep.results.filter((row) => row.avg_latency_ms !== null);
+  return withLatency.map(({ quorum }) => quorum).filter((quorum) => quorum !== measuredQuorum);
 }
 
 /**
@@ -110,8 +115,8 @@ export function databaseHeadline(
   const setting = topology?.present;
   if (setting === undefined) return headlineFrom([...risks, ...conclusion, ...described]);
   // A receiver can be connected and still acknowledge nothing, which only a commit shows.
-  const own = levels.find(({ level }) => level === measuredLevelOf(setting));
-  if (own?.successes === 0 && own.requests > 0 && !advice?.present?.commits_hang)
+  const presentLevel = levels.find(({ level }) => level === measuredLevelOf(setting));
+  if (presentLevel?.successes === 0 && presentLevel.requests > 0 && !advice?.present?.commits_hang)
     return headlineFrom([
       ...risks,
       'Commits hang now: none with the present settings returned during the run.',
@@ -120,7 +125,8 @@ export function databaseHeadline(
   const took = advice?.present ? null : existingLatency(database, sweep)(setting).ms;
   const isBusy = sweep.results.some(({ caveats }) => caveats.some(({ code }) => code === 'machine_busy'));
   const busy = isBusy ? ['This machine was busy, so these times may be too high.'] : [];
-  return headlineFrom([...risks, ...(took === null ? [] : [`Now a write of this user takes ${ms(took)}.`]), ...described, ...busy]);
+  const latency = took === null ? [] : [`Now a write of this user takes ${ms(took)}.`];
+  return headlineFrom([...risks, ...latency, ...described, ...busy]);
 }
 
 export function databaseTitle({ version, replicas }: DatabaseResult): string {

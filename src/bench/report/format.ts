@@ -1,4 +1,4 @@
-/** Texts for figures, lists and counts that tables, charts and sentences share. */
+/** Texts for numbers, lists and counts that tables, charts and sentences share. */
 
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
@@ -71,13 +71,13 @@ export function signed(difference: number): string {
 /** Returns `quorum 3` or `quorums 1 to 3 and 5`. Three or more successive quorums become a range. */
 export function quorums(values: readonly number[]): string {
   const sorted = [...new Set(values)].sort((a, b) => a - b);
-  const runs: number[][] = [];
+  const ranges: number[][] = [];
   for (const value of sorted) {
-    const run = runs.at(-1);
-    if (run !== undefined && run.at(-1) === value - 1) run.push(value);
-    else runs.push([value]);
+    const range = ranges.at(-1);
+    if (range !== undefined && range.at(-1) === value - 1) range.push(value);
+    else ranges.push([value]);
   }
-  const texts = runs.flatMap((run) => (run.length < 3 ? run.map(String) : [`${run[0]} to ${run.at(-1)}`]));
+  const texts = ranges.flatMap((range) => (range.length < 3 ? range.map(String) : [`${range[0]} to ${range.at(-1)}`]));
   return `${sorted.length === 1 ? 'quorum' : 'quorums'} ${list(texts)}`;
 }
 
@@ -86,7 +86,7 @@ export function whole(value: number): string {
   return value.toLocaleString('en-US');
 }
 
-/** Returns a range like `1.70 to 1.94 ms`, or one figure if both ends look the same. */
+/** Returns a range like `1.70 to 1.94 ms`, or one value if both ends look the same. */
 export function msRange(values: readonly number[]): string {
   return rangeText(ms(Math.min(...values)), ms(Math.max(...values)));
 }

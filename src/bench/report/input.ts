@@ -23,7 +23,7 @@ export interface ReportInput {
   readonly command: string;
 }
 
-/** The same with the loads of the run. Each kind of report gets this. */
+/** The input of a report, with the rows of the result grouped into loads. Each kind of report gets this. */
 export type RunInput = ReportInput & { readonly result: Run };
 
 export interface RawRequest

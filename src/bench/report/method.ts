@@ -1,4 +1,4 @@
-/** Explains how the figures of a report were measured and computed. Every report has this list below its results. */
+/** Explains how the values of a report were measured and computed. Every report has this list below its results. */
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { BenchResult, RunResult } from '../analysis/schemas/result-schema.ts';
@@ -9,15 +9,15 @@ import type { Terms } from './document.ts';
 export function clusterMethod(result: RunResult): Terms {
   const { sweeps, expectations } = result;
   const rows = sweeps.flatMap(({ results }) => results);
-  return {
-    ...(sweeps.length === 0 ? {} : MEASURED),
-    ...(rows.some(({ lag }) => lag?.length) && LAG),
-    ...(rows.some(({ reads }) => reads?.stale !== undefined) && STALE_IN_LOAD),
-    ...warmUpTerms(result),
-    ...(sweeps.some(({ cluster }) => cluster.fsync === false) && WITHOUT_FSYNC),
-    ...engineTerms(sweeps),
-    ...(expectations.length === 0 ? {} : EXPECTATION),
-  };
+  const terms: Record<string, string> = {};
+  if (sweeps.length > 0) Object.assign(terms, MEASURED);
+  if (rows.some(({ lag }) => lag?.length)) Object.assign(terms, LAG);
+  if (rows.some(({ reads }) => reads?.stale !== undefined)) Object.assign(terms, STALE_IN_LOAD);
+  Object.assign(terms, warmUpTerms(result));
+  if (sweeps.some(({ cluster }) => cluster.fsync === false)) Object.assign(terms, WITHOUT_FSYNC);
+  Object.assign(terms, engineTerms(sweeps));
+  if (expectations.length > 0) Object.assign(terms, EXPECTATION);
+  return terms;
 }
 
 export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult): Terms {

@@ -1,4 +1,4 @@
-/** The value of a figure as tables and sentences show it. */
+/** Formats the value of a metric for tables and sentences. A bound is a value that the run could prove only in part, like `≥4.1 s`. */
 import { percent } from '../../lib/units.ts';
 import { type Bound, withBound } from '../analysis/metrics/bound.ts';
 import { type Measurement, NO_REQUESTS, readCounts } from '../analysis/metrics/measurement.ts';
@@ -11,7 +11,7 @@ interface ShownValue {
   readonly bound: Pick<Bound, 'side'> | null;
 }
 
-/** `percent` would round a smaller share to 0, and so deny a harm. */
+/** `percent` would round a smaller fraction to 0, and so hide that 1 of 10,000 reads was stale. */
 const SMALLEST_SHOWN_FRACTION = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
@@ -22,10 +22,10 @@ export function valueText({ unit, isLatency }: ReportedMetric, { value, bound }:
   return withBound(unit === 'count' ? `${value}` : `${numberText(value)} ${unit}`, bound);
 }
 
-/** Returns null if the line did not measure the figure. */
-export function metricCell(entry: ReportedMetric, line: Measurement): string | null {
-  const reading = entry.read(line);
-  return reading === null ? null : valueText(entry, reading);
+/** Returns null if the measurement has no value of the metric. */
+export function metricCell(metric: ReportedMetric, measurement: Measurement): string | null {
+  const measured = metric.read(measurement);
+  return measured === null ? null : valueText(metric, measured);
 }
 
 export function stalePercentageCell(reads: ReadResult): string | null {

@@ -1,4 +1,7 @@
-/** Shows the race between the messages of one key, which analysis/followers/reordering.ts has counted: as sentences, a table and a chart. */
+/**
+ * Shows how often a replication message overtook an older one for the same key, and how many values would be wrong if followers did not
+ * compare versions. analysis/followers/reordering.ts has counted both.
+ */
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { sweepCaption } from './captions.ts';
 import { barChart } from './charts/bars.ts';
@@ -15,7 +18,7 @@ const CHART_HEIGHT = 200;
 
 /** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
 export function totalReordering(rows: readonly Row[]): Reordering | null {
-  const sum = (member: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[member] ?? 0), 0);
+  const sum = (field: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[field] ?? 0), 0);
   const race = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
   return race.out_of_order === 0 ? null : race;
 }
@@ -38,10 +41,10 @@ export function explainRace({ messages, out_of_order: late }: Reordering): strin
 }
 
 export function raceTable(sweep: BenchResult): Table {
-  const column = (heading: string, member: keyof Reordering): ColumnDefinition<RacedRow> => ({
+  const column = (heading: string, field: keyof Reordering): ColumnDefinition<RacedRow> => ({
     heading,
     isNumber: true,
-    value: ({ reordering }) => whole(reordering[member]),
+    value: ({ reordering }) => whole(reordering[field]),
   });
   const columns = [
     { ...sweptHeading(sweep), value: ({ value }: RacedRow) => value },
@@ -58,12 +61,12 @@ export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
   const facts = analyseSweep(sweep);
   const [rows, race] = [facts.rows.filter(isRaced), totalReordering(sweep.results)];
   if (race === null || rows.length < 2) return null;
-  const shareText = ({ reordering: { wrong_values: wrong, values } }: RacedRow): string => `${wrong} of ${values}`;
-  const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: shareText(row), color: COLORS.model }));
+  const wrongValuesText = ({ reordering: { wrong_values: wrong, values } }: RacedRow): string => `${wrong} of ${values}`;
+  const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: wrongValuesText(row), color: COLORS.model }));
   const panel = {
     title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
     subtitle: [sweepCaption(sweep)],
-    alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${shareText(row)}`).join('; ')}.`,
+    alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${wrongValuesText(row)}`).join('; ')}.`,
     draw: (width: number, height: number) =>
       barChart(facts, { width, height }, bars, 'values on followers that a late message would overwrite'),
   };

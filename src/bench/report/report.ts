@@ -24,7 +24,9 @@ export function documentOf(input: ReportInput): ReportDocument {
   const { headline, body } = reportForKind(result);
   const content = body({ ...input, result });
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
-  const byFollower = hasManyFollowers(result) ? titledBlocks(parityTable(result, true)).map((block) => ({ ...block, isWhole: true })) : [];
+  // With many followers, the main parity table only sums them up. A section then has a column for each.
+  const tableByFollower = hasManyFollowers(result) ? parityTable(result, true) : null;
+  const byFollower = titledBlocks(tableByFollower).map((block) => ({ ...block, isWhole: true }));
   const details: readonly ReportSection[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
   return {
     ...others,
@@ -56,6 +58,7 @@ export function withHeadline(result: RunResult): RunResult {
   return { ...result, sweeps, answer: { sentence, reason } };
 }
 
+/** Groups the rows into loads. In a scenario, writes that failed after an event do not make the mean of the whole load unreliable. */
 function prepareRun(result: RunResult): Run {
   return withLoads(classify(result).kind === 'scenario' ? withoutFailureCaveats(result) : result);
 }

@@ -1,5 +1,5 @@
 /**
- * What the figures of a sweep show. Charts, headings and sentences all take their conclusions from here, so that the title of a chart never
+ * What the latencies of a sweep show. Charts, headings and sentences all take their conclusions from here, so that the title of a chart never
  * contradicts the text beside it.
  *
  * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
@@ -57,11 +57,11 @@ export interface SweepFacts {
   readonly expectsRise: boolean;
 }
 
-/** A smaller share of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
+/** A smaller fraction of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
 const MIN_FRACTION_OF_EXPECTED = 0.1;
-/** Predicted means that differ by less than this share count as equal, as with constant delays. */
+/** Predicted means that differ by less than this fraction count as equal, as with constant delays. */
 const SAME_MODEL = 0.01;
-/** A smaller share of a mean is no exception to a trend. */
+/** A smaller fraction of a mean is no exception to a trend. */
 const MIN_EXCEPTION = 0.02;
 
 export function analyseSweep(result: BenchResult): SweepFacts {
@@ -72,6 +72,7 @@ export function analyseSweep(result: BenchResult): SweepFacts {
   const compared = trusted.length >= 2 ? trusted : measured;
   const change = changeAcross(measured);
   const trend = quorumTrend(change);
+  const dependsOnUnreliableRow = quorumTrend(changeAcross(compared)) !== trend;
   return {
     ...change,
     result,
@@ -80,7 +81,7 @@ export function analyseSweep(result: BenchResult): SweepFacts {
     rows,
     measured,
     compared,
-    isUnreliable: quorumTrend(changeAcross(compared)) !== trend || compared.some((row) => row.verdict !== 'ok'),
+    isUnreliable: dependsOnUnreliableRow || compared.some((row) => row.verdict !== 'ok'),
     name: (named) => nameRows(parameter, named),
     trend,
     exception: exceptionTo(trend, compared),
@@ -98,12 +99,18 @@ function changeAcross(compared: readonly MeasuredRow[]): LatencyChange {
   return { compared, ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
 }
 
-function quorumTrend({ compared, changeMs: change, noiseMs: noise, expectedChangeMs: expected, expectsRise }: LatencyChange): Trend {
-  if (compared.length < 2) return compared.length === 0 ? 'none' : 'single';
-  if (change < -noise) return 'falling';
-  if (change > noise) return expectsRise && expected !== null && change < MIN_FRACTION_OF_EXPECTED * expected ? 'flat' : 'rising';
-  if (expected === null || noise === Number.POSITIVE_INFINITY) return 'undecided';
-  return !expectsRise || expected > change + noise ? 'flat' : 'undecided';
+function quorumTrend({ compared, changeMs, noiseMs, expectedChangeMs, expectsRise }: LatencyChange): Trend {
+  if (compared.length === 0) return 'none';
+  if (compared.length === 1) return 'single';
+  if (changeMs < -noiseMs) return 'falling';
+  if (changeMs > noiseMs) {
+    const isFarBelowExpected = expectsRise && expectedChangeMs !== null && changeMs < MIN_FRACTION_OF_EXPECTED * expectedChangeMs;
+    return isFarBelowExpected ? 'flat' : 'rising';
+  }
+  // The change is within the noise. A change of 1 ± 5 ms rules out a predicted rise of 100 ms, but not one of 4 ms.
+  if (expectedChangeMs === null || noiseMs === Number.POSITIVE_INFINITY) return 'undecided';
+  const isRiseRuledOut = expectedChangeMs > changeMs + noiseMs;
+  return !expectsRise || isRiseRuledOut ? 'flat' : 'undecided';
 }
 
 function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['exception'] {
@@ -116,10 +123,8 @@ function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['ex
     if (trend === 'falling') return changeOf(pair) > 0;
     return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseBetween(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);
   });
-  return against.reduce<SweepFacts['exception']>(
-    (most, pair) => (most === null || Math.abs(changeOf(pair)) > Math.abs(changeOf(most)) ? pair : most),
-    null,
-  );
+  const [largest = null] = against.toSorted((a, b) => Math.abs(changeOf(b)) - Math.abs(changeOf(a)));
+  return largest;
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */

@@ -48,8 +48,8 @@ const TIME_WITH_UNIT = /\d *m?s/;
 
 /** Returns the rows in the order in which they ran, which is that of the tables. */
 export function rowsInRunOrder({ results, sweep }: BenchResult): readonly SweptRow[] {
-  const values = unique(results.map(({ value }) => value));
-  const places = unique(results.map(({ value }) => withoutUnit(sweep.parameter, value)));
+  const values = numberRepetitions(results.map(({ value }) => value));
+  const places = numberRepetitions(results.map(({ value }) => withoutUnit(sweep.parameter, value)));
   const isNumeric = places.every((place) => NUMBER.test(place));
   return results.map((row, i): SweptRow => {
     const place = places[i] as string;
@@ -106,11 +106,11 @@ function withoutUnit(parameter: Parameter, value: string): string {
   return delays.ok ? formatDelays(delays.value) : value;
 }
 
-function unique(values: readonly string[]): string[] {
-  const seen = new Map<string, number>();
+function numberRepetitions(values: readonly string[]): string[] {
+  const occurrences = new Map<string, number>();
   return values.map((value) => {
-    const times = (seen.get(value) ?? 0) + 1;
-    seen.set(value, times);
+    const times = (occurrences.get(value) ?? 0) + 1;
+    occurrences.set(value, times);
     return times === 1 ? value : `${value} (${times})`;
   });
 }

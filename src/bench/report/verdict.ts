@@ -1,4 +1,7 @@
-/** Words the stored verdict and findings of a run. Nothing is decided here. */
+/**
+ * Words the stored verdict of a run and its findings, which are the observations that decide the exit code, such as failed writes or a
+ * missed threshold. Nothing is decided here.
+ */
 import { count, list } from '../../lib/text.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
@@ -48,7 +51,10 @@ function loadsWithThreshold(result: RunResult): Load[] {
   return run.loads.filter(({ name }) => onLost.some(({ step }) => step === name));
 }
 
-/** A file expects a loss with `lost_total`, with `lost` for the load that has counted it, or with a `get` that expects it. */
+/**
+ * Returns the number of lost writes that the scenario file does not expect. A file expects a loss with `lost_total`, with `lost` for the
+ * load that has counted it, or with a `get` that expects it.
+ */
 function unexpectedLosses(result: RunResult): number {
   const isOfLostWrite = (name: string): boolean =>
     result.steps.some(({ step, contradiction }) => step === name && (contradiction === 'lost' || contradiction === 'lost_delete'));
@@ -57,20 +63,23 @@ function unexpectedLosses(result: RunResult): number {
   return Math.max(0, (result.lost_writes?.lost ?? 0) - covered);
 }
 
-/** Returns null unless a threshold on `lost` is met, although other writes were lost than it has counted. */
+/**
+ * The threshold `lost` counts only the writes that a load lost while it ran. So `lost==0` can be met although a later step lost 20 of them.
+ * Returns a warning in that case, and otherwise null.
+ */
 function omittedByLost(result: RunResult): string | null {
   const lost = unexpectedLosses(result);
   if (lost === 0 || loadsWithThreshold(result).length === 0) return null;
   return `\`lost\` leaves out ${count(lost, 'lost write')}; to check all steps, add\n  expect: { all: [lost_total==0] }`;
 }
 
-/** The headline has the count of a loss. */
+/** Returns what the verdict `ok` adds about lost writes. Their number is in the headline. */
 function lossClause(result: RunResult): string {
   const omission = omittedByLost(result);
   if (omission !== null) return `, but ${omission}`;
   if (unexpectedLosses(result) > 0) return '; lost writes do not fail this run';
-  const { lost_writes: account } = result;
-  return account?.is_exact && account.lost === 0 && !account.is_undisturbed ? '; no acknowledged write was lost' : '';
+  const { lost_writes: total } = result;
+  return total?.is_exact && total.lost === 0 && !total.is_undisturbed ? '; no acknowledged write was lost' : '';
 }
 
 /** Says whether the expectations are met, before the reason why the run is inconclusive. */
@@ -152,7 +161,7 @@ export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]):
 
 /** Returns what the exit code does not cover. Equal lines of several rows are merged. */
 export function uncheckedLines({ findings = [], expectations }: RunResult): string[] {
-  // The finding of such a threshold names its own reason, and nothing was assumed about the speed of the machine.
+  // If kvctl was suspended during a row, its missed threshold has that reason, and nothing was assumed about the speed of the machine.
   const wasSuspended = ({ kind, row }: Finding): boolean =>
     kind === 'slow_machine' && expectations.some((each) => each.step === row && each.was_suspended);
   const others = findings.filter((finding) => !wasSuspended(finding));

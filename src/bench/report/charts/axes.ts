@@ -2,18 +2,18 @@
 import type { SweptRow } from '../sweep.ts';
 import { onAxis, SIZE, UPRIGHT_TITLE } from './chart.ts';
 
-/** If the highest bar takes more than this share of the axis, the figure on it would touch the text above the plot. */
+/** If the highest bar takes more than this fraction of the axis, its label would touch the text above the plot. */
 const MAX_BAR_FRACTION = 0.9;
 
 /**
- * Returns the width of the bars: `share` of their band, but with fewer than five bars no wider than five bars would be on a plot of the
+ * Returns the width of the bars: `bandFraction` of their band, but with fewer than five bars no wider than five bars would be on a plot of the
  * usual width.
  */
-export function barWidth(rows: readonly SweptRow[], share: number, width: number): Readonly<Record<string, unknown>> {
-  return { width: { band: share * Math.min(1, (rows.length / 5) * (SIZE.width / width)) } };
+export function barWidth(rows: readonly SweptRow[], bandFraction: number, width: number): Readonly<Record<string, unknown>> {
+  return { width: { band: bandFraction * Math.min(1, (rows.length / 5) * (SIZE.width / width)) } };
 }
 
-/** Returns the same axis as fromZero, with room for a figure above the highest bar. */
+/** Returns the same axis as fromZero, with room for a label above the highest bar. */
 export function fromZeroWithLabelRoom(values: readonly number[], title: string, field: string): ZeroBased {
   const highest = Math.max(0, ...values);
   const hasRoom = highest <= MAX_BAR_FRACTION * roundUp(highest);
@@ -24,7 +24,7 @@ export function fromZeroWithLabelRoom(values: readonly number[], title: string, 
 export function fromZero(values: readonly number[], title: string, field = 'ms'): ZeroBased {
   const highest = Math.max(0, ...values);
   const top = roundUp(highest);
-  // If nothing was measured, figures on the axis would suggest a scale.
+  // If nothing was measured, numbers on the axis would suggest a scale.
   return { top, encoding: onAxis(field, [0, top], { title, tickCount: 5, labels: highest > 0, ...UPRIGHT_TITLE }) };
 }
 

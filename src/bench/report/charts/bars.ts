@@ -1,4 +1,4 @@
-/** The bar charts of a sweep: one figure of each row, and the state of the replicas at the last acknowledgement. */
+/** The bar charts of a sweep: one metric of each row, and the state of the replicas at the last acknowledgement. */
 
 import { capitalised } from '../../../lib/text.ts';
 import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
@@ -17,21 +17,21 @@ import { sweptBands } from './swept-axis.ts';
 /** Narrower bars have no room for words, in px with the gap beside them. */
 const MIN_WORDED_BAR = 66;
 
-export function barsPanel(facts: SweepFacts, figure: ReportedMetric): Panel {
-  const bars = facts.rows.map((row) => rowBar(row, figure));
-  const caveat = facts.rows.some((row) => metricPoint(row, figure)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
+export function barsPanel(facts: SweepFacts, metric: ReportedMetric): Panel {
+  const bars = facts.rows.map((row) => rowBar(row, metric));
+  const caveat = facts.rows.some((row) => metricPoint(row, metric)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
-    title: `${figure.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
+    title: `${metric.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
     subtitle: [sweepCaption(facts.result) + caveat],
-    alt: altText(capitalised(figure.axis), facts, (row) => rowBar(row, figure).text),
-    draw: (width, height) => barChart(facts, { width, height }, bars, figure.axis),
+    alt: altText(capitalised(metric.axis), facts, (row) => rowBar(row, metric).text),
+    draw: (width, height) => barChart(facts, { width, height }, bars, metric.axis),
   };
 }
 
-function rowBar(row: SweptRow, figure: ReportedMetric): Bar {
+function rowBar(row: SweptRow, metric: ReportedMetric): Bar {
   const { x } = row;
-  const point = metricPoint(row, figure);
-  if (point !== null) return { x, height: point.ms, text: pointText(point, valueFormatter(figure)), color: COLORS.measured };
+  const point = metricPoint(row, metric);
+  if (point !== null) return { x, height: point.y, text: pointText(point, valueFormatter(metric)), color: COLORS.measured };
   return hasOnlyFailures(row)
     ? { x, height: 0, text: '× all failed', color: COLORS.bad }
     : { x, height: 0, text: '-', color: COLORS.measured };
@@ -48,11 +48,11 @@ interface Bar {
 export function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
   const { top, encoding: y } = fromZeroWithLabelRoom(heights, title, 'height');
-  const isWorded = haveRoom(bars, facts, size, top);
-  // Without its sign, a row in which every write failed would look like a measured 0.
+  const haveTextsRoom = haveRoom(bars, facts, size, top);
+  // If the texts have no room, only the cross stays. Without it, a row in which every write failed would look like a measured 0.
   const signs = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
   return {
-    data: { values: isWorded ? bars : signs },
+    data: { values: haveTextsRoom ? bars : signs },
     encoding: { x: sweptBands(facts, size.width).encoding, y, color: COLOR },
     layer: [
       { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, size.width) } },
@@ -74,6 +74,7 @@ function haveRoom(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, size:
   return areApart(boxes) && boxes.every(isRightOfAxis);
 }
 
+/** Draws for each row a stacked bar of its followers: in sync, behind, wrong or unknown. */
 export function parityAtLastAck(facts: SweepFacts): Panel {
   const kinds = [
     { field: 'match', word: 'in sync', color: COLORS.measured, textColor: 'white' },
@@ -81,16 +82,20 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
     { field: 'mismatch', word: 'wrong', color: COLORS.bad, textColor: 'white' },
     { field: 'unreachable', word: 'unknown', color: COLORS.quiet, textColor: 'white' },
   ] as const;
-  const segmentsOf = (hasWords: boolean): BarSegment[] =>
-    facts.measured.flatMap(({ x, parity_at_last_ack }) => {
+  const segmentsOf = (hasWords: boolean): BarSegment[] => {
+    const segments: BarSegment[] = [];
+    for (const { x, parity_at_last_ack: parity } of facts.measured) {
       let from = 0;
-      return kinds.flatMap(({ field, word, color, textColor }) => {
-        const n = parity_at_last_ack[field] + (field === 'unreachable' ? (parity_at_last_ack.unknown ?? 0) : 0);
-        const segment = { x, from, to: from + n, text: hasWords ? `${n} ${word}` : `${n}`, color, textColor };
-        from += n;
-        return n === 0 ? [] : [segment];
-      });
-    });
+      for (const { field, word, color, textColor } of kinds) {
+        const followers = field === 'unreachable' ? parity.unreachable + (parity.unknown ?? 0) : parity[field];
+        if (followers === 0) continue;
+        const text = hasWords ? `${followers} ${word}` : `${followers}`;
+        segments.push({ x, from, to: from + followers, text, color, textColor });
+        from += followers;
+      }
+    }
+    return segments;
+  };
   return {
     title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${parityMoment(facts)}`,
     subtitle: [sweepCaption(facts.result)],
@@ -113,8 +118,8 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
   };
 }
 
-function altText(what: string, { rows, name, result }: SweepFacts, figureOf: (row: SweptRow) => string): string {
-  return `${what}, by ${PARAMETERS[result.sweep.parameter].noun}. ${rows.map((row) => `${name([row])}: ${figureOf(row)}`).join('; ')}.`;
+function altText(what: string, { rows, name, result }: SweepFacts, valueText: (row: SweptRow) => string): string {
+  return `${what}, by ${PARAMETERS[result.sweep.parameter].noun}. ${rows.map((row) => `${name([row])}: ${valueText(row)}`).join('; ')}.`;
 }
 
 interface BarSegment {

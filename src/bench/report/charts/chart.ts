@@ -12,7 +12,7 @@ const SCHEMA = 'https://vega.github.io/schema/vega-lite/v6.json';
 export interface Chart {
   /** Name of the file, without its extension. */
   readonly name: string;
-  /** Describes the chart with its most important figures, in one or two sentences, for readers who cannot see it. */
+  /** Describes the chart with its most important values, in one or two sentences, for readers who cannot see it. */
   readonly alt: string;
   readonly spec: ChartSpec;
   /** Small variants, which fit a phone, that a web page shows in place of `spec`. If absent, the page shows `spec`. */
@@ -70,7 +70,7 @@ export function quorumShade(index: number, count: number): string {
 
 const CONFIG = {
   background: 'white',
-  // The chart has one description for screen readers. Labels on each mark would bury the figures.
+  // The chart has one description for screen readers. Labels on each mark would bury the values.
   aria: false,
   padding: 14,
   view: { stroke: null },
@@ -112,7 +112,7 @@ export const UPRIGHT_TITLE = {
   titleY: -8,
 } as const;
 
-/** Encodings for data with the members `text` and `color`, which is a colour itself. */
+/** Encodings for data with the fields `text` and `color`, which is a colour itself. */
 export const TEXT = { text: { field: 'text', type: 'nominal' } } as const;
 export const COLOR = { field: 'color', type: 'nominal', scale: null } as const;
 
@@ -130,6 +130,7 @@ const PICTURE_WIDTH = 290;
 /** The main chart of a page takes half of a wide screen. A page scales all charts alike, so that their type has one size. */
 const LARGE = { width: 490, height: 320 } as const;
 
+/** Returns a chart of one panel in three sizes: for its file, for a phone and for a wide screen. */
 export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
   const { title, subtitle, alt, draw } = panel;
   const subtitleWidth = SIZE.width + LABEL_MARGIN_PX;
@@ -171,6 +172,7 @@ export function wrapToWidth(text: string, width: number, fontSize: number): stri
 const PANEL = { width: 400, height: 240 } as const;
 const SPACING = { row: 44, column: 52 } as const;
 
+/** Returns one chart that has the panels in two columns. */
 export function overviewChart(
   name: string,
   { title, subtitle }: { readonly title: string; readonly subtitle: string },

@@ -1,4 +1,4 @@
-/** Lines with their names and figures: the layers that the line charts share. */
+/** The curves of line charts as vega-lite layers: their lines, their intervals, their names and the labels of their points. */
 
 import { BOUND_MARK, numberText } from '../format.ts';
 import { spreadLabels } from './axes.ts';
@@ -9,15 +9,30 @@ import type { SweptAxis } from './swept-axis.ts';
 export interface ChartPoint {
   /** Position on the horizontal axis. */
   readonly x: number | string;
-  readonly ms: number;
-  /** True if the value is a lower bound. */
+  /** Position on the vertical axis, in the unit of this axis: a latency, a fraction, a rate or a count. */
+  readonly y: number;
+  /** True if the true value may be greater, so that `y` is a lower bound. */
   readonly isOpen?: boolean;
-  /** Follows the figure in its label. */
+  /** A sign that follows the value in its label, like `?` for an unreliable mean. */
   readonly mark?: string;
 }
 
+/** An interval from `y` to `high`. */
+export interface IntervalPoint extends ChartPoint {
+  readonly high: number;
+}
+
+/** Returns the points as the data of a layer. Scripts read the .vl.json files, in which `y` is named `ms`, whatever its unit is. */
+export function pointData(points: readonly ChartPoint[]): ChartSpec {
+  const values = points.map((point) => {
+    const fields = Object.entries(point).map(([name, value]) => [name === 'y' ? 'ms' : name, value]);
+    return Object.fromEntries(fields);
+  });
+  return { values };
+}
+
 export interface ChartCurve {
-  /** Name at the right end of the line. The figure of the last point is added to it. */
+  /** Name at the right end of the line. The value of the last point is added to it. */
   readonly label: string;
   readonly color: string;
   /** Points in the order of the axis. A series without points is not drawn. */
@@ -33,18 +48,19 @@ const STROKE = {
   faint: { strokeWidth: 1, opacity: 0.3 },
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
-/** With more points than this, their figures would hide the line. */
+/** With more points than this, their values would hide the line. */
 const MAX_LABELLED = 8;
-/** Shares of the axis. A line that falls by less than the first counts as flat; a point below the second has its label above it. */
+/** A curve that falls by less than this fraction of the axis counts as flat. */
 const FLAT = 0.02;
+/** A point below this fraction of the axis has its label right above it. */
 const AT_FOOT = 0.07;
 /** Distance between the baselines of two labels, in px. */
 const LINE_HEIGHT = 15;
 
-export function curveLayers(all: readonly ChartCurve[]): ChartSpec[] {
-  return all
+export function curveLayers(curves: readonly ChartCurve[]): ChartSpec[] {
+  return curves
     .filter((series) => series.points.length > 0)
-    .flatMap((series) => vegaMarks(series).map((mark) => ({ data: { values: series.points }, mark })));
+    .flatMap((series) => vegaMarks(series).map((mark) => ({ data: pointData(series.points), mark })));
 }
 
 function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
@@ -59,32 +75,33 @@ function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
 /** Covers points, each of which has a `color`, with hollow ones. */
 export function hollowPoints(values: readonly ChartPoint[], shape: string): ChartSpec[] {
   const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
-  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
+  return values.length === 0 ? [] : [{ data: pointData(values), mark, encoding: { stroke: COLOR } }];
 }
 
-/** Draws 95 % intervals as broad pale lines, from `ms` to `high`. */
-export function intervalBars(values: readonly (ChartPoint & { readonly high: number })[]): ChartSpec {
+/** Draws 95 % intervals as broad pale lines, from `y` to `high`. */
+export function intervalBars(values: readonly IntervalPoint[]): ChartSpec {
   return {
-    data: { values },
+    data: pointData(values),
     mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
     encoding: { y2: { field: 'high' } },
   };
 }
 
-/** Draws 95 % intervals as thin lines with a cap at `ms` and at `high`. */
-export function errorBars(values: readonly (ChartPoint & { readonly high: number })[], color: string): ChartSpec[] {
-  const ends = values.flatMap(({ x, ms, high }) => [ms, high].map((end) => ({ x, ms: end })));
+/** Draws 95 % intervals as thin lines with a cap at `y` and at `high`. */
+export function errorBars(values: readonly IntervalPoint[], color: string): ChartSpec[] {
+  const ends = values.flatMap(({ x, y, high }) => [y, high].map((end) => ({ x, y: end })));
   return [
-    { data: { values }, mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
-    { data: { values: ends }, mark: { type: 'point', shape: 'stroke', color, opacity: 1, size: 80, strokeWidth: 1 } },
+    { data: pointData(values), mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
+    { data: pointData(ends), mark: { type: 'point', shape: 'stroke', color, opacity: 1, size: 80, strokeWidth: 1 } },
   ];
 }
 
 export function pointText(point: ChartPoint, format: (value: number) => string): string {
-  return `${point.isOpen ? BOUND_MARK : ''}${format(point.ms)}${point.mark ?? ''}`;
+  return `${point.isOpen ? BOUND_MARK : ''}${format(point.y)}${point.mark ?? ''}`;
 }
 
 export interface PlotArea {
+  /** Upper end of the vertical axis, in its unit. */
   readonly top: number;
   /** Height of the plot, in px. */
   readonly height: number;
@@ -94,18 +111,18 @@ export interface PlotArea {
   readonly places: readonly ChartPoint['x'][];
   /** Formats the value at the end of a line; by default as a number with three digits. */
   readonly formatValue?: (value: number) => string;
-  /** Stands between the name and the figure; by default a space. */
+  /** Stands between the name and the value; by default a space. */
   readonly separator?: string;
 }
 
 /** Puts the name of each series beside its last point. A series that ends before the others gets no name. */
 export function endLabels(
-  all: readonly ChartCurve[],
-  { places, formatValue: figureOf = numberText, separator = ' ', ...plot }: PlotArea,
+  curves: readonly ChartCurve[],
+  { places, formatValue = numberText, separator = ' ', ...plot }: PlotArea,
 ): ChartSpec[] {
-  const ends = all.flatMap(({ points, label, ...line }) => {
+  const ends = curves.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
-    return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, figureOf)}`.trim() }];
+    return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, formatValue)}`.trim() }];
   });
   const right = places.findLast((place) => ends.some((end) => end.x === place));
   return namesBeside(
@@ -115,9 +132,9 @@ export function endLabels(
 }
 
 /** Puts the name of each series beside its last point, wherever the series ends. */
-export function labelsAtEachEnd(all: readonly ChartCurve[], plot: PlotArea): ChartSpec[] {
-  const byEnd = Map.groupBy(all, ({ points }) => points.at(-1)?.x);
-  return [...byEnd.values()].flatMap((own) => endLabels(own, { ...plot, separator: ': ' }));
+export function labelsAtEachEnd(curves: readonly ChartCurve[], plot: PlotArea): ChartSpec[] {
+  const byEnd = Map.groupBy(curves, ({ points }) => points.at(-1)?.x);
+  return [...byEnd.values()].flatMap((curves) => endLabels(curves, { ...plot, separator: ': ' }));
 }
 
 /** Writes a name to the right of each point, far enough apart to be read. */
@@ -127,10 +144,10 @@ export function namesBeside(
   dx = 12,
 ): ChartSpec[] {
   const lowest = foot === 0 ? 0 : ((foot + LINE_HEIGHT / 2) / height) * top;
-  const aboveLowest = points.map((point) => point.ms - lowest);
+  const aboveLowest = points.map((point) => point.y - lowest);
   const positions = spreadLabels(aboveLowest, (LINE_HEIGHT / height) * top, top - lowest).map((position) => position + lowest);
   return points.map(({ x, label, color, style }, i) => ({
-    data: { values: [{ x, ms: positions[i] }] },
+    data: pointData([{ x, y: positions[i] as number }]),
     mark: {
       type: 'text',
       text: label,
@@ -143,11 +160,11 @@ export function namesBeside(
   }));
 }
 
-/** How far a figure may reach beyond the upper edge of the plot, and beyond the last point, in px. Other labels begin there. */
+/** How far a value may reach beyond the upper edge of the plot, and beyond the last point, in px. Other labels begin there. */
 const BEYOND = { top: 6, right: 12 };
 
 /**
- * Puts figures beside the points of a line, except the last one, which endLabels labels. A figure is left out if it has no room beside
+ * Puts values beside the points of a line, except the last one, which endLabels labels. A value is left out if it has no room beside
  * the others.
  */
 export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx: placeOf }: SweptAxis): ChartSpec {
@@ -159,7 +176,7 @@ export function pointLabels(points: readonly ChartPoint[], color: string, plot: 
   const beside = labelled.flatMap((point, i) => {
     const text = pointText(point, numberText);
     const width = labelWidth(text);
-    const [x, y] = [placeOf(point.x), height * (1 - point.ms / top)];
+    const [x, y] = [placeOf(point.x), height * (1 - point.y / top)];
     const boxes = offsetsFor(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
       const upperEdge = Math.max(-BEYOND.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
       return { left: x + dx, top: upperEdge, width, height: LABEL_HEIGHT };
@@ -180,21 +197,21 @@ function offsetsFor(point: ChartPoint, next: ChartPoint, top: number, width: num
   const right = { dx: 7, dy: -16 };
   const left = { dx: -width - 2, dy: -19 };
   const middle = { dx: -10, dy: -22 };
-  if (point.ms < top * AT_FOOT) return [middle, left, right];
-  const isFalling = next.ms < point.ms - top * FLAT;
+  if (point.y < top * AT_FOOT) return [middle, left, right];
+  const isFalling = next.y < point.y - top * FLAT;
   return isFalling ? [right, middle, left] : [left, middle, right];
 }
 
 /** Draws bold labels with a white edge, so that they stand out from lines behind them. `dx` and `dy` are in px. */
 export function labelsBeside(
-  values: readonly { readonly text: string; readonly dx: number; readonly dy: number }[],
+  values: readonly (ChartPoint & { readonly text: string; readonly dx: number; readonly dy: number })[],
   color: string,
   baseline: 'top' | 'middle',
 ): ChartSpec {
   const offset = { dx: { expr: 'datum.dx' }, dy: { expr: 'datum.dy' } };
   const mark = { type: 'text', align: 'left', baseline, ...offset, color, fontWeight: 'bold' };
   return {
-    data: { values },
+    data: pointData(values),
     encoding: TEXT,
     layer: [{ mark: { ...mark, color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } }, { mark }],
   };

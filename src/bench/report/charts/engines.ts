@@ -10,7 +10,7 @@ import { CAVEAT_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { type Chart, COLORS, chart, lineColor } from './chart.ts';
 import { type ChartCurve, curveLayers, endLabels, hollowPoints } from './curves.ts';
-import { meanPoints } from './latency.ts';
+import { latencyPoints, meanPoints } from './latency.ts';
 import { sweptAxis } from './swept-axis.ts';
 
 /** Returns null without sweeps. */
@@ -24,9 +24,9 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     style: 'strong',
     points: meanPoints(measured),
   }));
-  const model = first.measured.flatMap(({ x, model_ms }) => (model_ms === null ? [] : [{ x, ms: model_ms }]));
+  const model = latencyPoints(first.measured, (row) => row.model_ms);
   const all: ChartCurve[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
-  const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.ms)))}`).join('; ');
+  const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.y)))}`).join('; ');
   const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
   const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;
   return chart('engines', {
@@ -34,7 +34,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     subtitle: [sweepsCaptionParts(sweeps).join(' · ') + caveat],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {
-      const values = all.flatMap(({ points }) => points.map((point) => point.ms));
+      const values = all.flatMap(({ points }) => points.map((point) => point.y));
       const y = fromZero(values, 'mean latency of a write, ms');
       return {
         encoding: { x: sweptAxis(first, width).encoding, y: y.encoding },

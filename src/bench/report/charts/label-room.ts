@@ -41,7 +41,10 @@ export function areApart(boxes: readonly LabelBox[]): boolean {
 /** Returns the items whose labels have room, in their order. The two ends of an axis get theirs first. */
 export function keepLabelsThatFit<Item>(items: readonly Item[], boxOf: (item: Item) => LabelBox): Item[] {
   const shown = new Map<Item, LabelBox>();
-  for (const item of [...items.slice(0, 1), ...items.slice(1).slice(-1), ...items.slice(1, -1)]) {
+  const [first, ...others] = items;
+  if (first === undefined) return [];
+  const endsFirst = [first, ...others.slice(-1), ...others.slice(0, -1)];
+  for (const item of endsFirst) {
     const box = boxOf(item);
     if (!shown.values().some((other) => overlap(box, other))) shown.set(item, box);
   }

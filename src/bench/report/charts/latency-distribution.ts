@@ -29,8 +29,8 @@ const LABEL_HEIGHT = 14;
 interface Bin {
   readonly from: number;
   readonly to: number;
-  readonly share: number;
-  /** Predicted share; null without a model. */
+  readonly fraction: number;
+  /** Predicted fraction; null without a model. */
   readonly expected: number | null;
 }
 
@@ -54,12 +54,14 @@ export function latencyDistribution(facts: SweepFacts, distributions: readonly L
   });
   if (filled.length === 0) return null;
   // The slowest hundredth does not determine the scale. Otherwise a single stall of a second would press all other writes into one bin.
-  const reach = Math.max(...filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99))) * 1.02;
-  const width = roundUp(reach / (filled.some((distribution) => distribution.latencies.length >= MANY_WRITES) ? BINS.many : BINS.few));
+  const p99s = filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99));
+  const reach = Math.max(...p99s) * 1.02;
+  const hasManyWrites = filled.some(({ latencies }) => latencies.length >= MANY_WRITES);
+  const binWidthMs = roundUp(reach / (hasManyWrites ? BINS.many : BINS.few));
   const values = filled.map(({ swept }) => (facts.isQuorumSweep ? `k = ${swept.x}` : `${swept.x}`));
   const labels = shortLabels(values, MAX_LABEL);
   const rows = filled.map((distribution, index) => ({
-    ...buildHistogram(facts, distribution, distribution.swept, width, Math.ceil(reach / width)),
+    ...buildHistogram(facts, distribution, distribution.swept, binWidthMs, Math.ceil(reach / binWidthMs)),
     label: labels[index] as string,
   }));
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
@@ -69,7 +71,8 @@ export function latencyDistribution(facts: SweepFacts, distributions: readonly L
     alt:
       `Histograms of write latency, one per ${PARAMETERS[facts.result.sweep.parameter].noun}. ` +
       `Means: ${rows.map((row) => `${row.name}: ${ms(row.mean)}`).join('; ')}.`,
-    draw: (plotWidth, height) => draw(rows, [plotWidth, height], `writes per ${Number(width.toPrecision(3))} ms, scaled by row${model}`),
+    draw: (plotWidth, height) =>
+      draw(rows, [plotWidth, height], `writes per ${Number(binWidthMs.toPrecision(3))} ms, scaled by row${model}`),
   };
 }
 
@@ -87,17 +90,22 @@ function buildHistogram(
     const bin = Math.floor(latency / width);
     if (bin >= 0 && bin < bins) counts[bin] = (counts[bin] as number) + 1;
   }
+  // A bin includes its left end, while the distribution function includes the right one. So the function is read just below each
+  // edge, and a constant delay of 50 belongs to the bin that begins at 50.
+  const expectedFraction = (bin: number): number | null => {
+    if (modelCdf === null) return null;
+    const belowEdge = (edge: number): number => modelCdf(edge * width * (1 - 1e-12));
+    return belowEdge(bin + 1) - (bin === 0 ? 0 : belowEdge(bin));
+  };
   return {
     name: facts.name([swept]),
     mean: latencies.reduce((sum, latency) => sum + latency, 0) / latencies.length,
     beyond: latencies.filter((latency) => latency >= width * bins).length,
-    bins: counts.map((n, i) => ({
-      from: i * width,
-      to: (i + 1) * width,
-      share: n / latencies.length,
-      // A bin includes its left end, while the distribution function includes the right one: a constant delay of 50 belongs to the bin that
-      // begins at 50.
-      expected: modelCdf === null ? null : modelCdf((i + 1) * width * (1 - 1e-12)) - (i === 0 ? 0 : modelCdf(i * width * (1 - 1e-12))),
+    bins: counts.map((writes, bin) => ({
+      from: bin * width,
+      to: (bin + 1) * width,
+      fraction: writes / latencies.length,
+      expected: expectedFraction(bin),
     })),
   };
 }
@@ -110,21 +118,21 @@ function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: n
   const fill = 1 - ((hasMeans ? FOOT : GAP) * rows.length) / (height - FOOT);
   const baseOf = (i: number) => rows.length - 1 - i;
   // Each row has a scale of its own. At quorum 0 all writes are in one bin, and a common scale would flatten the other rows.
-  const highest = rows.map((row) => Math.max(...row.bins.flatMap((bin) => [bin.share, bin.expected ?? 0])));
-  const heightOf = (i: number, share: number) => (share / (highest[i] as number)) * fill;
+  const highest = rows.map((row) => Math.max(...row.bins.flatMap((bin) => [bin.fraction, bin.expected ?? 0])));
+  const heightOf = (i: number, fraction: number) => (fraction / (highest[i] as number)) * fill;
   const bars = rows.flatMap((row, i) =>
     row.bins
-      .filter((bin) => bin.share > 0)
+      .filter((bin) => bin.fraction > 0)
       .map((bin) => ({
         ms: bin.from,
         to: bin.to,
         base: baseOf(i),
-        high: baseOf(i) + heightOf(i, bin.share),
+        high: baseOf(i) + heightOf(i, bin.fraction),
         color: quorumShade(i, rows.length),
       })),
   );
   const outline = rows.flatMap((row, i) =>
-    modelOutline(row).map(({ at, share }) => ({ ms: at, base: baseOf(i) + heightOf(i, share), row: i })),
+    modelOutline(row).map(({ at, fraction }) => ({ ms: at, base: baseOf(i) + heightOf(i, fraction), row: i })),
   );
   const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
   const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
@@ -168,13 +176,12 @@ function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: n
 }
 
 /** Returns the upper edge of the predicted bars, without the nearly empty bins at both ends. */
-function modelOutline({ bins }: RowHistogram): { at: number; share: number }[] {
-  const corners = bins.flatMap((bin) => (bin.expected === null ? [] : [{ at: bin.from, share: bin.expected }]));
+function modelOutline({ bins }: RowHistogram): { at: number; fraction: number }[] {
+  const corners = bins.flatMap((bin) => (bin.expected === null ? [] : [{ at: bin.from, fraction: bin.expected }]));
   const end = bins.at(-1);
   if (end === undefined || corners.length === 0) return [];
-  const isSeen = corners.map((corner) => corner.share > 1e-4);
-  return [...corners, { at: end.to, share: corners.at(-1)?.share ?? 0 }].slice(
-    Math.max(0, isSeen.indexOf(true) - 1),
-    isSeen.lastIndexOf(true) + 2,
-  );
+  const isVisible = corners.map((corner) => corner.fraction > 1e-4);
+  const closed = [...corners, { at: end.to, fraction: corners.at(-1)?.fraction ?? 0 }];
+  const from = Math.max(0, isVisible.indexOf(true) - 1);
+  return closed.slice(from, isVisible.lastIndexOf(true) + 2);
 }

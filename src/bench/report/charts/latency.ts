@@ -9,7 +9,7 @@ import { PARAMETERS } from '../sweep.ts';
 import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { COLORS, type Panel } from './chart.ts';
-import type { ChartCurve, ChartPoint } from './curves.ts';
+import type { ChartCurve, ChartPoint, IntervalPoint } from './curves.ts';
 import { failureLegend, linePlot } from './line-plot.ts';
 
 export function latencyPanel(facts: SweepFacts): Panel {
@@ -29,7 +29,7 @@ export function meanVsModel(facts: SweepFacts): Panel | null {
   return {
     title: 'The mean, the model, and the delays that this run drew',
     subtitle: [latencyCaption(facts), 'rings: what the drawn delays cost, without any overhead'],
-    alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.ms)}`).join('; ')}.`,
+    alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.y)}`).join('; ')}.`,
     draw: drawLatency(facts, [drawn]),
   };
 }
@@ -49,18 +49,24 @@ function drawLatency(facts: SweepFacts, background: readonly ChartCurve[]): Pane
   return linePlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
 }
 
-export function meanIntervals(measured: readonly MeasuredRow[]): (ChartPoint & { readonly high: number })[] {
-  return measured.flatMap(({ x, ci95_ms: interval }) => (interval === null ? [] : { x, ms: Math.max(0, interval[0]), high: interval[1] }));
+/** Returns the 95 % interval of each mean that has one. With few writes it can reach below 0, and is cut off there. */
+export function meanIntervals(measured: readonly MeasuredRow[]): IntervalPoint[] {
+  const points: IntervalPoint[] = [];
+  for (const { x, ci95_ms: interval } of measured) {
+    if (interval !== null) points.push({ x, y: Math.max(0, interval[0]), high: interval[1] });
+  }
+  return points;
 }
 
-export function meanPoints(measured: readonly MeasuredRow[]): ChartCurve['points'] {
-  return measured.map(({ x, avg_latency_ms, verdict }) => ({ x, ms: avg_latency_ms, ...(verdict !== 'ok' && { mark: CAVEAT_MARK }) }));
+export function meanPoints(measured: readonly MeasuredRow[]): ChartPoint[] {
+  return measured.map(({ x, avg_latency_ms: y, verdict }) => (verdict === 'ok' ? { x, y } : { x, y, mark: CAVEAT_MARK }));
 }
 
-function latencyPoints(rows: readonly MeasuredRow[], latencyOf: (row: MeasuredRow) => number | null): ChartCurve['points'] {
+/** Returns a point for each row that has this latency. */
+export function latencyPoints(rows: readonly MeasuredRow[], latencyOf: (row: MeasuredRow) => number | null): ChartCurve['points'] {
   return rows.flatMap((row) => {
     const latency = latencyOf(row);
-    return latency === null ? [] : [{ x: row.x, ms: latency }];
+    return latency === null ? [] : [{ x: row.x, y: latency }];
   });
 }
 
@@ -90,10 +96,10 @@ function latencyAlt(facts: SweepFacts): string {
   return `Mean write latency against the ${noun}. ${points.length === 0 ? 'No write succeeded.' : `${points.join('; ')}.`}`;
 }
 
-/** Only an undisturbed sweep of the quorum has a trend in its title. */
+/** The title states the trend only for a sweep of the quorum in which no fault or change of the leader fell into a load. */
 function latencyTitle(facts: SweepFacts): string {
-  const plain = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
+  const title = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
   const hasPhases = facts.rows.some(({ load }) => isDisturbed(load));
-  if (hasPhases) return `${plain}, over all phases of a row`;
-  return facts.isQuorumSweep ? describeTrend(facts) : plain;
+  if (hasPhases) return `${title}, over all phases of a row`;
+  return facts.isQuorumSweep ? describeTrend(facts) : title;
 }

@@ -1,9 +1,9 @@
-/** Draws lines against a swept parameter, with their intervals, their figures and the marks of failed writes. */
+/** Draws lines against a swept parameter, with their intervals, their values and the marks of failed writes. */
 
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { fromZero } from './axes.ts';
 import { type ChartSpec, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
-import { type ChartCurve, type ChartPoint, curveLayers, endLabels, errorBars, pointLabels } from './curves.ts';
+import { type ChartCurve, curveLayers, endLabels, errorBars, type IntervalPoint, pointLabels } from './curves.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
 import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
@@ -13,7 +13,7 @@ interface LinePlot {
   /** Later lines cover earlier ones. Faint lines get no name. */
   readonly series: readonly ChartCurve[];
   /** The 95 % intervals of each strong line. */
-  readonly intervals: readonly (readonly (ChartPoint & { readonly high: number })[])[];
+  readonly intervals: readonly (readonly IntervalPoint[])[];
   readonly marksFailures: boolean;
 }
 
@@ -21,7 +21,7 @@ interface LinePlot {
 const FAILURES_HEIGHT = 18;
 
 export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFailures }: LinePlot): Panel['draw'] {
-  const values = series.flatMap(({ points }) => points.map((point) => point.ms));
+  const values = series.flatMap(({ points }) => points.map((point) => point.y));
   const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const failing = marksFailures ? facts.rows.filter(({ fails }) => fails > 0) : [];
   const strong = series.filter(({ style }) => style === 'strong');
@@ -33,8 +33,8 @@ export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFail
       encoding: { x: x.encoding, y: y.encoding },
       layer: [
         ...curveLayers(series),
-        ...intervals.flatMap((own, index) => (own.length === 0 ? [] : errorBars(own, lineColor(index)))),
-        // The figures of several lines would overlap.
+        ...intervals.flatMap((ofCurve, index) => (ofCurve.length === 0 ? [] : errorBars(ofCurve, lineColor(index)))),
+        // The values of several lines would overlap.
         ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
         ...endLabels(named, plot),
         ...(marksFailures ? [failureMarks(failing, x)] : []),
@@ -43,7 +43,7 @@ export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFail
   };
 }
 
-/** The marks lose their words if these have no room. */
+/** Explains the crosses of failed writes, which lose their words in a crowded plot. */
 export function failureLegend({ rows }: SweepFacts): string[] {
   return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
 }

@@ -1,4 +1,4 @@
-/** The figures of a row as charts draw them. A share is drawn in %. */
+/** Turns a metric of a row, such as its mean latency or its stale reads, into a point of a chart. A fraction is drawn in %. */
 
 import { toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
@@ -7,18 +7,20 @@ import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import type { ChartPoint } from './curves.ts';
 
-/** Returns null if the row lacks the figure. The layers of all charts read the value from `ms`, whatever its unit is. */
-export function metricPoint(row: SweptRow, entry: ReportedMetric): ChartPoint | null {
-  const reading = entry.read(toMeasurement(row));
-  if (reading === null) return null;
-  const value = entry.unit === 'share' ? 100 * reading.value : reading.value;
-  return { x: row.x, ms: value, isOpen: reading.bound !== null, mark: reading.isUnreliable ? CAVEAT_MARK : '' };
+/** Returns null if the row did not measure the metric. */
+export function metricPoint(row: SweptRow, metric: ReportedMetric): ChartPoint | null {
+  const measured = metric.read(toMeasurement(row));
+  if (measured === null) return null;
+  const y = metric.unit === 'share' ? 100 * measured.value : measured.value;
+  return { x: row.x, y, isOpen: measured.bound !== null, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
 }
 
-/** Returns what a reader needs besides the value, like `n4, down`. */
-export function metricNote(row: SweptRow, entry: ReportedMetric): string | null {
+/** Returns a note like `n4, down` if the metric is the lag, and the slowest follower was down or cut off; otherwise null. */
+export function metricNote(row: SweptRow, metric: ReportedMetric): string | null {
+  if (metric !== REPORTED_METRICS.lag) return null;
   const { lag } = toMeasurement(row);
-  return entry === REPORTED_METRICS.lag && lag?.max_ms != null && lag.away !== undefined ? `${lag.node}, ${lag.away}` : null;
+  if (lag?.max_ms == null || lag.away === undefined) return null;
+  return `${lag.node}, ${lag.away}`;
 }
 
 /** Formats the value of a point. The axis has the unit of a rate. */
@@ -29,7 +31,7 @@ export function valueFormatter({ unit, isLatency }: ReportedMetric): (value: num
 }
 
 /** Returns the legend for the notes of these rows, like `Greatest lag of a follower: n4, down`. */
-export function noteLegend(rows: readonly SweptRow[], entry: ReportedMetric): string[] {
-  const notes = new Set(rows.flatMap((row) => metricNote(row, entry) ?? []));
-  return notes.size === 0 ? [] : [`${entry.title}: ${[...notes].join('; ')}`];
+export function noteLegend(rows: readonly SweptRow[], metric: ReportedMetric): string[] {
+  const notes = new Set(rows.flatMap((row) => metricNote(row, metric) ?? []));
+  return notes.size === 0 ? [] : [`${metric.title}: ${[...notes].join('; ')}`];
 }

@@ -1,4 +1,7 @@
-/** Line charts of sweeps of one parameter, with a panel for each figure. A series has its single runs behind the pooled lines. */
+/**
+ * Line charts of sweeps of one parameter, with a panel for each metric. A series (`bench --runs`) repeats a sweep; its chart has the single
+ * runs as faint curves behind the pooled ones.
+ */
 
 import { list } from '../../../lib/text.ts';
 import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
@@ -17,12 +20,12 @@ export interface PlottedSweeps {
   readonly sweeps: readonly [BenchResult, ...BenchResult[]];
   /** The sweeps of the single runs; none unless `sweeps` are pooled. */
   readonly runs: readonly BenchResult[];
-  /** The 95 % intervals of the stale shares of a series, by the names of the rows. */
+  /** The 95 % intervals of the fractions of stale reads of a series, by the names of the rows. */
   readonly staleIntervals?: ReadonlyMap<string, Interval | null>;
   readonly caption: string;
 }
 
-/** Returns the plot of a series. `finding` is the title of its latency. */
+/** Returns the plot of a series. `finding` is the sentence that becomes the title if the plot shows only the latency. */
 export function seriesChart(plotted: PlottedSweeps, finding: string): Chart {
   const name = 'latency-vs-quorum';
   const rows = plotted.sweeps.flatMap(({ results }) => results);
@@ -35,11 +38,11 @@ export function tradeoffChart(prefix: string, plotted: PlottedSweeps): Chart {
   return panelsChart(`${prefix}latency-and-stale-reads`, 'Latency of writes, and stale reads', plotted, ['latency', 'stale']);
 }
 
-/** A figure that no row has gets no panel. */
+/** A metric that no row has gets no panel. */
 function panelsChart(name: string, title: string, plotted: PlottedSweeps, names: readonly ReportedMetricName[]): Chart {
-  const figures = names.map((each) => REPORTED_METRICS[each]);
-  const measured = figures.filter((figure) => plotted.sweeps.some((sweep) => sweepPoints(sweep, figure).length > 0));
-  const panels = measured.map((figure) => metricPanel(plotted, figure));
+  const metrics = names.map((each) => REPORTED_METRICS[each]);
+  const measured = metrics.filter((metric) => plotted.sweeps.some((sweep) => sweepPoints(sweep, metric).length > 0));
+  const panels = measured.map((metric) => metricPanel(plotted, metric));
   return chartOfPanels(name, title, panels);
 }
 
@@ -55,26 +58,26 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
   return { ...overviewChart(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
 }
 
-export function metricPanel(plotted: PlottedSweeps, figure: ReportedMetric): Panel {
+export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Panel {
   const { sweeps, runs, caption } = plotted;
-  const { title, axis } = figure;
-  const format = valueFormatter(figure);
+  const { title, axis } = metric;
+  const format = valueFormatter(metric);
   const facts = analyseSweep(sweeps[0]);
-  const lineOf = (sweep: BenchResult, style: ChartCurve['style']): ChartCurve => {
+  const sweepCurve = (sweep: BenchResult, style: ChartCurve['style']): ChartCurve => {
     const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));
-    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: sweepPoints(sweep, figure) };
+    return { label: sweeps.length > 1 ? sweep.name : '', color, style, points: sweepPoints(sweep, metric) };
   };
-  const strong = sweeps.map((sweep) => lineOf(sweep, 'strong'));
-  const faint = runs.map((run) => lineOf(run, 'faint'));
-  const models = figure === REPORTED_METRICS.latency ? modelCurves(facts.measured) : [];
-  const intervals = sweeps.map((sweep) => intervalPoints(sweep, figure, plotted));
+  const strong = sweeps.map((sweep) => sweepCurve(sweep, 'strong'));
+  const faint = runs.map((run) => sweepCurve(run, 'faint'));
+  const models = metric === REPORTED_METRICS.latency ? modelCurves(facts.measured) : [];
+  const intervals = sweeps.map((sweep) => intervalPoints(sweep, metric, plotted));
   const legend: string[] = [];
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
-  const marksFailures = figure === REPORTED_METRICS.latency && sweeps.length === 1;
+  const marksFailures = metric === REPORTED_METRICS.latency && sweeps.length === 1;
   if (marksFailures) legend.push(...failureLegend(facts));
-  legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), figure));
+  legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), metric));
   const described = strong.map(({ label, points }) =>
     `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
   );
@@ -87,15 +90,15 @@ export function metricPanel(plotted: PlottedSweeps, figure: ReportedMetric): Pan
   };
 }
 
-function intervalPoints(sweep: BenchResult, figure: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof meanIntervals> {
-  if (figure === REPORTED_METRICS.latency) return meanIntervals(analyseSweep(sweep).measured);
-  if (figure !== REPORTED_METRICS.stale) return [];
+function intervalPoints(sweep: BenchResult, metric: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof meanIntervals> {
+  if (metric === REPORTED_METRICS.latency) return meanIntervals(analyseSweep(sweep).measured);
+  if (metric !== REPORTED_METRICS.stale) return [];
   return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
     const interval = staleIntervals?.get(row);
-    return interval == null ? [] : { x, ms: 100 * interval[0], high: 100 * interval[1] };
+    return interval == null ? [] : { x, y: 100 * interval[0], high: 100 * interval[1] };
   });
 }
 
-function sweepPoints(sweep: BenchResult, figure: ReportedMetric): ChartPoint[] {
-  return rowsInAxisOrder(sweep).flatMap((row) => metricPoint(row, figure) ?? []);
+function sweepPoints(sweep: BenchResult, metric: ReportedMetric): ChartPoint[] {
+  return rowsInAxisOrder(sweep).flatMap((row) => metricPoint(row, metric) ?? []);
 }

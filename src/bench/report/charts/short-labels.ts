@@ -6,29 +6,32 @@ const BETWEEN_PARTS = /(?<=[ ,]|[a-z]-)/;
 const GAP = '…';
 
 /**
- * Returns the labels with at most `most` characters each, in their order. Long labels lose the parts that they share, and then their ends.
- * A label stays longer if it would otherwise equal that of a different text.
+ * Returns the labels with at most `maxLength` characters each, in their order. Long labels lose the parts that they have in common, and
+ * then their ends. A label stays longer if it would otherwise equal the label of a different text.
  */
-export function shortLabels(texts: readonly string[], most: number): string[] {
-  const long = [...new Set(texts.filter((text) => text.length > most))];
-  const reduced = withoutSharedParts(long, most);
-  const cut = reduced.map((text) => short(text, most));
+export function shortLabels(texts: readonly string[], maxLength: number): string[] {
+  const long = [...new Set(texts.filter((text) => text.length > maxLength))];
+  const withoutShared = withoutSharedParts(long, maxLength);
+  const cut = withoutShared.map((text) => short(text, maxLength));
   const isDistinct = (label: string, among: readonly string[]): boolean => among.indexOf(label) === among.lastIndexOf(label);
   return texts.map((text) => {
     const index = long.indexOf(text);
     if (index === -1) return text;
-    const forms = [cut, reduced].find((labels) => isDistinct(labels[index] as string, labels));
-    return forms?.[index] ?? text;
+    for (const labels of [cut, withoutShared]) {
+      const label = labels[index] as string;
+      if (isDistinct(label, labels)) return label;
+    }
+    return text;
   });
 }
 
 /** Leaves out equal parts from left to right, until all texts fit. The first and the last part stay: often a noun and its unit. */
-function withoutSharedParts(texts: readonly string[], most: number): string[] {
+function withoutSharedParts(texts: readonly string[], maxLength: number): string[] {
   const all = texts.map((text) => text.split(BETWEEN_PARTS));
   const joined = (): string[] => all.map((parts) => parts.join('').replaceAll(/…+/g, GAP));
   const [first = [], second] = all;
   if (second === undefined) return [...texts];
-  for (let index = 1; index < first.length - 1 && joined().some(({ length }) => length > most); index++) {
+  for (let index = 1; index < first.length - 1 && joined().some(({ length }) => length > maxLength); index++) {
     const isShared = all.every((parts) => parts[index] === first[index]);
     if (isShared) for (const parts of all) parts[index] = GAP;
   }

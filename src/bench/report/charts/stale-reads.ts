@@ -1,4 +1,4 @@
-/** The charts of stale reads: the share of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
+/** The charts of stale reads: the fraction of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
 import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { ms, numberText, slug } from '../format.ts';
@@ -33,7 +33,7 @@ interface StaleChartOptions {
   readonly names: typeof endLabels;
 }
 
-/** Returns the chart of one step, whose title is its finding. */
+/** Returns the chart of one `stale-reads` step. Its title states the result. */
 export function staleReadsChart(reads: StaleReads, cluster: string): Chart | null {
   const frame = { title: staleFinding(reads), cluster, axis: timeAxis, names: endLabels };
   return fractionsChart(`${slug(reads.name)}-stale-reads`, byTime({ reads, label: '' }), frame);
@@ -46,7 +46,7 @@ export function staleCurvesChart(steps: readonly LabelledReads[], cluster: strin
   return fractionsChart('stale-reads', steps.flatMap(byTime), { title, cluster, axis: timeAxis, names: namesAbove });
 }
 
-/** Returns the shares of steps with one time, by their quorums. Steps with the same label share a line. */
+/** Returns the fractions of steps with one time, by their quorums. Steps with the same label share a line. */
 export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
   const points = steps.flatMap(byQuorum).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
@@ -60,14 +60,14 @@ export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: str
 }
 
 function byTime({ reads, label }: LabelledReads): PlacedPoint[] {
-  return answered(reads).map((point) => ({ ...point, label, x: point.sent_ms, place: `${point.after_ms} ms` }));
+  return pointsWithResponses(reads).map((point) => ({ ...point, label, x: point.sent_ms, place: `${point.after_ms} ms` }));
 }
 
 function byQuorum({ reads, label }: LabelledReads): PlacedPoint[] {
-  return answered(reads).map((point) => ({ ...point, label, x: reads.quorum, place: `quorum ${reads.quorum}` }));
+  return pointsWithResponses(reads).map((point) => ({ ...point, label, x: reads.quorum, place: `quorum ${reads.quorum}` }));
 }
 
-function answered({ points }: StaleReads): readonly AnsweredPoint[] {
+function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
   return points.filter((point): point is AnsweredPoint => point.share !== null).sort((a, b) => a.sent_ms - b.sent_ms);
 }
 
@@ -79,20 +79,20 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
     byLabel.map(([label]) => label),
     MAX_LABEL,
   );
-  const measured = byLabel.map(([, own], index): ChartCurve => {
-    // Line charts read the vertical position from `ms`, whatever its unit is.
-    const shares = own.map(({ x, share }) => ({ x, ms: share }));
-    return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: shares };
+  const measured = byLabel.map(([, ofLabel], index): ChartCurve => {
+    const fractions = ofLabel.map(({ x, share }) => ({ x, y: share }));
+    return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: fractions };
   });
+  // The points that get their model and their interval.
   const detailed = measured.length === 1 ? points : [];
-  const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, ms: model }]));
-  const intervals = detailed.flatMap(({ x, ci95 }) => (ci95 === null ? [] : [{ x, ms: ci95[0], high: ci95[1] }]));
+  const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
+  const intervals = detailed.flatMap(({ x, ci95 }) => (ci95 === null ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
   const series: ChartCurve[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
   const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
   const top = Math.min(1, roundUp(highest));
   const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
   const places = points.map(({ x }) => x);
-  const described = byLabel.map(([label, own]) => `${label}: ${own.map(describePoint).join(', ')}`);
+  const described = byLabel.map(([label, ofLabel]) => `${label}: ${ofLabel.map(describePoint).join(', ')}`);
   return chart(name, {
     title,
     subtitle: detailed.length === 0 ? [cluster] : [cluster, LEGEND],
@@ -117,13 +117,14 @@ function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): C
   const gap = 0.04 * top;
   // Without room above its line, a name stands below it.
   const firsts = series.flatMap(({ points: [first], ...line }) =>
-    first === undefined ? [] : [{ ...line, ...first, ms: first.ms + (first.ms + gap > top ? -gap : gap) }],
+    first === undefined ? [] : [{ ...line, ...first, y: first.y + (first.y + gap > top ? -gap : gap) }],
   );
   return namesBeside(firsts, { top, height }, 8);
 }
 
+/** Returns a title like `40 % of the reads at a follower miss the write right after its ack, none from 100 ms on`. */
 function staleFinding(reads: StaleReads): string {
-  const points = answered(reads);
+  const points = pointsWithResponses(reads);
   const first = points[0];
   if (first === undefined) return 'No read was answered';
   const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
@@ -151,7 +152,8 @@ function timeAxis(points: readonly AnsweredPoint[], width: number): ChartSpec {
     const before = ticks.at(-1);
     if (before === undefined || (after_ms <= last && place(after_ms) - place(before) >= TICK_GAP)) ticks.push(after_ms);
   }
-  const scale = { ...(isLogarithmic ? { type: 'symlog', constant: least } : {}), domain: [0, last], nice: false };
+  const linear = { domain: [0, last], nice: false };
+  const scale = isLogarithmic ? { type: 'symlog', constant: least, ...linear } : linear;
   const axis = { values: ticks, format: ',.6~f', title: 'time from the write’s acknowledgement to the read, ms' };
   return { field: 'x', type: 'quantitative', scale, axis };
 }

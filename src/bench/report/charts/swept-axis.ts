@@ -5,7 +5,7 @@ import { type ChartSpec, SIZE, wrapToWidth } from './chart.ts';
 import { areApart, centredBox, keepLabelsThatFit, LABEL_HEIGHT, type LabelBox, labelWidth } from './label-room.ts';
 import { shortLabels } from './short-labels.ts';
 
-/** The part of `Facts` that an axis needs. */
+/** The part of `SweepFacts` that an axis needs. */
 interface Swept {
   readonly rows: readonly Pick<SweptRow, 'x'>[];
   readonly result: { readonly sweep: { readonly parameter: Parameter } };
@@ -19,13 +19,13 @@ export interface SweptAxis {
   readonly toPx: (value: AxisValue) => number;
 }
 
-/** A scale suits the values if their smallest gap is at least this share of the mean gap. */
+/** A scale suits the values if their smallest gap is at least this fraction of the mean gap. */
 const EVEN_ENOUGH = 0.25;
 /** Least distance between two points on a plot of the usual width, in px. A point is 8 px wide, and a small plot half as wide. */
 const MIN_GAP = 18;
-/** Side by side, such values would not be further apart. */
+/** From this ratio of the smallest gap to the mean gap on, values are evenly spaced. Putting them side by side would gain no room. */
 const EVEN = 0.99;
-/** Room before the first and after the last value, as a share of their distance. */
+/** Room before the first and after the last value, as a fraction of their distance. */
 const MARGIN = 0.06;
 /** Font size of an axis' title, and how far it may reach beyond the plot, in px. */
 const TITLE_SIZE = 11.5;
@@ -79,9 +79,9 @@ function ascending(numbers: readonly number[]): number[] {
 function areSpread(numbers: readonly number[]): boolean {
   const gaps = numbers.slice(1).map((value, index) => value - (numbers[index] as number));
   if (gaps.length === 0) return true;
-  const share = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
-  const evenness = share * gaps.length;
-  const smallestPx = (share * SIZE.width) / (1 + 2 * MARGIN);
+  const fraction = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
+  const evenness = fraction * gaps.length;
+  const smallestPx = (fraction * SIZE.width) / (1 + 2 * MARGIN);
   return evenness >= EVEN || (evenness >= EVEN_ENOUGH && smallestPx >= MIN_GAP);
 }
 
@@ -93,6 +93,7 @@ interface Scale {
 
 function linearScale(values: readonly number[], leastMargin: number): Scale {
   const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
+  // A single value has no distance to take a fraction of. It gets half of itself as a margin, and 0 gets 0.5.
   const margin = Math.max(leastMargin, (high - low) * MARGIN) || Math.abs(high) / 2 || 0.5;
   const [from, to] = [low - margin, high + margin];
   return { spec: { domain: [from, to], nice: false, zero: false }, toFraction: (value) => (value - from) / (to - from) };
@@ -138,7 +139,7 @@ function textLabels(values: readonly AxisValue[], placeOf: SweptAxis['toPx'], pi
   return { ...labelsAt(shown, labels), labelAngle: -45, labelAlign: 'right', labelBaseline: 'middle' };
 }
 
-/** Returns the members of an axis that show exactly these labels. Without them, vega would round, cut and drop labels. */
+/** Returns the fields of an axis that show exactly these labels. Without them, vega would round, cut and drop labels. */
 function labelsAt(values: readonly AxisValue[], labels: readonly (string | string[])[]): ChartSpec {
   const labelExpr = `${JSON.stringify(labels)}[indexof(${JSON.stringify(values)}, datum.value)]`;
   return { values, labelExpr, labelLimit: 0, labelOverlap: false, labelFlush: false };

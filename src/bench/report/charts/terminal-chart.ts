@@ -63,22 +63,22 @@ export function terminalChart(facts: SweepFacts, width: number): string {
  * Returns a chart of any values. No line is longer than the width or ends in spaces.
  * @param width number of columns of the terminal; the chart is between MIN_WIDTH and MAX_WIDTH wide
  */
-export function drawLines({ title, names, lines, top: wanted }: TerminalPicture, width: number): string {
+export function drawLines({ title, names, lines, top: givenTop }: TerminalPicture, width: number): string {
   const measured = lines.filter(({ value }) => value !== null);
   const labelWidth = Math.max(0, ...lines.map(({ label }) => label.length));
-  const outer = Math.min(MAX_WIDTH, Math.max(MIN_WIDTH, width));
-  const plot = outer - labelWidth - 2;
+  const chartWidth = Math.min(MAX_WIDTH, Math.max(MIN_WIDTH, width));
+  const plotWidth = chartWidth - labelWidth - 2;
   const highest = measured.flatMap(({ interval, value, model }) => [interval?.[1] ?? value ?? 0, model ?? 0]);
-  const top = wanted ?? roundUp(Math.max(0, ...highest));
-  const column = (value: number) => Math.round((Math.min(top, Math.max(0, value)) / top) * (plot - 1));
+  const top = givenTop ?? roundUp(Math.max(0, ...highest));
+  const column = (value: number) => Math.round((Math.min(top, Math.max(0, value)) / top) * (plotWidth - 1));
   const drawn = lines.map((line) => {
-    const marks = line.value === null ? '' : rowMarks(line, line.value, plot, column);
+    const marks = line.value === null ? '' : rowMarks(line, line.value, plotWidth, column);
     return `${line.label.padEnd(labelWidth)}  ${marks}`;
   });
   const indent = ' '.repeat(labelWidth + 2);
-  const body = measured.length === 0 ? drawn : [...drawn, ...axis(top, plot, column).map((line) => indent + line)];
+  const body = measured.length === 0 ? drawn : [...drawn, ...axis(top, plotWidth, column).map((line) => indent + line)];
   const hasModel = measured.some(({ model }) => model !== null);
-  return [...legend(title, hasModel, names, outer), ...body].map((line) => line.trimEnd()).join('\n');
+  return [...legend(title, hasModel, names, chartWidth), ...body].map((line) => line.trimEnd()).join('\n');
 }
 
 /** Returns one line, or two if everything does not fit into one. */
@@ -89,8 +89,8 @@ function legend(title: string, hasModel: boolean, names: TerminalPicture['names'
   return line.length <= width ? [line] : [title, marks];
 }
 
-function rowMarks({ interval, model }: TerminalLine, value: number, plot: number, column: (value: number) => number): string {
-  const cells = new Array<string>(plot).fill(' ');
+function rowMarks({ interval, model }: TerminalLine, value: number, plotWidth: number, column: (value: number) => number): string {
+  const cells = new Array<string>(plotWidth).fill(' ');
   if (interval !== null) {
     const [from, to] = [column(interval[0]), column(interval[1])];
     for (let i = from; i <= to; i++) cells[i] = GLYPHS.bar;
@@ -105,17 +105,17 @@ function rowMarks({ interval, model }: TerminalLine, value: number, plot: number
   return cells.join('');
 }
 
-/** Returns the line of the axis and the line of its figures. */
-function axis(top: number, plot: number, column: (ms: number) => number): [string, string] {
-  const rule = new Array<string>(plot).fill(GLYPHS.axis);
-  const figures = new Array<string>(plot).fill(' ');
+/** Returns the line of the axis and the line of its labels. */
+function axis(top: number, plotWidth: number, column: (ms: number) => number): [string, string] {
+  const rule = new Array<string>(plotWidth).fill(GLYPHS.axis);
+  const labels = new Array<string>(plotWidth).fill(' ');
   for (let tick = 0; tick <= TICKS; tick++) {
     const ms = (top * tick) / TICKS;
     const at = column(ms);
     rule[at] = GLYPHS.tick;
     const text = `${Number(ms.toPrecision(3))}`;
-    const start = Math.min(plot - text.length, Math.max(0, at - Math.floor((text.length - 1) / 2)));
-    for (let i = 0; i < text.length; i++) figures[start + i] = text.charAt(i);
+    const start = Math.min(plotWidth - text.length, Math.max(0, at - Math.floor((text.length - 1) / 2)));
+    for (let i = 0; i < text.length; i++) labels[start + i] = text.charAt(i);
   }
-  return [rule.join(''), figures.join('')];
+  return [rule.join(''), labels.join('')];
 }

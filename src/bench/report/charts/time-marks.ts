@@ -2,7 +2,7 @@
  * The strip above the chart over time. It shows what was done to the cluster, and below that the loads that ran. If the labels do not fit,
  * each kind of mark gets its own lanes, with its name at the left.
  *
- * A `Mark` is an action or a fault of the run. The member `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
+ * A `Mark` is an action or a fault of the run. The field `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
@@ -44,7 +44,8 @@ interface PlacedMark extends LanePlacement {
 }
 
 /**
- * Dates each mark by the beginning of its action, and ends a fault at the beginning of the action that undid it.
+ * Returns the marks by the time at which their actions began. A stored mark has the time at which its action had taken effect: a restart
+ * that began at 5.0 s may be stored with 5.4 s. Here it is dated 5.0 s, and so is the end of the fault that it undid.
  */
 export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
   const beginnings = new Map<number | null, number>(marks.map((mark) => [mark.at_ms, beginningOf(mark)]));
@@ -55,7 +56,7 @@ export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
 export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   const marks = marksInOrder(result.marks);
   const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
-  const doTextsFit = withText.every((each) => each.lane !== null);
+  const doTextsFit = withText.every((placement) => placement.lane !== null);
   const placed = doTextsFit ? withText : placeByKind(marks, scale);
   const periods = loadPeriods(result);
   return { strip: drawStrip(placed, periods, scale), lines: backgroundLayers(marks, periods, scale) };
@@ -68,18 +69,22 @@ function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
     marks.some((fault) => fault.until_ms === atMs && TRAITS[fault.kind as MarkKind]?.endedBy.includes(kind as MarkKind));
   const faults = marks.filter((mark) => !isRecovery(mark));
   const placed: PlacedMark[] = [];
-  for (const [kind, own] of Map.groupBy(faults, (mark) => mark.kind)) {
+  for (const [kind, ofKind] of Map.groupBy(faults, (mark) => mark.kind)) {
     const firstLane = countLanes(placed);
-    const labelled = placeMarks(own, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
+    const labelled = placeMarks(ofKind, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
     const doLabelsFit = labelled.every(({ lane }) => lane !== null);
-    const inLanes = doLabelsFit ? labelled : labelled.map((each) => ({ ...each, label: '', lane: 0 }));
-    placed.push(...inLanes.map((each, i) => ({ ...each, lane: firstLane + (each.lane ?? 0), ...(i === 0 && { heading: kind }) })));
+    for (const [index, placement] of labelled.entries()) {
+      const label = doLabelsFit ? placement.label : '';
+      const laneOfKind = doLabelsFit ? (placement.lane ?? 0) : 0;
+      const inLane = { ...placement, label, lane: firstLane + laneOfKind };
+      placed.push(index === 0 ? { ...inLane, heading: kind } : inLane);
+    }
   }
   return placed;
 }
 
 function countLanes(placed: readonly PlacedMark[]): number {
-  return Math.max(0, ...placed.map((each) => (each.lane ?? -1) + 1));
+  return Math.max(0, ...placed.map((placement) => (placement.lane ?? -1) + 1));
 }
 
 function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Mark) => string, maxLanes: number): PlacedMark[] {
@@ -126,18 +131,18 @@ function drawStrip(placed: readonly PlacedMark[], periods: readonly LoadPeriod[]
   const height = loadsTop + (periods.length === 0 ? 0 : LOADS_ROW_PX);
   if (height === 0) return null;
   const toSeconds = (px: number) => ((px / scale.width) * scale.endMs) / 1000;
-  const laneTop = (each: PlacedMark) => (each.lane ?? 0) * LANE_PX;
-  const bars = placed.map((each) => ({
-    s: each.mark.at_ms / 1000,
-    to: (each.mark.until_ms ?? each.mark.at_ms) / 1000,
-    top: laneTop(each),
-    bottom: laneTop(each) + LANE_PX - 3,
-    color: markColor(each.mark),
+  const laneTop = (placement: PlacedMark) => (placement.lane ?? 0) * LANE_PX;
+  const bars = placed.map((placement) => ({
+    s: placement.mark.at_ms / 1000,
+    to: (placement.mark.until_ms ?? placement.mark.at_ms) / 1000,
+    top: laneTop(placement),
+    bottom: laneTop(placement) + LANE_PX - 3,
+    color: markColor(placement.mark),
   }));
-  const labels = placed.map((each) => ({
-    s: toSeconds(each.labelFrom),
-    top: laneTop(each) + (LANE_PX - 3) / 2,
-    text: each.label,
+  const labels = placed.map((placement) => ({
+    s: toSeconds(placement.labelFrom),
+    top: laneTop(placement) + (LANE_PX - 3) / 2,
+    text: placement.label,
     color: COLORS.text,
   }));
   const rows = periods.map((period, i) => ({

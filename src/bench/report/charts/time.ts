@@ -21,7 +21,7 @@ const READS_HEIGHT = 140;
 /** Largest number of points of one kind. A chart with many more opens slowly and shows nothing more. */
 const MAX_POINTS = 2_500;
 /**
- * Distances from the upper edge of a panel, in px: where latencies end, and where failed requests are. They are not shares of the height,
+ * Distances from the upper edge of a panel, in px: where latencies end, and where failed requests are. They are not fractions of the height,
  * because the label of the failed requests must not touch the highest tick.
  */
 const AXIS_TOP_PX = 26;
@@ -108,7 +108,7 @@ export function requestsPanel(
     field: 'ms',
     type: 'quantitative',
     scale: axis.scale,
-    // If no request succeeded, figures on the axis would suggest a scale.
+    // If no request succeeded, numbers on the axis would suggest a scale.
     axis: { title, values: successful.length === 0 ? [] : axis.ticks, format: ',.6~f', ...UPRIGHT_TITLE },
   };
   const unreplicated = {
@@ -143,15 +143,15 @@ export interface LatencyAxis {
   readonly height: number;
   readonly scale: ChartSpec;
   readonly ticks: readonly number[];
-  /** Returns the value at a share of the panel's height. */
-  readonly toLatency: (share: number) => number;
-  /** Returns the share of the panel's height at which a value is drawn. */
+  /** Returns the value at a fraction of the panel's height. */
+  readonly toLatency: (fraction: number) => number;
+  /** Returns the fraction of the panel's height at which a value is drawn. */
   readonly toFraction: (value: number) => number;
 }
 
 /** Returns an axis with room for the latencies of these requests. */
 export function latencyAxis(title: string | null, points: readonly TimePoint[], height: number): LatencyAxis {
-  // The share of the panel's height at which the latencies end.
+  // The fraction of the panel's height at which the latencies end.
   const end = 1 - AXIS_TOP_PX / height;
   const sorted = Float64Array.from(points.flatMap((point) => (point.ok ? point.latency_ms : []))).sort();
   const least = sorted[0] ?? 0;
@@ -162,20 +162,14 @@ export function latencyAxis(title: string | null, points: readonly TimePoint[], 
     const low = 10 ** Math.floor(Math.log10(least));
     const high = 10 ** Math.ceil(Math.log10(most));
     const decades = Math.log10(high / low);
-    const at = (share: number) => low * 10 ** ((share / end) * decades);
+    const toLatency = (fraction: number) => low * 10 ** ((fraction / end) * decades);
+    const toFraction = (latency: number) => (Math.log10(latency / low) / decades) * end;
     const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
-    const share = (value: number) => (Math.log10(value / low) / decades) * end;
-    return { title, height, scale: { type: 'log', domain: [low, at(1)], nice: false }, ticks, toLatency: at, toFraction: share };
+    return { title, height, scale: { type: 'log', domain: [low, toLatency(1)], nice: false }, ticks, toLatency, toFraction };
   }
-  const at = (share: number) => (share / end) * top;
-  return {
-    title,
-    height,
-    scale: { domain: [0, at(1)], nice: false },
-    ticks: ticksTo(top),
-    toLatency: at,
-    toFraction: (value) => (value / top) * end,
-  };
+  const toLatency = (fraction: number) => (fraction / end) * top;
+  const toFraction = (latency: number) => (latency / top) * end;
+  return { title, height, scale: { domain: [0, toLatency(1)], nice: false }, ticks: ticksTo(top), toLatency, toFraction };
 }
 
 /** Adds to the heading of a plot that its axis is logarithmic, if it is. */

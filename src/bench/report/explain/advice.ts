@@ -40,15 +40,15 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
 
 /** Describes the present setting of an existing database, and what is unusual about its replicas. */
 export function explainExisting({ present, topology, candidates }: Advice, store: MeasuredStore): readonly string[] {
+  // A database like Redis has no present setting: the client chooses the quorum of each write.
   const isPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
-  return [
-    ...(present === null ? [] : presentTexts(store, present, topology)),
-    ...(isPerWrite ? [`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`] : []),
-    ...(explainObstacle(topology) ?? []),
-    ...managerTexts(topology),
-    ...conditionTexts(topology),
-    ...(isPerWrite || (present !== null && present.copies > 1 && !present.commits_hang) ? [FAILOVER] : []),
-  ];
+  const sentences: string[] = [];
+  if (present !== null) sentences.push(...presentTexts(store, present, topology));
+  if (isPerWrite) sentences.push(`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`);
+  sentences.push(...(explainObstacle(topology) ?? []), ...managerTexts(topology), ...conditionTexts(topology));
+  const hasCopies = present !== null && present.copies > 1 && !present.commits_hang;
+  if (isPerWrite || hasCopies) sentences.push(FAILOVER);
+  return sentences;
 }
 
 function presentTexts(store: MeasuredStore, present: Evaluation, topology: Topology): readonly string[] {
@@ -70,42 +70,39 @@ const STAGES: Readonly<Record<string, string>> = { remote_write: 'received', rem
 /** For example `1 of near (n2) and far (n3) has stored it`. */
 function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: Topology): string {
   const { quorum, level = '', is_ordered: isOrdered } = setting;
-  const members = membersOf(setting, topology);
+  const awaited = membersOf(setting, topology);
   const { isDurable, withoutQuorum } = traitsOf(store);
   const { timeout_ms: timeoutMs } = topology.primary;
   const timeout = timeoutMs === undefined ? 'a timeout (10 s by default)' : `the timeout of ${timeoutMs / 1_000} s`;
   const limit = withoutQuorum === 'waits for a time' ? `, or until ${timeout}` : '';
   const stage = `${quorum === 1 ? 'has' : 'have'} ${STAGES[level] ?? (isDurable ? 'stored' : 'received')} it${limit}`;
-  if (quorum === members.length) return `${namesOf(members)} ${stage}`;
-  if (!isOrdered) return `${quorum} of ${namesOf(members)} ${stage}`;
-  return `the first ${quorum === 1 ? '' : `${quorum} `}connected of ${namesOf(members)} ${stage}`;
+  if (quorum === awaited.length) return `${namesOf(awaited)} ${stage}`;
+  if (!isOrdered) return `${quorum} of ${namesOf(awaited)} ${stage}`;
+  return `the first ${quorum === 1 ? '' : `${quorum} `}connected of ${namesOf(awaited)} ${stage}`;
 }
 
 /** In which zones a write is, and what happens to it when replicas are down. */
 function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
-  const members = membersOf(setting, topology);
+  const awaited = membersOf(setting, topology);
   const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
-  const some = (number: number): string =>
-    `${number} ${members.every((member) => isConnected(member) && !member.is_silent) ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
-  const without = withoutQuorumClause(store, topology);
-  const needed = zones.filter(({ outcome }) => outcome === 'writes stop').map(({ name }) => name);
+  const areAllUp = awaited.every((replica) => isConnected(replica) && !replica.is_silent);
+  const someAreDown = (number: number): string => `${number} ${areAllUp ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
+  const consequence = withoutQuorumClause(store, topology);
+  const neededZones = zones.filter(({ outcome }) => outcome === 'writes stop').map(({ name }) => name);
   const { zone } = topology.primary;
-  return [
-    ...(zone === undefined
-      ? []
-      : [
-          leavesZone(setting, topology)
-            ? `A write with this quorum has a copy outside zone ${zone}.`
-            : `All copies of a write can be in zone ${zone}.`,
-        ]),
-    mayBeDown === 0
-      ? `If ${members.length === 1 ? 'that replica is down' : some(1)}, ${without}.`
-      : `Writes go on while ${some(mayBeDown)}; with more, ${without}.`,
-    ...(down === 'disconnected' ? ['A replica that stops responding blocks commits until the server disconnects it.'] : []),
-    ...(needed.length === 0 ? [] : [`That also happens without zone ${needed.join(' or ')}.`]),
-    ...(setting.has_wildcard ? ['The * in the list lets any other receiver acknowledge, too, such as a WAL archive.'] : []),
-  ];
+
+  const sentences: string[] = [];
+  if (zone !== undefined) {
+    if (leavesZone(setting, topology)) sentences.push(`A write with this quorum has a copy outside zone ${zone}.`);
+    else sentences.push(`All copies of a write can be in zone ${zone}.`);
+  }
+  if (mayBeDown === 0) sentences.push(`If ${awaited.length === 1 ? 'that replica is down' : someAreDown(1)}, ${consequence}.`);
+  else sentences.push(`Writes go on while ${someAreDown(mayBeDown)}; with more, ${consequence}.`);
+  if (down === 'disconnected') sentences.push('A replica that stops responding blocks commits until the server disconnects it.');
+  if (neededZones.length > 0) sentences.push(`That also happens without zone ${neededZones.join(' or ')}.`);
+  if (setting.has_wildcard) sentences.push('The * in the list lets any other receiver acknowledge, too, such as a WAL archive.');
+  return sentences;
 }
 
 function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
@@ -135,8 +132,8 @@ const CONDITIONS: Readonly<Record<Exclude<TopologyReplica['condition'], 'streami
 
 function conditionTexts({ replicas }: Topology): readonly string[] {
   return Object.entries(CONDITIONS).flatMap(([condition, text]) => {
-    const own = replicas.filter((replica) => (replica.is_silent && isConnected(replica) ? 'silent' : replica.condition) === condition);
-    return own.length === 0 ? [] : [`${text}: ${namesOf(own)}.`];
+    const affected = replicas.filter((replica) => (replica.is_silent && isConnected(replica) ? 'silent' : replica.condition) === condition);
+    return affected.length === 0 ? [] : [`${text}: ${namesOf(affected)}.`];
   });
 }
 

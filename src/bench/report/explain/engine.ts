@@ -6,7 +6,7 @@ import type { BenchResult, RunResult } from '../../analysis/schemas/result-schem
 import { ms, msRange } from '../format.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 
-/** A smaller share of the model is not mentioned. */
+/** A wait for row locks is mentioned if it exceeds this fraction of the latency that the delays predict. */
 const NOTABLE_WAIT = 0.05;
 
 export function explainRowLocks({ measured, result, name }: SweepFacts): string | null {
@@ -32,17 +32,16 @@ export function comparedEngines(result: RunResult): readonly BenchResult[] {
 /** Compares the latency of the highest quorum that all databases ran, and names the means that are not reliable. Without a full stop. */
 export function engineFinding(sweeps: readonly BenchResult[]): string {
   const measured = sweeps.map(({ name, results }) => ({ name, rows: results.filter((row) => row.avg_latency_ms !== null) }));
-  const common = measured
-    .map(({ rows }) => new Set(rows.map(({ quorum }) => quorum)))
-    .reduce<ReadonlySet<number>>((all, own, i) => (i === 0 ? own : all.intersection(own)), new Set());
+  const [firstQuorums = new Set<number>(), ...otherQuorums] = measured.map(({ rows }) => new Set(rows.map(({ quorum }) => quorum)));
+  const common = otherQuorums.reduce((shared, quorums) => shared.intersection(quorums), firstQuorums);
   if (common.size === 0) return 'No quorum was measured on more than one database, so there is nothing to compare';
   const quorum = Math.max(...common);
   const costs = measured.flatMap(({ name, rows }) => rows.filter((row) => row.quorum === quorum).map((row) => ({ name, row })));
   const isUnreliable = ({ row }: (typeof costs)[number]) => row.verdict !== 'ok';
-  const isAll = costs.every(isUnreliable);
+  const areAllUnreliable = costs.every(isUnreliable);
   const texts = costs.map((cost) => {
-    const caveat = !isAll && isUnreliable(cost) ? ' (inconclusive)' : '';
+    const caveat = !areAllUnreliable && isUnreliable(cost) ? ' (inconclusive)' : '';
     return `${ms(cost.row.avg_latency_ms ?? 0)} on ${cost.name}${caveat}`;
   });
-  return `${isAll ? 'Unreliable: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
+  return `${areAllUnreliable ? 'Unreliable: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
 }

@@ -53,9 +53,8 @@ function conclusion(facts: SweepFacts): string {
     case 'falling':
       return `the mean latency falls ${span}`;
     case 'flat':
-      return Math.abs(facts.changeMs) > noiseMs
-        ? `the mean latency hardly rises ${span}${expectation(facts)}`
-        : `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
+      if (Math.abs(facts.changeMs) > noiseMs) return `the mean latency hardly rises ${span}${expectation(facts)}`;
+      return `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
     default:
       return `${facts.isSeries ? 'these runs do' : 'this run does'} not show whether the mean latency changes ${span}`;
   }
@@ -74,13 +73,16 @@ function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: SweepFacts):
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
 }
 
-/** Explains the rise by the order of the delays, if the latencies were those of the delays: at least their floor, and close to it. */
+/**
+ * Explains why the latency rises with the quorum. Returns null unless the simulated delays are the cause: each mean must be at least its
+ * floor, which is what the drawn delays alone cost.
+ */
 export function explainRise(facts: SweepFacts): string | null {
   const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
   const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
   // A busy machine adds to each write, but the delays still explain the rise while they are most of the latency.
-  const isDistorted =
-    isUnreliable && !compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
+  const areMostlyDelays = compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
+  const isDistorted = isUnreliable && !areMostlyDelays;
   if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isDistorted || !followsDelays) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
@@ -98,6 +100,7 @@ function slopeText({ compared, followers, result }: SweepFacts): string {
   return ` On average, ${followers} random delays divide ${low} to ${high} ms into ${followers + 1} equal steps, so the model adds ${ms(stepMs)} per follower.`;
 }
 
+/** Says that replication took equally long at every quorum. Returns null unless all rows show that. */
 export function explainReplication({ rows, isQuorumSweep }: SweepFacts): string | null {
   const means = rows.flatMap((row) => (row.replication_ms === null || row.replication_unacked > 0 ? [] : [row.replication_ms.mean]));
   const [least, most] = [Math.min(...means), Math.max(...means)];

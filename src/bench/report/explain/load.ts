@@ -80,16 +80,16 @@ function longDelay({ quorum_timeout: timeout }: Row, missed: readonly Row[]): st
 }
 
 /** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */
-export function explainCaveats(all: readonly SweepFacts[]): string[] {
-  const rows = all.flatMap((facts) => facts.rows);
+export function explainCaveats(sweeps: readonly SweepFacts[]): string[] {
+  const rows = sweeps.flatMap((facts) => facts.rows);
   const reasonsOf = shownReasons(rows);
   return [...new Set(rows.flatMap(reasonsOf))].map((reason) => {
-    const concerned = all.flatMap((facts) => {
-      const own = facts.rows.filter((row) => reasonsOf(row).includes(reason));
-      return own.length === 0 ? [] : [{ sweep: facts.result.name, where: facts.name(own) }];
+    const concerned = sweeps.flatMap((facts) => {
+      const matching = facts.rows.filter((row) => reasonsOf(row).includes(reason));
+      return matching.length === 0 ? [] : [{ sweep: facts.result.name, where: facts.name(matching) }];
     });
-    const places = [...Map.groupBy(concerned, ({ where }) => where)].map(([where, own]) =>
-      all.length === 1 ? capitalised(where) : `${list(own.map(({ sweep }) => sweep))} at ${where}`,
+    const places = [...Map.groupBy(concerned, ({ where }) => where)].map(([where, matching]) =>
+      sweeps.length === 1 ? capitalised(where) : `${list(matching.map(({ sweep }) => sweep))} at ${where}`,
     );
     return `${CAVEAT_MARK} ${places.join('; ')}: ${reason}.`;
   });

@@ -1,4 +1,9 @@
-/** Sentences about the model: how far the measured latency is from it, and why. */
+/**
+ * Sentences about how far the measured latency is from the model, and why.
+ *
+ * The model (`model_ms`) is the mean that the configured delays predict. The floor (`floor_ms`) is what the delays cost that this run drew.
+ * With a model of 100 ms, a floor of 104 ms and a mean of 106 ms, sampling adds 4 ms and the overhead 2 ms.
+ */
 import { capitalised } from '../../../lib/text.ts';
 import { lacksSlowWrites, samplingErrors } from '../../analysis/rows/sampling.ts';
 import { latencyText, ms, msRange } from '../format.ts';
@@ -16,7 +21,7 @@ export function explainChance({ measured, name }: SweepFacts, remedy: string): s
 }
 
 /**
- * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the figures of the row in
+ * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the values of the row in
  * which one of the two is largest. Nothing is said if a mean lacks the longest delays.
  */
 export function explainOverhead({ measured, name, result, isQuorumSweep }: SweepFacts): string | null {
@@ -32,11 +37,11 @@ export function explainOverhead({ measured, name, result, isQuorumSweep }: Sweep
     return `Software and machine add ${msRange(parts.map((part) => part.overhead))} per write to the delays (overhead).`;
   const software = result.cluster.engine === undefined ? 'kvctl' : 'the database';
   const sharedSeed = isQuorumSweep && measured.length > 1 ? ' The quorums share one --seed, so they tend to deviate alike.' : '';
-  const onChance = Math.abs(drawn - model) > overhead ? `${sharedSeed} More --writes reduce the effect of chance.` : '';
+  const chanceAdvice = Math.abs(drawn - model) > overhead ? `${sharedSeed} More --writes reduce the effect of chance.` : '';
   return (
     `At ${name([row])}, the mean is ${latencyText(row.avg_latency_ms)}, and the model expects ${latencyText(model)}. ` +
     `The delays that this run drew cost ${latencyText(drawn)}: by chance, they were ${ms(Math.abs(drawn - model))} ${drawn > model ? 'longer' : 'shorter'} than expected (sampling). ` +
-    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead).${onChance}`
+    `The remaining ${ms(overhead)} come from ${software} and the machine (overhead).${chanceAdvice}`
   );
 }
 

@@ -1,4 +1,7 @@
-/** The recommendation of a quorum (recommendation.ts) in words. The table beside it has the values of all quorums. */
+/**
+ * Words the recommended quorum of a sweep. The analysis has chosen it, and `answer` is its stored list of what each quorum costs and
+ * protects. The table beside these sentences has the values of all quorums.
+ */
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/quorums/recommendation.ts';
@@ -23,12 +26,13 @@ export function isRecommendationAsked(answer: QuorumTradeoffs | undefined): bool
 /** @param rows the rows that were measured, which show whether followers were unreachable */
 export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Row[] = []): Headline {
   const { advice } = answer;
-  const basis = answer.source === 'model' ? basisOf(answer) : '';
+  const basis = answer.source === 'model' ? estimateClause(answer) : '';
   const unreachableAt = (wanted: number): number => rows.find(({ quorum }) => quorum === wanted)?.parity_at_last_ack.unreachable ?? 0;
   if (advice !== undefined) {
     const { chosen, topology } = advice;
-    const [text, ...others] =
-      (chosen === null ? explainObstacle(topology) : explainChoice(answer, chosen, basis, unreachableAt(chosen.setting.quorum))) ?? [];
+    const sentences =
+      chosen === null ? explainObstacle(topology) : explainChoice(answer, chosen, basis, unreachableAt(chosen.setting.quorum));
+    const [text, ...others] = sentences ?? [];
     if (text !== undefined) return { text, reason: others.join(' ') };
   }
   const found = advice === undefined ? recommend(answer) : null;
@@ -49,16 +53,16 @@ export function recommendationLines({ answer, results }: BenchResult): string[] 
   const found = answer === undefined ? null : recommend(answer);
   if (answer === undefined || found === null) return [];
   const setting = answer.advice?.chosen?.setting;
-  const isPlain =
+  const isAnyFollowerAwaited =
     answer.leader_zone === undefined && setting?.quorum === found.chosen.quorum && setting.replicas.length === answer.followers;
-  if (found.chosen.is_doubted === true && (isPlain || answer.advice === undefined)) return [];
-  if (isPlain) return [choiceText(answer, found, results)];
+  if (found.chosen.is_doubted === true && (isAnyFollowerAwaited || answer.advice === undefined)) return [];
+  if (isAnyFollowerAwaited) return [choiceText(answer, found, results)];
   const { text, reason } = explainRecommendation(answer, results);
   return reason === '' ? [text] : [text, reason];
 }
 
 /** The delays of an estimate leave out what the disks take. */
-function basisOf({ store = 'sqlite' }: QuorumTradeoffs): string {
+function estimateClause({ store = 'sqlite' }: QuorumTradeoffs): string {
   return traitsOf(store).isDurable ? ' plus disk syncs, estimated from the delays' : ', estimated from the delays alone';
 }
 
@@ -67,14 +71,17 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   const { followers, leader_zone: zone } = answer;
   const survived = (quorum: number): number => toleratedFailures(answer, quorum);
   const all = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
+  // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
   const best = all.reduce((lowest, quorum) => (survived(quorum) > survived(lowest) ? quorum : lowest), 1);
   const failures = survived(best) === 1 ? 'any one failed node' : `any ${survived(best)} failed nodes`;
   if (survived(best) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
   if (rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0))
     return `With all followers up, quorum ${best} is the lowest that survives ${failures}${CONDITION}.`;
+  // The chosen quorum may be a higher one that was equally fast. This is the one that protection alone asks for.
   const first = alike[0] ?? chosen;
-  if (zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best)
-    return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
+  const isChosenForZone =
+    zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best;
+  if (isChosenForZone) return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
   if (answer.quorums.some(({ quorum, ms: mean }) => quorum === best && mean == null))
     return `No quorum is recommended: no write succeeded at quorum ${best}.`;
   if (first.quorum !== best) return `Also measure quorum ${best}, the lowest that survives ${failures}${CONDITION}.`;

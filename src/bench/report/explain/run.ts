@@ -18,8 +18,8 @@ export function explainSteps(result: RunResult): readonly string[] {
 function explainFailedSteps({ steps }: RunResult): string | null {
   const failed = steps.filter((step) => step.status === 'failed' && step.detail !== INTERRUPTED);
   if (failed.length === 0) return null;
-  const said = failed.slice(0, MAX_LISTED).map((step) => `${step.step} (${step.detail || 'no details'})`);
-  return `${failed.length === 1 ? 'A step' : `${failed.length} steps`} failed: ${list(said)}.`;
+  const descriptions = failed.slice(0, MAX_LISTED).map((step) => `${step.step} (${step.detail || 'no details'})`);
+  return `${failed.length === 1 ? 'A step' : `${failed.length} steps`} failed: ${list(descriptions)}.`;
 }
 
 function explainSkippedSteps({ steps }: RunResult): string | null {
@@ -30,15 +30,15 @@ function explainSkippedSteps({ steps }: RunResult): string | null {
 
 /** Returns why the latencies of a sweep are as they are. kvctl knows that only of the nodes that it has started. */
 export function explainLatency(sweep: BenchResult): readonly string[] {
-  return sentences(sweep, [explainRise, explainOverhead]);
+  return applyExplanations(sweep, [explainRise, explainOverhead]);
 }
 
 /** Returns what the tables of a sweep do not show. */
 export function explainDetails(sweep: BenchResult): readonly string[] {
-  return sentences(sweep, [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises]);
+  return applyExplanations(sweep, [explainReplication, explainQuorumZero, explainBelowFloor, explainLoss, explainSurprises]);
 }
 
-function sentences(sweep: BenchResult, rules: readonly ((facts: SweepFacts) => string | null)[]): string[] {
+function applyExplanations(sweep: BenchResult, rules: readonly ((facts: SweepFacts) => string | null)[]): string[] {
   const facts = analyseSweep(sweep);
   return rules.flatMap((rule) => rule(facts) ?? []);
 }

@@ -62,12 +62,12 @@ const APPENDED_COLUMNS: readonly CsvColumn[] = [
 ];
 
 const PLACED_COLUMNS = new Set([...WRITE_COLUMNS, ...READ_COLUMNS, ...APPENDED_COLUMNS]);
-const OTHER_METRICS = ROW_METRICS.filter((each) => each.column && !PLACED_COLUMNS.has(each));
+const OTHER_METRICS = ROW_METRICS.filter((definition) => definition.column && !PLACED_COLUMNS.has(definition));
 
 /** Returns the columns that follow all others. */
 export function lastColumns(result: RunResult): CsvColumn[] {
-  const hasAccount = result.kind === 'run' && !result.compares_engines;
-  return [...APPENDED_COLUMNS, ...(hasAccount ? lossColumns(result) : []), ...OTHER_METRICS];
+  const hasLossTotal = result.kind === 'run' && !result.compares_engines;
+  return [...APPENDED_COLUMNS, ...(hasLossTotal ? lossColumns(result) : []), ...OTHER_METRICS];
 }
 
 function lossColumns(result: RunResult): CsvColumn[] {
@@ -78,15 +78,16 @@ function lossColumns(result: RunResult): CsvColumn[] {
   return [...ofLoad, ...Object.entries(lossTotalCells(result)).map(([column, cell]) => ({ column, value: () => cell }))];
 }
 
-/** Each row of a scenario repeats the account of all its steps. */
-export function lossTotalCells({ lost_writes: account }: RunResult): FlatRow {
-  return { lost_total: account?.lost ?? null, lost_total_is_exact: exactnessCell(account) };
+/** Each row of a scenario repeats the total of the lost writes of all its steps. */
+export function lossTotalCells({ lost_writes: total }: RunResult): FlatRow {
+  return { lost_total: total?.lost ?? null, lost_total_is_exact: exactnessCell(total) };
 }
 
 function exactnessCell(losses: LossCount | undefined): number | null {
   return losses === undefined ? null : Number(losses.is_exact);
 }
 
+/** Names the columns whose number is only a lower or an upper bound of the true value, separated by spaces. */
 function columnsWithBound(side: Bound['side'], row: RowValues): string {
   const bounded = ROW_METRICS.filter(
     (metric) => metric.column && typeof csvCell(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
@@ -99,7 +100,7 @@ function metrics(...names: readonly string[]): CsvColumn[] {
 }
 
 export function csvCells(columns: readonly CsvColumn[], row: RowValues): FlatRow {
-  return Object.fromEntries(columns.map((each) => [each.column, csvCell(each, row)]));
+  return Object.fromEntries(columns.map((definition) => [definition.column, csvCell(definition, row)]));
 }
 
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
@@ -109,7 +110,7 @@ function csvCell({ value }: CsvColumn, row: RowValues): FlatRow[string] {
   return 'atLeast' in cell ? cell.atLeast : cell.word;
 }
 
-/** A stored row has no single requests. */
+/** Metrics are read from a row and its single requests. A stored row has no single requests, so these lists are empty. */
 function storedEvidence(row: RowValues): RowEvidence {
   return { row, latencies: [], atLastAck: [], settled: [] };
 }

@@ -1,3 +1,5 @@
+/** Flattens the result of a run into rows for summary.csv, requests.csv, `-o csv` and `-o ndjson`. */
+
 import { columnsOf } from '../../../lib/csv.ts';
 import type { BenchResult, Parameter, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { RawRequest } from '../input.ts';
@@ -5,7 +7,7 @@ import { PARAMETERS, rowsInRunOrder, type SweptRow } from '../sweep.ts';
 import { csvCells, type FlatRow, lastColumns, lossTotalCells, READ_COLUMNS, WRITE_COLUMNS } from './csv-columns.ts';
 
 /**
- * Returns the figures of a run: one row for each row of a sweep, each point of stale reads, each quorum of a durability run, and each fault
+ * Returns the values of a run: one row for each row of a sweep, each point of stale reads, each quorum of a durability run, and each fault
  * of chaos. A run with none of these has one row per step.
  */
 export function runRows(result: RunResult): readonly FlatRow[] {
@@ -21,7 +23,10 @@ function stepRows({ steps }: RunResult): FlatRow[] {
   return steps.map(({ contradiction, ...step }) => step);
 }
 
-/** Later rows can have further columns, such as those of stale reads. The last columns must follow these, too. */
+/**
+ * Gives all rows the same columns. The header lists columns in the order of their first appearance, and a later row can have further ones,
+ * such as those of stale reads. Without blanks in the first row, these would follow the columns that must be last.
+ */
 function alignColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
   const earlier = columnsOf(rows).filter((name) => !lastColumns(result).some(({ column }) => column === name));
   const blanks = Object.fromEntries(earlier.map((name) => [name, null]));
@@ -29,19 +34,17 @@ function alignColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
 }
 
 /**
- * Returns all that a run found, for `-o ndjson`. The member `kind` of each row is row, stale_reads, expectation, parity, mark or step,
- * and after a change of the leader also account.
+ * Returns all that a run found, for `-o ndjson`. The field `kind` of each row is row, stale_reads, expectation, parity, mark or step,
+ * and after a change of the leader also account, which has the total of the lost writes.
  */
 export function runRecords(result: RunResult): readonly FlatRow[] {
-  const expectations = result.expectations.map(({ step, threshold, got, is_met, bound }) => ({
-    step,
-    threshold,
-    got,
-    is_met: Number(is_met),
-    ...(bound && { bound }),
-  }));
+  const expectations = result.expectations.map(({ step, threshold, got, is_met, bound }): FlatRow => {
+    const record = { step, threshold, got, is_met: Number(is_met) };
+    return bound ? { ...record, bound } : record;
+  });
+  // The fields that are named here and not used are left out of the records.
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
-  const hasAccount = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
+  const hasLossTotal = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
     ...tagRecords('row', sweepRows(result)),
     ...tagRecords('stale_reads', staleRows(result)),
@@ -49,13 +52,15 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     ...tagRecords('parity', parityRows(result)),
     ...tagRecords('mark', marks),
     ...tagRecords('step', stepRows(result)),
-    ...tagRecords('account', hasAccount ? [lossTotalCells(result)] : []),
+    ...tagRecords('account', hasLossTotal ? [lossTotalCells(result)] : []),
   ];
 }
 
 /** Marks and steps have a kind of their own, which becomes `mark_kind` or `step_kind`. */
 function tagRecords(kind: string, rows: readonly FlatRow[]): FlatRow[] {
-  return rows.map(({ kind: own, ...row }) => (own === undefined ? { kind, ...row } : { kind, [`${kind}_kind`]: own, ...row }));
+  return rows.map(({ kind: storedKind, ...row }) =>
+    storedKind === undefined ? { kind, ...row } : { kind, [`${kind}_kind`]: storedKind, ...row },
+  );
 }
 
 function sweepRows(result: RunResult): FlatRow[] {
@@ -157,7 +162,7 @@ function increaseCells({ answer }: BenchResult, quorum: number): FlatRow {
   return { more_ms: more?.ms ?? null, more_ci95_low_ms: more?.ci95_ms?.[0] ?? null, more_ci95_high_ms: more?.ci95_ms?.[1] ?? null };
 }
 
-/** Returns the figures of the reads, if any row of the sweep has some, and the last columns. */
+/** Returns the values of the reads, if any row of the sweep has some, and the last columns. */
 function readAndLastCells(result: RunResult, { results }: BenchResult, row: Row): FlatRow {
   const ofReads = results.some(({ reads }) => reads !== null) ? READ_COLUMNS : [];
   return csvCells([...ofReads, ...lastColumns(result)], row);

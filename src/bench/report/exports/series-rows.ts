@@ -1,4 +1,6 @@
-/** The rows of a series in CSV, NDJSON and JSON. Programs read columns by their position, so a new member goes to the end. */
+/**
+ * The rows of a series (`bench --runs`) in CSV, NDJSON and JSON. Programs read columns by their position, so a new field goes to the end.
+ */
 
 import { greatestLag, lagBound } from '../../analysis/followers/lag.ts';
 import { staleBound } from '../../analysis/followers/staleness.ts';
@@ -7,7 +9,7 @@ import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { parityOfRuns, type RepeatedParity } from '../tables/parity-table.ts';
 
-/** A value that is unknown or does not apply is null. docs/run-files.md describes the members. */
+/** A value that is unknown or does not apply is null. docs/run-files.md describes the fields. */
 export type SeriesRow = {
   readonly row: string;
   readonly mean_ms: number | null;
@@ -85,21 +87,33 @@ function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): Serie
     fails: writes.fails,
     unreplicated: row?.unreplicated ?? null,
     errors: row?.errors ?? null,
+    ...readFields(reads),
+    stale_share_ci95_low: staleInterval?.[0] ?? null,
+    stale_share_ci95_high: staleInterval?.[1] ?? null,
+    lag_max_ms: lag?.max_ms ?? null,
+    lower_bounds: bounded.join(' '),
+    ...parityFields(parity),
+    reasons: [...new Set(row?.reasons)].join('; '),
+  };
+}
+
+function readFields(reads: NonNullable<PooledRow['row']>['reads'] | undefined) {
+  return {
     reads_requests: reads?.requests ?? 0,
     reads_successes: reads?.successes ?? 0,
     reads_fails: reads?.fails ?? 0,
     reads_avg_latency_ms: reads?.avg_latency_ms ?? null,
     reads_stale: reads?.stale ?? null,
     stale_share: reads?.stale === undefined ? null : reads.stale / reads.successes,
-    stale_share_ci95_low: staleInterval?.[0] ?? null,
-    stale_share_ci95_high: staleInterval?.[1] ?? null,
-    lag_max_ms: lag?.max_ms ?? null,
-    lower_bounds: bounded.join(' '),
+  } satisfies Partial<SeriesRow>;
+}
+
+function parityFields(parity: RepeatedParity | undefined) {
+  return {
     followers: parity?.followers ?? null,
     fewest_in_sync: parity?.fewestInSync ?? null,
     most_in_sync: parity?.mostInSync ?? null,
     runs_compared: parity?.comparedRuns ?? null,
     runs_ended_in_sync: parity?.runsEndedInSync ?? null,
-    reasons: [...new Set(row?.reasons)].join('; '),
-  };
+  } satisfies Partial<SeriesRow>;
 }

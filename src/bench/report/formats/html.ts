@@ -81,27 +81,27 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   const hasManyColumns = columns.length > NARROW_COLUMNS;
   const hasBrief = hasManyColumns && columns.some(({ isBrief }) => isBrief);
   // The class `minor` hides a column on a phone. The first column is always shown.
-  const minor = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && i > 0 ? ['minor'] : []));
+  const phoneClasses = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && i > 0 ? ['minor'] : []));
   const head = columns.map(({ heading, unit, isNumber }, i) => {
-    const classes = classAttribute([...(isNumber ? ['number'] : []), ...(minor[i] ?? [])]);
+    const classes = classAttribute([...(isNumber ? ['number'] : []), ...(phoneClasses[i] ?? [])]);
     const unitText = unit === '' || unit.startsWith('/') ? unit : ` <span class="unit">${unit}</span>`;
     return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
   });
   const labels = columns.map((column) => escapeHtml(headingOf(column)));
   const body = rows.map((row, index) => {
     const cells = row.map((cell, i) => {
-      const classes = classAttribute([...classesOf(cell, columns[i] as TableColumn, index), ...(minor[i] ?? [])]);
+      const classes = classAttribute([...cellClasses(cell, columns[i] as TableColumn, index), ...(phoneClasses[i] ?? [])]);
       return `<td data-label="${labels[i]}"${classes}>${escapeHtml(cell)}</td>`;
     });
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
-  const below = notes.map((note) => paragraph(note, 'small')).join('');
+  const notesHtml = notes.map((note) => paragraph(note, 'small')).join('');
   const widthClass = hasManyColumns ? 'many' : '';
   const names = [className, hasBrief ? 'brief' : widthClass].filter((name) => name !== '').join(' ');
-  const more = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
+  const allColumnsSwitch = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
     `<div class="wide" tabindex="0"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
-    `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${more}${below}`
+    `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${allColumnsSwitch}${notesHtml}`
   );
 }
 
@@ -110,14 +110,14 @@ const MAX_UNWRAPPED_LENGTH = 45;
 /** A phone breaks lines within a word only in cells that have such a long one, for example a key or a list of nodes. */
 const LONG_WORD = /\S{15}/;
 
-function classesOf(cell: string, { isNumber, isWrapped, badRows }: TableColumn, row: number): string[] {
-  return [
-    ...(isNumber ? ['number'] : []),
-    ...(badRows?.includes(row) ? ['bad'] : []),
-    ...(isWrapped ? ['items'] : []),
-    ...(cell.length > MAX_UNWRAPPED_LENGTH ? ['long'] : []),
-    ...(LONG_WORD.test(cell) ? ['unbroken'] : []),
-  ];
+function cellClasses(cell: string, { isNumber, isWrapped, badRows }: TableColumn, row: number): string[] {
+  const classes: string[] = [];
+  if (isNumber) classes.push('number');
+  if (badRows?.includes(row)) classes.push('bad');
+  if (isWrapped) classes.push('items');
+  if (cell.length > MAX_UNWRAPPED_LENGTH) classes.push('long');
+  if (LONG_WORD.test(cell)) classes.push('unbroken');
+  return classes;
 }
 
 function classAttribute(names: readonly string[]): string {

@@ -8,17 +8,18 @@ import { headingOf, mainColumns, type Table } from '../tables/table.ts';
 /** Returns summary.md, which is stored beside the directory `charts/`. */
 export function reportMarkdown(document: ReportDocument, isWide: boolean): string {
   const { title, circumstances, sections } = document;
-  return `${[
+  const parts = [
     ...openingParts(document),
     markdownText(title),
     markdownText(circumstances.join(' · ')),
     ...mainBlocks(document).flatMap((block) => blockParts(block, '##', isWide)),
     ...closingParts(document),
-    ...sections.flatMap(({ title: name, blocks }) => [
-      `## ${markdownText(name)}`,
-      ...blocks.flatMap((block) => blockParts(block, '###', isWide)),
-    ]),
-  ].join('\n\n')}\n`;
+  ];
+  for (const section of sections) {
+    parts.push(`## ${markdownText(section.title)}`);
+    for (const block of section.blocks) parts.push(...blockParts(block, '###', isWide));
+  }
+  return `${parts.join('\n\n')}\n`;
 }
 
 /** Returns what a terminal shows, for `-o md`: the summary and, with `isWide`, the details. Charts are files, so they are left out. */

@@ -32,8 +32,8 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     ...(isAdviceFolded ? [] : adviceHtml),
     `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
     isAdviceFolded ? foldedSection('Recommended quorum', false, ...adviceHtml) : '',
-    ...sections.map(({ title: name, blocks: own, isOpen = false }) =>
-      foldedSection(name, isOpen, ...own.map((block) => blockHtml(block, pictures, 'h3'))),
+    ...sections.map(({ title: name, blocks: sectionBlocks, isOpen = false }) =>
+      foldedSection(name, isOpen, ...sectionBlocks.map((block) => blockHtml(block, pictures, 'h3'))),
     ),
     foldedSection('Data', false, data),
     '</main>',
@@ -51,10 +51,12 @@ function partHtml({ title, explanation, blocks }: ReportPart, pictures: Pictures
   if (hasPanels) return `<section class="part">${heading}\n${plot}${tables}${text}</section>`;
   const isNarrow = blocks.every((block) => block.kind !== 'table' || fits(mainColumns(block.table), HALF_SCREEN, CELL_GAP));
   const [left, right] = plot === '' ? [text, ''] : [plot, text];
-  const halves = (isNarrow ? [left, right + tables] : [left, right]).filter((half) => half !== '').map((half) => `<div>${half}</div>`);
+  const contents = isNarrow ? [left, right + tables] : [left, right];
+  const halves = contents.filter((half) => half !== '').map((half) => `<div>${half}</div>`);
   return `<section class="part">${heading}\n<div class="halves">${halves.join('\n')}</div>${isNarrow ? '' : tables}</section>`;
 }
 
+/** The `answer` of a table is the note that states its result. The page shows it above the table, so it is removed from the notes. */
 function withoutAnswer(block: Block): Block {
   if (block.kind !== 'table') return block;
   const { answer, notes } = block.table;

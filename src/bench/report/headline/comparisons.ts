@@ -1,4 +1,4 @@
-/** Words the values of the metrics of one experiment, and how they differ. A sentence says what followed what, and claims no cause. */
+/** Words for the headline how the metrics of one experiment, such as a sweep, differ. A sentence says what followed what, and claims no cause. */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
@@ -116,7 +116,7 @@ function describeChange(
 function describeLevels(name: ReportedMetricName, levels: Levels): string {
   const { series, low, middle, high } = levels;
   const describeLevel = (level: readonly MeasuredValue[]): string => {
-    const rows = level.map(({ measurement: line }) => line);
+    const rows = level.map(({ measurement }) => measurement);
     return `${describeRange(name, level)} ${describeRows(series, rows)}`;
   };
   const trend = findTrend(levels);
@@ -154,7 +154,7 @@ function describeValues(metric: NamedMetric, experiment: Experiment): string {
 /** Says which measurements have these values, like `in the 3 phases` or `in "near" and "far"`. */
 function describeScope(values: readonly MeasuredValue[], experiment: Experiment): string {
   const { loads, measurements } = experiment;
-  const steps = [...new Set(values.map(({ measurement: line }) => `"${line.place.step}"`))];
+  const steps = [...new Set(values.map(({ measurement }) => `"${measurement.place.step}"`))];
   const areSingleLoads = loads.every(isSingleLoad);
   if (areSingleLoads && steps.length <= MAX_LISTED) return `in ${list(steps)}`;
   const hasPhases = measurements.some(({ place }) => place.events !== null);
@@ -182,7 +182,7 @@ function describeTotal({ name, values: readings, isDiffering }: NamedMetric, exp
 }
 
 function describeCommonPlace(values: readonly MeasuredValue[], experiment: Experiment): string {
-  const [first, ...others] = values.map(({ measurement: line }) => line.place);
+  const [first, ...others] = values.map(({ measurement }) => measurement.place);
   if (first === undefined) return '';
   if (others.length === 0) return describePlaceIn(experiment, first);
   const hasOneTime = first.afterMs !== null && others.every(({ afterMs }) => afterMs === first.afterMs);

@@ -65,7 +65,7 @@ function findChanges(series: MeasurementSeries, values: readonly MeasuredValue[]
   for (const after of values) {
     const previous = series.measurements[series.measurements.indexOf(after.measurement) - 1];
     // A phase in which every write failed has no latency. The phases around it are no neighbours, so they are not compared.
-    const before = values.find(({ measurement: line }) => line === previous);
+    const before = values.find(({ measurement }) => measurement === previous);
     if (before === undefined) continue;
     if (isHigher(after, before) || isHigher(before, after)) changes.push({ before, after });
   }

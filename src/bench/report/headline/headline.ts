@@ -21,21 +21,21 @@ import { explainExperiment, explainMetric } from './comparisons.ts';
 import { chooseMetrics, findWorst, isFailure } from './named-metrics.ts';
 import { explainOutages } from './outages.ts';
 
-type Loads = readonly LabelledLoad[];
+type LabelledLoads = readonly LabelledLoad[];
 
 /** @param focus the experiment whose measurements it compares; null if nothing was measured */
-export function scenarioHeadline(result: Run, loads: Loads, focus: Experiment | null): Headline {
+export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: Experiment | null): Headline {
   const { shows, verdict } = result;
   const failures = failureSentences(result);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...explainDamage(result, loads)]), isBad: verdict !== 'interrupted' };
   if (shows !== undefined && hasShownClaim(result)) return headlineFrom(withClaim(shows, result, loads));
-  const findings = [...explainDamage(result, loads), ...explainFocus(focus, loads)];
-  if (findings.length === 0) return headlineFrom(explainSteps(result));
-  return headlineFrom([...findings, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+  const results = [...explainDamage(result, loads), ...explainFocus(focus, loads)];
+  if (results.length === 0) return headlineFrom(explainSteps(result));
+  return headlineFrom([...results, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
 }
 
 /** Returns the sentences about lost writes and outages. */
-export function explainDamage(result: Run, loads: Loads): string[] {
+export function explainDamage(result: Run, loads: LabelledLoads): string[] {
   const losses = lossSentences(result, loads);
   const unknownLosses = explainUnknownLosses(loads);
   const outages = explainOutages(loads);
@@ -43,12 +43,12 @@ export function explainDamage(result: Run, loads: Loads): string[] {
   return losses.length > 0 ? [...losses, ...unknownLosses, ...outages] : [...outages, ...unknownLosses];
 }
 
-/** Only a loss comes before the claim of the file. */
-function withClaim(claim: string, result: Run, loads: Loads): string[] {
+/** Returns the sentences of a headline that states the claim of the file (`shows`). Only lost writes come before the claim. */
+function withClaim(claim: string, result: Run, loads: LabelledLoads): string[] {
   return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(loads)];
 }
 
-function explainFocus(focus: Experiment | null, all: Loads): string[] {
+function explainFocus(focus: Experiment | null, all: LabelledLoads): string[] {
   if (focus === null) return [];
   return isLikeBench(focus) ? explainQuorumSweep(focus.loads, all) : explainExperiment(focus);
 }
@@ -65,7 +65,7 @@ function isLikeBench(experiment: Experiment): boolean {
 }
 
 /** `rows` are the loads of the sweep. It also says what fresher reads cost, as `bench` does. */
-function explainQuorumSweep(rows: Loads, all: Loads): string[] {
+function explainQuorumSweep(rows: LabelledLoads, all: LabelledLoads): string[] {
   const [first] = rows;
   if (first === undefined) return [];
   const { sweep } = first;
@@ -75,12 +75,12 @@ function explainQuorumSweep(rows: Loads, all: Loads): string[] {
 }
 
 /** Returns a sentence if a read of a load was stale. */
-export function explainStaleReads(loads: Loads): string[] {
+export function explainStaleReads(loads: LabelledLoads): string[] {
   return explainWorst('stale', loads);
 }
 
 /** Returns the result of a run whose loads made no write; null for any other run. */
-export function explainOnlyReads(loads: Loads): string[] | null {
+export function explainOnlyReads(loads: LabelledLoads): string[] | null {
   if (loads.length === 0 || !loads.every(({ rows }) => rows.every(hasOnlyReads))) return null;
   const experiments = findLoadExperiments(loads);
   const stalest = findWorst('stale', experiments) ?? experiments[0];
@@ -89,7 +89,7 @@ export function explainOnlyReads(loads: Loads): string[] | null {
 }
 
 /** Returns the sentences about the experiment with the greatest value of a metric; none if no value is above 0. */
-function explainWorst(name: ReportedMetricName, loads: Loads): string[] {
+function explainWorst(name: ReportedMetricName, loads: LabelledLoads): string[] {
   const worst = findWorst(name, findLoadExperiments(loads));
   return worst === undefined ? [] : explainMetric(name, worst);
 }

@@ -30,12 +30,12 @@ export function chooseMetrics({ measurements }: Experiment): NamedMetric[] {
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
   const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
-  const harmful = metrics.filter(({ hasBadValue: isHarmful }) => isHarmful);
+  const failures = metrics.filter(({ hasBadValue: isHarmful }) => isHarmful);
   const differing = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length > 0);
   const unchanged = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length === 0);
   // Beside failures or an outage, a steady latency of the remaining writes would only reassure falsely.
   const shownUnchanged = notable.some(isFailure) ? [] : unchanged;
-  return limitComparisons([...harmful, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
+  return limitComparisons([...failures, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
 }
 
 function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
@@ -56,13 +56,13 @@ export function isFailure({ name, hasBadValue: isHarmful }: ComparedMetric<Place
 
 /** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
 function isElapsedTime({ name, values: readings }: ComparedMetric<PlacedMeasurement>): boolean {
-  return name === 'lag' && readings.some(({ measurement: line }) => line.lag?.away !== undefined);
+  return name === 'lag' && readings.some(({ measurement }) => measurement.lag?.away !== undefined);
 }
 
-/** Returns the experiment with the gravest harm, or else the first one in which a metric differs. Null if nothing was measured. */
+/** Returns the experiment with the gravest failure, or else the first one in which a metric differs. Null if nothing was measured. */
 export function chooseExperiment(experiments: readonly Experiment[]): Experiment | null {
-  const harmed = findGravestFailure(experiments);
-  if (harmed !== undefined) return harmed;
+  const withFailure = findGravestFailure(experiments);
+  if (withFailure !== undefined) return withFailure;
   const candidates = experiments.toSorted((a, b) => rankByDesign(a) - rankByDesign(b));
   const differing = candidates.find((each) => chooseMetrics(each).some(({ differences }) => differences.length > 0));
   return differing ?? candidates[0] ?? null;
@@ -71,21 +71,24 @@ export function chooseExperiment(experiments: readonly Experiment[]): Experiment
 function findGravestFailure(experiments: readonly Experiment[]): Experiment | undefined {
   const withUnendedOutage = experiments.find(({ measurements }) => readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnended));
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
-  // The figures are listed with the gravest harm first.
-  const harms = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isHarm);
-  const withOtherHarms = harms.flatMap((name) => findWorst(name, experiments) ?? []);
-  return withUnendedOutage ?? withLoss ?? withOtherHarms[0];
+  // The metrics are listed with the gravest failure first.
+  const failureMetrics = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isHarm);
+  const withOtherFailures = failureMetrics.flatMap((name) => findWorst(name, experiments) ?? []);
+  return withUnendedOutage ?? withLoss ?? withOtherFailures[0];
 }
 
 /** Returns the experiment that has the greatest value of a metric; undefined if none has a value above 0. */
 export function findWorst(name: ReportedMetricName, experiments: readonly Experiment[]): Experiment | undefined {
-  const figure = REPORTED_METRICS[name];
+  const metric = REPORTED_METRICS[name];
   let worst: Experiment | undefined;
   let greatest = 0;
   for (const experiment of experiments) {
-    if (figure.isMirror?.(experiment.measurements)) continue;
-    const own = Math.max(0, ...readMetricValues(figure, experiment.measurements).map(({ value }) => value));
-    if (own > greatest) [worst, greatest] = [experiment, own];
+    if (metric.isMirror?.(experiment.measurements)) continue;
+    const highest = Math.max(0, ...readMetricValues(metric, experiment.measurements).map(({ value }) => value));
+    if (highest > greatest) {
+      worst = experiment;
+      greatest = highest;
+    }
   }
   return worst;
 }

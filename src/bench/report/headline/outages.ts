@@ -9,7 +9,7 @@ import { joinWords } from './places.ts';
 /** A sentence gives the range of more outages than this. The table has each of them. */
 const MAX_OUTAGES = 3;
 
-/** An outage, with the line of the table in which it began. */
+/** An outage, with the load and the phase in which it began. */
 interface ShownOutage {
   readonly load: LabelledLoad;
   readonly ms: number;
@@ -32,9 +32,9 @@ export function explainOutages(loads: readonly LabelledLoad[]): string[] {
 }
 
 function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
-  return loadMeasurements(loads).flatMap((line) => {
-    const when = line.events.length === 0 ? '' : `after "${eventsText(line)}"`;
-    return line.outages.map(({ ms, ended_in: endedIn }) => ({ load: line.load, ms, hasEnded: endedIn !== null, when }));
+  return loadMeasurements(loads).flatMap((measurement) => {
+    const when = measurement.events.length === 0 ? '' : `after "${eventsText(measurement)}"`;
+    return measurement.outages.map(({ ms, ended_in: endedIn }) => ({ load: measurement.load, ms, hasEnded: endedIn !== null, when }));
   });
 }
 

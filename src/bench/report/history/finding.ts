@@ -19,7 +19,7 @@ export function findingText(judgement: Judgement): string {
 
 /** Returns the read whose answer is wrong whatever the order was; null if the operations only contradict each other. */
 export function wrongRead({ operations }: ShownViolation): ShownOperation | null {
-  const reads = operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok');
+  const reads = operations.filter(({ f: kind, outcome }) => kind === 'read' && outcome === 'ok');
   const [only] = operations;
   // A single operation is a violation if nothing could have written its value.
   if (operations.length === 1 && only !== undefined && reads.includes(only)) return only;
@@ -37,12 +37,15 @@ function keyText({ key }: ShownViolation): string {
   return `key ${visible(JSON.stringify(key))}`;
 }
 
-/** Returns true if a later write had certainly taken effect before the read began: it was acknowledged, or another client had read it. */
+/**
+ * Returns true if the value was certainly replaced before the read began: a later write was acknowledged, or another client had read its
+ * value. A read of 1 is stale if `write 1` ended, then `write 2` began and ended, and only then the read began.
+ */
 function isStaleRead(read: ShownOperation, operations: readonly ShownOperation[]): boolean {
   const written = findWriteInterval(read.value, operations);
   if (written === null) return false;
-  return operations.some(({ f, outcome, value, end }) => {
-    if (f === 'cas' || outcome !== 'ok' || value === read.value || end === null || end >= read.call) return false;
+  return operations.some(({ f: kind, outcome, value, end }) => {
+    if (kind === 'cas' || outcome !== 'ok' || value === read.value || end === null || end >= read.call) return false;
     const newer = findWriteInterval(value, operations);
     return newer !== null && written.end < newer.call;
   });

@@ -55,17 +55,15 @@ export function judgementDetails(judgement: Judgement): string {
   const shown = violations.slice(0, MAX_VIOLATIONS);
   const omitted = violations.length - shown.length;
   const missing = missingOrders(judgement, orders.length);
-  return [
-    ...shown.map((violation, i) => violationSection(violation, i, unit)),
-    ...(shown.length + orders.length === 0 ? [] : [paragraph(LEGEND, 'small')]),
-    ...(orders.length === 0 ? [] : [paragraph(ORDER_LEGEND, 'small')]),
-    ...orders.map((order, i) => orderSection(order, i, unit)),
-    ...(missing === null ? [] : [paragraph(`${capitalised(missing)}.`, 'small')]),
-    ...(omitted > 0 ? [section('More', paragraph(`${omitted} more violations are in the document of -o json.`))] : []),
-    ...(undecided.length === 0
-      ? []
-      : [section('Not decided', table(undecidedTable(judgement), 'One row per key that could not be judged'))]),
-  ].join('\n');
+  const parts = shown.map((violation, i) => violationSection(violation, i, unit));
+  if (shown.length + orders.length > 0) parts.push(paragraph(LEGEND, 'small'));
+  if (orders.length > 0) parts.push(paragraph(ORDER_LEGEND, 'small'));
+  parts.push(...orders.map((order, i) => orderSection(order, i, unit)));
+  if (missing !== null) parts.push(paragraph(`${capitalised(missing)}.`, 'small'));
+  if (omitted > 0) parts.push(section('More', paragraph(`${omitted} more violations are in the document of -o json.`)));
+  if (undecided.length > 0)
+    parts.push(section('Not decided', table(undecidedTable(judgement), 'One row per key that could not be judged')));
+  return parts.join('\n');
 }
 
 function sentences(texts: readonly (string | null)[], style?: string): string[] {
@@ -187,12 +185,12 @@ export function timelineSvg(
     ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP_MARGIN_PX}" y2="${bottom}"/>`),
     ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, TOP_MARGIN_PX + lane * LANE_PX, right)),
     ...marks.map(({ position, text }) => markParts(text, (x(Math.max(0, position - 1)) + x(position)) / 2, bottom)),
-    ...lanes.flatMap(({ operations: members }, lane) =>
-      members.map((each) => barParts(each, TOP_MARGIN_PX + lane * LANE_PX, x, moments.length, { first, unit })),
+    ...lanes.flatMap(({ operations: inLane }, lane) =>
+      inLane.map((each) => barParts(each, TOP_MARGIN_PX + lane * LANE_PX, x, moments.length, { first, unit })),
     ),
     ...(wrong === null
       ? []
-      : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ operations: members }) => members.includes(wrong)) * LANE_PX, x)),
+      : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ operations: inLane }) => inLane.includes(wrong)) * LANE_PX, x)),
     ...effectParts(operations, order, lanes, x),
     ...axisParts(moments, x, bottom, { first, unit }),
     '</svg>',
@@ -205,7 +203,7 @@ interface TimeOrigin {
   readonly unit: Judgement['time_unit'];
 }
 
-/** Returns the time of each call and completion. The members `call` and `end` of an operation are indexes into this list. */
+/** Returns the time of each call and completion. The fields `call` and `end` of an operation are indexes into this list. */
 function momentTimes(operations: readonly ShownOperation[]): number[] {
   const moments: number[] = [];
   for (const { call, end, invoked_at: called, completed_at: completed } of operations) {
@@ -246,7 +244,7 @@ function clientLanes(operations: readonly ShownOperation[]): Lane[] {
   for (const [name, clientOperations] of Map.groupBy(operations, processText)) {
     const rows: Lane[] = [];
     for (const operation of clientOperations) {
-      const free = rows.find(({ operations: members }) => members.every(({ end }) => end !== null && end < operation.call));
+      const free = rows.find(({ operations: inLane }) => inLane.every(({ end }) => end !== null && end < operation.call));
       if (free === undefined) rows.push({ name, isFirst: rows.length === 0, operations: [operation] });
       else free.operations.push(operation);
     }
@@ -304,7 +302,7 @@ function effectParts(
   const effects = order.map((index, i) => {
     const operation = operations[index] as ShownOperation;
     after = Math.max(after, operation.call);
-    return { number: i + 1, after, lane: lanes.findIndex(({ operations: members }) => members.includes(operation)) };
+    return { number: i + 1, after, lane: lanes.findIndex(({ operations: inLane }) => inLane.includes(operation)) };
   });
   return [...Map.groupBy(effects, (effect) => effect.after)].flatMap(([moment, together]) =>
     together.map(({ number, lane }, i) => {
@@ -322,14 +320,13 @@ function effectParts(
 function barTooltip(operation: ShownOperation, { first, unit }: TimeOrigin): string {
   const { text, invoked_at: called, completed_at: completed, line, completed_line: completedLine, version, node, error, value } = operation;
   const end = completed === null ? 'never completed' : `completed ${momentText(completed, first, unit)} (line ${completedLine})`;
-  return [
-    `${text}, by client ${processText(operation)}`,
-    `called ${momentText(called, first, unit)} (line ${line}), ${end}`,
-    ...(text.includes('…') ? [`value ${visible(value)}`] : []),
-    ...(version === null ? [] : [`version ${visible(version)}`]),
-    ...(node === null ? [] : [`node ${visible(node)}`]),
-    ...(error === null ? [] : [`error ${visible(error)}`]),
-  ].join('\n');
+  const facts = [`${text}, by client ${processText(operation)}`, `called ${momentText(called, first, unit)} (line ${line}), ${end}`];
+  const isValueCut = text.includes('…');
+  if (isValueCut) facts.push(`value ${visible(value)}`);
+  if (version !== null) facts.push(`version ${visible(version)}`);
+  if (node !== null) facts.push(`node ${visible(node)}`);
+  if (error !== null) facts.push(`error ${visible(error)}`);
+  return facts.join('\n');
 }
 
 function axisParts(moments: readonly number[], x: (position: number) => number, bottom: number, { first, unit }: TimeOrigin): string[] {

@@ -18,12 +18,11 @@ const BROKEN: Readonly<Record<JudgeName, string>> = {
 /** Returns a title like `key "a" is not linearizable: these 3 of its 812 operations show it`. */
 export function violationTitle({ judge, key, operations, ops, is_smallest: isSmallest }: ShownViolation): string {
   const count = operations.length;
-  const few =
-    count === ops
-      ? `its ${count === 1 ? 'operation' : `${count} operations`}`
-      : `${count === 1 ? 'this' : 'these'} ${count} of its ${ops} operations`;
-  const open = isSmallest ? '' : ' (perhaps fewer would; time ran out)';
-  return `key ${visible(JSON.stringify(key))} ${BROKEN[judge]}: ${few} show${count === 1 ? 's' : ''} it${open}`;
+  const all = `its ${count === 1 ? 'operation' : `${count} operations`}`;
+  const some = `${count === 1 ? 'this' : 'these'} ${count} of its ${ops} operations`;
+  const evidence = count === ops ? all : some;
+  const remark = isSmallest ? '' : ' (perhaps fewer would; time ran out)';
+  return `key ${visible(JSON.stringify(key))} ${BROKEN[judge]}: ${evidence} show${count === 1 ? 's' : ''} it${remark}`;
 }
 
 /** Returns the last event of the nemesis before the violation, or null if there is none. */

@@ -35,7 +35,11 @@ export function benchReport(result: Run): ReportKind {
   const [sweep] = measuredSweeps(result);
   const loads = labelledLoads(result);
   const headline = headlineFrom(explainOnlyReads(loads) ?? explainSweep(sweep, loads));
-  return { headline, body: (input) => ({ ...bodyWithoutMeasurements(result), ...(sweep && measuredContent(input, sweep, loads)) }) };
+  const body = (input: RunInput): ReportBody => {
+    const frame = bodyWithoutMeasurements(result);
+    return sweep === undefined ? frame : { ...frame, ...measuredContent(input, sweep, loads) };
+  };
+  return { headline, body };
 }
 
 function explainSweep(sweep: BenchResult | undefined, loads: readonly LabelledLoad[]): string[] {
@@ -64,8 +68,8 @@ function measuredContent(
   const { result } = input;
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
-  const ofLatency = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
-  const shown = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? ofLatency) : timeChart(result, input.requests);
+  const latencyChart = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
+  const firstChart = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? latencyChart) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = [...explainChance(analyseSweep(sweep), '--runs 5'), ...explainDetails(sweep)];
@@ -75,16 +79,16 @@ function measuredContent(
   const named = sweep.sweep.parameter === 'quorum' ? [] : namedMetricNames(sweepExperiment(loads));
   const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, notable, named, legend });
   return {
-    parts: sweepParts(result, sweep, [...chartBlocks([shown]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
+    parts: sweepParts(result, sweep, [...chartBlocks([firstChart]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceAsked: isRecommendationAsked(answer),
-    fileCharts: hasWrites && ofLatency !== null ? [ofLatency, ...changesFiles(result, loads)] : [],
+    fileCharts: hasWrites && latencyChart !== null ? [latencyChart, ...changesFiles(result, loads)] : [],
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),
       raceSection(result, { isExplained: true }),
-      sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [shown] }),
+      sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [firstChart] }),
       ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),
     ],

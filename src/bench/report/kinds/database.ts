@@ -45,17 +45,18 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
 function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice | undefined): ReportBody {
   const { result } = input;
   const store = result.sweeps[0]?.cluster.store ?? 'postgres';
+  // A row whose latency could be neither measured nor estimated is left out of the tables and charts.
   const sweeps = result.sweeps.map((each) => ({ ...each, results: each.results.filter((row) => !isUntimed(row)) }));
   const timed = withLoads({ ...result, sweeps });
   const [sweep] = measuredSweeps(timed);
-  const shown = sweep === undefined ? null : mainChart(input, sweep);
+  const firstChart = sweep === undefined ? null : mainChart(input, sweep);
   const settings = advice === undefined ? [] : candidateBlocks(advice, store);
   const estimated = estimatedQuorums(result);
   // The table of the settings has these notes, if there is one.
-  const unknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
+  const reasonsForUnknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
   const notes = [
     ...(estimated.length === 0 ? [] : [estimateNote(store)]),
-    ...[...unknown].map((reason) => `Latencies are left out, because ${reason}.`),
+    ...[...reasonsForUnknown].map((reason) => `Latencies are left out, because ${reason}.`),
   ];
   const title = `Distribution and throughput${estimated.length === 0 ? '' : `, estimated for ${quorums(estimated)}`}`;
   return {
@@ -65,7 +66,7 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
       ...settings,
       ...(sweep === undefined ? [] : latencyBlocks(sweep, estimated)),
       ...listBlocks(settings.length === 0 ? notes : []),
-      ...chartBlocks([shown]),
+      ...chartBlocks([firstChart]),
       ...readsBlocks(result),
       ...parityBlocks(timed),
       ...expectationBlocks(result),
@@ -76,7 +77,7 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
     circumstances: [...result.sweeps.flatMap(captionParts), `seed ${result.seed}`],
     sections: [
       ...(advice === undefined ? [] : [changeSection(advice, store)]),
-      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: [shown] })]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: [firstChart] })]),
       expectationSection(result),
     ],
     method: { ...databaseMethod(database, result.sweeps[0]?.cluster), ...warmUpTerms(result) },

@@ -18,7 +18,7 @@ export interface ReportKind {
 export interface ReportBody
   extends Pick<ReportDocument, 'title' | 'summary' | 'sections' | 'circumstances'>,
     Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceAsked' | 'verdict' | 'fileCharts'>> {
-  /** How the figures were measured. */
+  /** How the values were measured. */
   readonly method: Terms;
 }
 
@@ -42,23 +42,27 @@ export function missedExpectations({ expectations, verdict }: RunResult): Expect
 export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
   const missed = missedExpectations(run);
   const lines: TonedLine[] = [];
-  for (const [threshold, own] of Map.groupBy(run.expectations, (each) => each.threshold)) {
-    const met = own.filter(({ is_met: isMet }) => isMet);
+  for (const [threshold, ofThreshold] of Map.groupBy(run.expectations, (expectation) => expectation.threshold)) {
+    const met = ofThreshold.filter(({ is_met: isMet }) => isMet);
     if (listsMet && met.length > 0) lines.push({ text: `✓ ${threshold} (${subjectsText(met, run)})`, tone: 'good' });
-    for (const each of own.filter((expectation) => missed.includes(expectation))) {
-      const node = worstNodeOf(each, run);
-      const text = `${threshold} (${subjectsText([each], run)}${node === undefined ? '' : ` at ${node}`})`;
-      lines.push(each.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
+    for (const expectation of ofThreshold) {
+      if (!missed.includes(expectation)) continue;
+      const node = worstNodeOf(expectation, run);
+      const text = `${threshold} (${subjectsText([expectation], run)}${node === undefined ? '' : ` at ${node}`})`;
+      lines.push(expectation.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
     }
   }
-  const unmeasured = run.kind === 'run' ? missed.flatMap((each) => unmeasuredMetrics(each, run)) : [];
+  const unmeasured = run.kind === 'run' ? missed.flatMap((expectation) => unmeasuredMetrics(expectation, run)) : [];
   for (const { names, needs } of new Set(unmeasured))
     if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
   const title = statedExpectations(run).length === 0 ? 'Checks of the steps' : 'Expectations';
   return lines.length === 0 ? [] : [{ kind: 'list', title, lines }];
 }
 
-/** Returns the metrics that may have had no value, or the one that had only a lower bound like `>900`. */
+/**
+ * Returns the metrics of a missed expectation that the run may not have measured, so that the report can say what they need. A single
+ * metric also counts if it had only a lower bound like `>900`.
+ */
 function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly Metric[] {
   const { metrics } = resolveThreshold(expectation, run);
   const isBound = metrics.length === 1 && (expectation.is_undecided || `${expectation.got}`.startsWith('>'));

@@ -34,7 +34,7 @@ export function unprefixedCharts({ result, distributions }: RunInput): (Chart | 
   return [...sweepCharts(first, distributions.get(first.name) ?? []), race];
 }
 
-/** Returns the chart of the sweep's main figure; for a single load, that of its distribution. */
+/** Returns the chart of the sweep's main metric; for a single load, that of its distribution. */
 export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
   const all = chartsOfSweep(input, sweep);
   return all.find(({ name }) => name === chartPrefix(input.result, sweep) + mainChartName(sweep)) ?? all[0] ?? null;
@@ -57,18 +57,22 @@ export function readsTradeoff(result: RunResult, [first, ...others]: readonly Be
   return tradeoffChart(prefix, { sweeps, runs: [], caption: sweepsCaptionParts(sweeps).join(' · ') });
 }
 
-/** A parity table has a column for each follower, and none of them may be left out. */
+/**
+ * Returns the parity after each load, and the parity at `parity` steps unless it adds nothing. A narrow terminal splits these tables,
+ * because no follower may be left out.
+ */
 export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTable(result)): Block[] {
   const doAllStepsMatch = result.parity.every(({ moment, rows }) => moment !== 'looked' || rows.every(hasCaughtUp));
   // A match is in the notes of the table of loads, or else among the responses of a scenario that measures nothing.
   const isMatchShown = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
-  return titledBlocks(ofLoads, doAllStepsMatch && isMatchShown ? null : parityStepsTable(result)).map((block) => ({
-    ...block,
-    isWhole: true,
-  }));
+  const ofSteps = doAllStepsMatch && isMatchShown ? null : parityStepsTable(result);
+  return titledBlocks(ofLoads, ofSteps).map((block) => ({ ...block, isWhole: true }));
 }
 
-/** Explains the order of the messages with a table for each sweep. `isExplained`: a part of the report has their number. */
+/**
+ * Returns the section about replication messages that arrived out of order, with a table for each sweep.
+ * @param isExplained true if an earlier part of the report has given their number
+ */
 export function raceSection(result: Run, { isExplained = false } = {}): ReportSection {
   const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
   const race = totalReordering(result.sweeps.flatMap(({ results }) => results));

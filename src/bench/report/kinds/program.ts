@@ -23,9 +23,11 @@ export function programReport(result: Run, lab: LabResult): ReportKind {
 
 function programBody(input: RunInput, lab: LabResult): ReportBody {
   const { result } = input;
-  const [[planned], [sweep]] = [result.sweeps, measuredSweeps(result)];
+  const [planned] = result.sweeps;
+  const [sweep] = measuredSweeps(result);
   const shown = sweep === undefined ? null : mainChart(input, sweep);
-  const [example, command] = [exampleOfDifference(lab), checkCommand(lab)];
+  const example = exampleOfDifference(lab);
+  const command = checkCommand(lab);
   const check: Block[] = command === null ? [] : [{ kind: 'command', label: 'To test whether the program is correct', command }];
   return {
     title: planned === undefined ? 'Write quorum and latency' : labTitle(lab, planned),

@@ -46,6 +46,7 @@ import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
   const loads = labelledLoads(run);
+  // The focus is the experiment, such as one sweep, that the headline and the first chart are about.
   const focus = chooseExperiment(findExperiments(run, loads));
   return { headline: scenarioHeadline(run, loads, focus), body: (input) => scenarioBody(input, loads, focus) };
 }
@@ -55,9 +56,9 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Ex
   const { scenario, why, verdict } = result;
   const shown = firstScreenBlocks(input, loads, focus);
   const phased = loads.filter(({ timeline }) => timeline !== undefined);
-  const plain = findLoneSweep(result);
-  const isLikeBench = plain?.sweep.parameter === 'quorum' && plain.results.length > 1;
-  const layout = isLikeBench ? benchLayout(input, plain, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
+  const loneSweep = findLoneSweep(result);
+  const isLikeBench = loneSweep?.sweep.parameter === 'quorum' && loneSweep.results.length > 1;
+  const layout = isLikeBench ? benchLayout(input, loneSweep, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
   const ofLoads = [
     ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
     ...fileCharts(result, loads),
@@ -65,12 +66,12 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Ex
   ];
   const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), loneLoadsTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes and the outages of all steps.
-  const damage = verdict === 'violation' ? textBlocks(...explainDamage(result, loads)) : [];
+  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainDamage(result, loads)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,
-    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false }), ...damage],
-    advice: plain === undefined || verdict !== 'ok' ? [] : recommendationLines(plain),
+    summary: [...layout.summary, ...expectationBlocks(result, { listsMet: false }), ...lossesAndOutages],
+    advice: loneSweep === undefined || verdict !== 'ok' ? [] : recommendationLines(loneSweep),
     verdict: scenarioVerdict(result),
     circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],
     sections: [

@@ -67,7 +67,7 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
   const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
   const rows = measured.flatMap((result) => result.sweeps.flatMap((sweep) => sweep.results));
   const byName = [...Map.groupBy(rows, ({ row }) => row).values()];
-  const changes = new Set(byName.flatMap((own) => [...groupByDifferingConditions(own, () => ['seed']).keys()]));
+  const changes = new Set(byName.flatMap((ofRow) => [...groupByDifferingConditions(ofRow, () => ['seed']).keys()]));
   const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));
   return [
     `${runs} from seed ${results[0]?.seed}`,
@@ -85,13 +85,13 @@ function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
   return headlineFrom([...lossesOfRuns(results), ...(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)])]);
 }
 
-/** Numbered folders can hold the runs of a scenario. */
+/** Returns a sentence if writes were lost. That can happen if the pooled runs are runs of a scenario. */
 function lossesOfRuns(results: readonly RunResult[]): string[] {
-  const accounts = results.map(({ lost_writes: account }) => account);
-  const lost = accounts.reduce((sum, account) => sum + (account?.lost ?? 0), 0);
+  const totals = results.map(({ lost_writes: losses }) => losses);
+  const lost = totals.reduce((sum, losses) => sum + (losses?.lost ?? 0), 0);
   if (lost === 0) return [];
-  const runs = accounts.filter((account) => account?.lost).length;
-  const total = lostText({ lost, is_exact: accounts.every((account) => account?.is_exact) });
+  const runs = totals.filter((losses) => losses?.lost).length;
+  const total = lostText({ lost, is_exact: totals.every((losses) => losses?.is_exact) });
   return [`Acknowledged writes were lost in ${runs} of ${count(results.length, 'run')}, ${total} in all.`];
 }
 
@@ -100,7 +100,8 @@ function explainTrend(pooled: BenchResult, results: readonly RunResult[]): reado
   if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
   const facts = analyseSweep(pooled);
   const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
-  const [trend = facts.trend, otherTrend] = new Set(complete.map((run) => analyseSweep(run).trend));
-  const isShownByEach = facts.trend === 'undecided' && otherTrend === undefined;
-  return explainConclusion({ ...facts, isSeries: true, trend: isShownByEach ? trend : facts.trend }, '--runs');
+  const trendsOfRuns = new Set(complete.map((run) => analyseSweep(run).trend));
+  const [commonTrend] = trendsOfRuns.size === 1 ? trendsOfRuns : [];
+  const trend = facts.trend === 'undecided' ? (commonTrend ?? facts.trend) : facts.trend;
+  return explainConclusion({ ...facts, isSeries: true, trend }, '--runs');
 }

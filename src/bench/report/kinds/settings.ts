@@ -1,4 +1,4 @@
-/** The settings of a database as blocks of a report. */
+/** The replication settings of a database as blocks of a report: a table that compares them, and the statements that apply them. */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
@@ -24,7 +24,9 @@ export function settingBlocks(answer: QuorumTradeoffs | undefined): Block[] {
     text: [`To apply this setting, ${UNLESS_MANAGED}`, linesText(advice.lines), ...notes].join('\n'),
     table: linesTable(advice.lines, `setting, ${UNLESS_MANAGED}`, notes),
   };
-  return [...(hasSettingsTable(answer) ? candidateBlocks(advice, store) : []), ...(advice.lines.length === 0 ? [] : [configuration])];
+  const blocks = hasSettingsTable(answer) ? candidateBlocks(advice, store) : [];
+  if (advice.lines.length > 0) blocks.push(configuration);
+  return blocks;
 }
 
 export function candidateBlocks(advice: Advice, store: MeasuredStore): Block[] {

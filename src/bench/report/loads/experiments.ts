@@ -13,37 +13,37 @@ import { type LoadMeasurement, loadMeasurements } from './load-measurements.ts';
 import type { PlacedMeasurement } from './placed-measurement.ts';
 import { staleMeasurements } from './stale-reads.ts';
 
-type Loads = readonly LabelledLoad[];
+type LabelledLoads = readonly LabelledLoad[];
 
 export interface Experiment {
   /** None for a `stale-reads` step. */
-  readonly loads: Loads;
-  /** The lines that the table of the run has for it, in their order. A long sweep has none for its phases. */
+  readonly loads: LabelledLoads;
+  /** Its rows or phases, as the table of the run has them, in their order. A long sweep has none for its phases. */
   readonly measurements: readonly PlacedMeasurement[];
   /** True if other steps measure too, so that a sentence must say which step it is about. */
   readonly isOneOfSeveral: boolean;
 }
 
 /** Returns the experiments with loads, and then the `stale-reads` steps. */
-export function findExperiments(run: Run, loads: Loads): Experiment[] {
+export function findExperiments(run: Run, loads: LabelledLoads): Experiment[] {
   const ofStaleSteps = staleMeasurements(run).map((measurements) => ({ loads: [], measurements }));
   const all = [...findLoadExperiments(loads, run.marks), ...ofStaleSteps];
   return all.map((experiment) => ({ ...experiment, isOneOfSeveral: all.length > 1 }));
 }
 
 /** @param marks the events of the run; without them, a change between two loads is given without its event */
-export function findLoadExperiments(loads: Loads, marks: readonly Mark[] = []): Experiment[] {
+export function findLoadExperiments(loads: LabelledLoads, marks: readonly Mark[] = []): Experiment[] {
   const groups = groupComparableLoads(loads).flatMap((group) => splitAtOtherLoads(group, loads));
-  return groups.map((own) => ({ loads: own, measurements: measureLoads(own, marks), isOneOfSeveral: groups.length > 1 }));
+  return groups.map((group) => ({ loads: group, measurements: measureLoads(group, marks), isOneOfSeveral: groups.length > 1 }));
 }
 
 /** Returns the experiment of a run whose loads are the rows of one sweep. */
-export function sweepExperiment(loads: Loads): Experiment {
+export function sweepExperiment(loads: LabelledLoads): Experiment {
   return { loads, measurements: measureLoads(loads, []), isOneOfSeveral: false };
 }
 
 /** Returns the loads that one chart can show: all single loads, all steady sweeps of one parameter, or else the loads of one step. */
-export function groupComparableLoads(loads: Loads): LabelledLoad[][] {
+export function groupComparableLoads(loads: LabelledLoads): LabelledLoad[][] {
   const groupName = (load: LabelledLoad): string => {
     const { step, sweep } = load.sweep;
     if (isSingleLoad(load)) return 'single loads';
@@ -56,28 +56,28 @@ export function groupComparableLoads(loads: Loads): LabelledLoad[][] {
 }
 
 /** Two single loads are no neighbours if a sweep or a load with phases ran between them. */
-function splitAtOtherLoads(group: Loads, all: Loads): Loads[] {
+function splitAtOtherLoads(group: LabelledLoads, all: LabelledLoads): LabelledLoads[] {
   if (!group.every(isSingleLoad)) return [group];
   const otherLoadsBefore = (load: LabelledLoad): number => all.indexOf(load) - group.indexOf(load);
   return [...Map.groupBy(group, otherLoadsBefore).values()];
 }
 
-function measureLoads(loads: Loads, marks: readonly Mark[]): PlacedMeasurement[] {
-  return loadMeasurements(loads).map((line) => {
-    if (line.phase !== null) return measurePhase(line, line.phase);
-    const { load } = line;
+function measureLoads(loads: LabelledLoads, marks: readonly Mark[]): PlacedMeasurement[] {
+  return loadMeasurements(loads).map((measurement) => {
+    if (measurement.phase !== null) return measurePhase(measurement, measurement.phase);
+    const { load } = measurement;
     const place = { step: load.sweep.step, swept: load.swept, events: null, afterMs: null };
     const previous = loads[loads.indexOf(load) - 1];
-    if (previous === undefined || !isSingleLoad(load)) return { ...line, place };
-    return { ...line, place, event: findOnlyEvent(previous, load, marks) };
+    if (previous === undefined || !isSingleLoad(load)) return { ...measurement, place };
+    return { ...measurement, place, event: findOnlyEvent(previous, load, marks) };
   });
 }
 
-function measurePhase(line: LoadMeasurement, index: number): PlacedMeasurement {
-  const { sweep, swept, timeline } = line.load;
+function measurePhase(measurement: LoadMeasurement, index: number): PlacedMeasurement {
+  const { sweep, swept, timeline } = measurement.load;
   const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
   return {
-    ...line,
+    ...measurement,
     place: { step: sweep.step, swept, events, afterMs: null },
     event: events.at(-1),
     precedesOutage: timeline?.outages.some(({ began_in: beganIn }) => beganIn === index + 1) ?? false,
@@ -110,12 +110,12 @@ export function isSingleLoad({ sweep, timeline }: LabelledLoad): boolean {
 }
 
 /** Returns true if these loads are the rows of one sweep of the quorum. */
-export function isQuorumSweep(loads: Loads): boolean {
+export function isQuorumSweep(loads: LabelledLoads): boolean {
   const [sweep, other] = distinctSweeps(loads);
   return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1;
 }
 
 /** Returns true if nothing happened during any of these loads. */
-export function areSteady(loads: Loads): boolean {
+export function areSteady(loads: LabelledLoads): boolean {
   return loads.every(({ timeline }) => timeline === undefined);
 }

@@ -1,4 +1,7 @@
-/** Chooses the table and the charts with which the report of a scenario begins. */
+/**
+ * Chooses the table and the charts with which the report of a scenario begins. `focus` is the experiment that the headline is about, such
+ * as one sweep; its chart comes first, because the terminal names that file.
+ */
 
 import type { Run } from '../../analysis/loads.ts';
 import type { ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
@@ -23,7 +26,6 @@ import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
-/** The first chart is the plot that the terminal names, so it is that of the focus. */
 export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): Block[] {
   const { result } = input;
   // The table comes first, because a timeline can be higher than the screen.
@@ -31,28 +33,33 @@ export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[
     ...titledBlocks(firstTable(result, loads, focus)),
     ...loadCharts(input, loads, focus).flatMap((chart) => chartBlocks([chart])),
   ];
-  return focus?.loads.length === 0 ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
+  const isAboutStaleReadsStep = focus?.loads.length === 0;
+  return isAboutStaleReadsStep ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
 }
 
 function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): (Chart | null)[] {
   const compared = focus?.loads ?? [];
   const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
-  const timed = timedLoads(loads, focus);
+  const withTimeline = loadsWithTimeline(loads, focus);
   const changes = focus && changesChart(result, focus, loads);
-  const areAllShown = changes !== null && loads.every((load) => isCompared(load) || timed.includes(load));
+  const areAllShown = changes !== null && loads.every((load) => isCompared(load) || withTimeline.includes(load));
   const others = areAllShown ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
-  const all = [{ chart: changes, loads: compared }, { chart: timelineChart(timed, requests, lag, compared), loads: timed }, ...others];
+  const all = [
+    { chart: changes, loads: compared },
+    { chart: timelineChart(withTimeline, requests, lag, compared), loads: withTimeline },
+    ...others,
+  ];
   const ofFocus = all.filter((drawn) => drawn.loads.some(isCompared));
   return [...new Set([...ofFocus, ...all])].map(({ chart }) => chart);
 }
 
 /** Returns the charts of latency and stale reads for the loads that have no timeline. */
 export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: Experiment | null): DrawnLoads[] {
-  const timed = timedLoads(loads, focus);
-  const steady = loads.filter((load) => !timed.includes(load));
-  const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, own]) => ({
+  const withTimeline = loadsWithTimeline(loads, focus);
+  const steady = loads.filter((load) => !withTimeline.includes(load));
+  const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, ofSweep]) => ({
     chart: readsTradeoff(result, [sweep]),
-    loads: own,
+    loads: ofSweep,
   }));
   const latencies = tradeoffs.some(({ chart }) => chart === null) ? latencyCharts(result, steady) : [];
   return [...tradeoffs, ...latencies];
@@ -95,7 +102,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: r
 }
 
 /** Returns the loads that are drawn over time. */
-function timedLoads(loads: readonly LabelledLoad[], focus: Experiment | null): readonly LabelledLoad[] {
+function loadsWithTimeline(loads: readonly LabelledLoad[], focus: Experiment | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
   const withEvents = distinctSweeps(loads.filter(({ timeline }) => timeline !== undefined));
   // A lone load has nothing to be compared with.

@@ -30,8 +30,8 @@ export function lagPlot(samples: readonly LagSample[], topMs: number, { width, e
   const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
   const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(betweenGaps);
   // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
-  const points = pieces.flatMap((own, piece) =>
-    own.filter(({ atMs }) => atMs <= endMs).map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
+  const points = pieces.flatMap((ofNode, piece) =>
+    ofNode.filter(({ atMs }) => atMs <= endMs).map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
   );
   const peaks = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   const names = peaks.slice(0, MAX_NAMES).map((peak, place) => ({
@@ -61,9 +61,9 @@ export function lagPlot(samples: readonly LagSample[], topMs: number, { width, e
 }
 
 /** Splits the samples of one follower at its gaps. */
-function betweenGaps(own: readonly LagSample[]): LagSample[][] {
+function betweenGaps(ofNode: readonly LagSample[]): LagSample[][] {
   const pieces: LagSample[][] = [[]];
-  for (const sample of own) {
+  for (const sample of ofNode) {
     if (sample.lagMs === null) pieces.push([]);
     else pieces.at(-1)?.push(sample);
   }
@@ -94,18 +94,18 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
   const byNode = [...Map.groupBy(reads, ({ node }) => node ?? '')].sort(([a], [b]) => compareNodeIds(a, b));
   const y = onAxis('lane', [byNode.length - 0.5, -0.5], null);
   const marks = Object.entries(READ_MARKS).map(([outcome, mark]) => {
-    const values = byNode.flatMap(([, own], lane) => {
-      const alike = own.filter((read) => readOutcome(read) === outcome);
+    const values = byNode.flatMap(([, ofNode], lane) => {
+      const alike = ofNode.filter((read) => readOutcome(read) === outcome);
       const shown = thinOut(alike, (read) => [(read.at_ms / endMs) * width, 0], MAX_MARKS_PER_LANE);
       return shown.map((read) => ({ s: read.at_ms / 1000, lane }));
     });
     return { data: { values }, mark, encoding: { y } };
   });
-  const names = byNode.map(([node, own], lane) => {
-    const stale = staleText(countStale(own) ?? 0, countUnjudged(own));
-    const failed = own.filter(({ ok }) => !ok).length;
+  const names = byNode.map(([node, ofNode], lane) => {
+    const stale = staleText(countStale(ofNode) ?? 0, countUnjudged(ofNode));
+    const failed = ofNode.filter(({ ok }) => !ok).length;
     const failures = failed === 0 ? '' : `, ${failed} failed`;
-    return { lane, text: `${node}: ${stale} of ${own.length - failed} stale${failures}`, color: colorOf(node) };
+    return { lane, text: `${node}: ${stale} of ${ofNode.length - failed} stale${failures}`, color: colorOf(node) };
   });
   const labels = {
     data: { values: names },

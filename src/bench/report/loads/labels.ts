@@ -45,7 +45,7 @@ export function loadLabel({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>)
   return [step, ...sweptValueTexts(swept)].filter((part) => part !== '').join(', ');
 }
 
-/** Returns the same label for a sentence, like ` at quorum 2 in "crash"`. It begins with a space, unless it is empty. */
+/** Returns the place of a load for a sentence, like ` at quorum 2 in "crash"`. It begins with a space, unless it is empty. */
 export function whereClause({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
   const values = sweptValueTexts(swept).join(' and ');
   const at = values === '' ? '' : ` at ${values}`;
@@ -101,14 +101,14 @@ export function chartNote(all: readonly Labelled[]): string {
 /** Returns notes like `delay 50 ms in "far"`. A note names single loads only if their step has others, too. */
 function differenceNotes(all: readonly Labelled[]): string[] {
   const differences = groupByDifferingConditions(all, ({ swept }) => Object.keys(swept));
-  return [...differences].map(([text, own]) => {
-    const isWholeStep = ({ step }: Labelled): boolean => all.every((load) => load.step !== step || own.includes(load));
-    const places = own.map((load) => whereClause(isWholeStep(load) ? { ...load, swept: {} } : load).trim());
+  return [...differences].map(([text, group]) => {
+    const isWholeStep = ({ step }: Labelled): boolean => all.every((load) => load.step !== step || group.includes(load));
+    const places = group.map((load) => whereClause(isWholeStep(load) ? { ...load, swept: {} } : load).trim());
     return `${text} ${list([...new Set(places)])}`;
   });
 }
 
-/** Also names the leader, because the events name only nodes. */
+/** Returns the conditions with which the loads began. It also names the leader, because an event like `kill n1` does not say who led. */
 export function startNote(loads: readonly LabelledLoad[]): string {
   const [leader, other] = new Set(loads.map(({ firstLeader }) => firstLeader));
   const parts = [other === undefined ? `leader ${leader}` : '', chartNote(loads)];

@@ -1,4 +1,9 @@
-/** The lines of a scenario's table. A line is a phase of a load, or a whole load with the figures of a phase. */
+/**
+ * Turns the loads of a scenario into the measurements that its table and its headline show.
+ *
+ * Events divide a load into phases: a load with `kill n2` after 3 s has two measurements. A load without events has one, with the same
+ * fields as a phase.
+ */
 
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn } from '../../analysis/loads.ts';
@@ -24,7 +29,7 @@ export interface LoadMeasurement extends Omit<Phase, 'down' | 'leader'>, Omit<Me
 /** The phases of a longer sweep would hide how its rows differ. */
 const MAX_PHASES_OF_SWEEP = 9;
 
-/** Returns the lines in the order in which they happened. */
+/** Returns the measurements in the order in which they happened. */
 export function loadMeasurements(loads: readonly LabelledLoad[]): LoadMeasurement[] {
   return [...Map.groupBy(loads, ({ sweep }) => sweep.step).values()].flatMap((ofStep) => {
     const phases = ofStep.flatMap(phaseMeasurements);
@@ -49,7 +54,7 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
   }));
 }
 
-/** Returns one line, unless the load is split and its timeline is missing. */
+/** Returns one measurement, unless the load is split and its timeline is missing. */
 function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
@@ -70,15 +75,17 @@ function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   }));
 }
 
-/** `outages` are those that began in the line. */
+/** `outages` are those that began in the measurement. */
 function loadFields(load: LabelledLoad, outages: readonly Outage[]) {
-  const gravest = outages.find((outage) => outage.ended_in === null) ?? outages.toSorted((a, b) => a.ms - b.ms).at(-1);
+  const unended = outages.find((outage) => outage.ended_in === null);
+  const longest = outages.toSorted((a, b) => a.ms - b.ms).at(-1);
+  const worstOutage = unended ?? longest;
   return {
     load,
     conditions: load.conditions,
     readsAtFollowers: load.rows.some(mayHaveStaleReads),
     outages,
-    outage: gravest && { ms: gravest.ms, is_over: gravest.ended_in !== null },
+    outage: worstOutage && { ms: worstOutage.ms, is_over: worstOutage.ended_in !== null },
     isInLoadWithOutage: Boolean(load.timeline?.outages.length),
   } satisfies Partial<LoadMeasurement>;
 }
@@ -92,7 +99,10 @@ export function omitsTimeouts({ timed_out: timedOut = 0, writes }: Pick<Phase, '
   return timedOut > MAX_FAILED_SHARE * writes;
 }
 
-/** Judges the row that has this time of the load, except for its failed writes, which belong to single phases. */
+/**
+ * Returns true if the row that was running at this time of the load has a reliable mean. Its failed writes are ignored: if they failed
+ * after a `kill`, they say nothing against the phase before it.
+ */
 export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number): boolean {
   const startsMs = rows.map((row) => row.began_ms - first.began_ms);
   const row = rows[partAt(startsMs, atMs)];

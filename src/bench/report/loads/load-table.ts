@@ -1,6 +1,6 @@
 /**
- * The table of what happened in a scenario. A column appears only if a line has something to say in it. Columns of harm are essential,
- * so a narrow terminal never leaves them out.
+ * The table of what happened in a scenario, with one measurement (a phase, or a whole load) per line. A column appears only if a
+ * measurement has a value for it. A narrow terminal never leaves out failed, lost or stale requests.
  */
 
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
@@ -31,13 +31,13 @@ import {
 import { notableMetrics } from './notable-metrics.ts';
 
 type LoadColumn = ColumnDefinition<LoadMeasurement>;
-type MeasurementsTest = (lines: readonly LoadMeasurement[]) => boolean;
+type MeasurementsTest = (measurements: readonly LoadMeasurement[]) => boolean;
 
 interface OptionalColumn extends LoadColumn {
   readonly isShown?: MeasurementsTest;
-  /** It also appears if this figure is notable. */
+  /** It also appears if this metric is notable. */
   readonly metric?: ReportedMetricName;
-  /** It always appears if the headline names one of these figures. */
+  /** It always appears if the headline names one of these metrics. */
   readonly neededBy?: readonly ReportedMetricName[];
   /** True if only the table of all phases has it. */
   readonly isDetail?: true;
@@ -62,8 +62,8 @@ const COLUMNS: readonly OptionalColumn[] = [
     unit: 's',
     ...NUMBER,
     isDetail: true,
-    isShown: inAnyMeasurement((line) => line.done_ms - line.from_ms >= SLOW_ACTION_MS),
-    value: (line) => (beginsLoad(line) ? null : tenths(line.done_ms)),
+    isShown: inAnyMeasurement((measurement) => measurement.done_ms - measurement.from_ms >= SLOW_ACTION_MS),
+    value: (measurement) => (beginsLoad(measurement) ? null : tenths(measurement.done_ms)),
   },
   { heading: 'leader', isDetail: true, isShown: varies(({ leader }) => leader), value: ({ leader }) => leader },
   { heading: 'writes', ...NUMBER, isShown: inAnyMeasurement(({ writes }) => writes), value: ({ writes }) => `${writes}` },
@@ -90,7 +90,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     isBrief: true,
     isShown: inAnyMeasurement(({ writes }) => writes),
     isUnreliable: ({ isMeanUnreliable }) => isMeanUnreliable,
-    value: (line) => latencyCell(line.mean_ms),
+    value: (measurement) => latencyCell(measurement.mean_ms),
   },
   {
     heading: 'p95',
@@ -99,7 +99,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     isDetail: true,
     isShown: inAnyMeasurement(({ writes }) => writes),
     isThin: ({ writes, failed }) => isThinPercentile(95, writes - failed),
-    value: (line) => latencyCell(line.p95_ms),
+    value: (measurement) => latencyCell(measurement.p95_ms),
   },
   {
     heading: 'writes',
@@ -131,9 +131,9 @@ const COLUMNS: readonly OptionalColumn[] = [
   {
     heading: 'failed reads',
     ...FAILURE_COLUMN,
-    isShown: inAnyMeasurement((line) => line.reads_failed),
-    isBad: (line) => line.reads_failed > 0,
-    value: (line) => `${line.reads_failed}`,
+    isShown: inAnyMeasurement((measurement) => measurement.reads_failed),
+    isBad: (measurement) => measurement.reads_failed > 0,
+    value: (measurement) => `${measurement.reads_failed}`,
   },
   {
     heading: 'read mean',
@@ -142,7 +142,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     wrapAt: 7,
     priority: 'high',
-    isShown: (lines) => areSteady(lines.map(({ load }) => load)) && lines.some(({ reads }) => reads > 0),
+    isShown: (measurements) => areSteady(measurements.map(({ load }) => load)) && measurements.some(({ reads }) => reads > 0),
     isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
     value: ({ wholeRow }) => latencyCell(wholeRow?.reads?.avg_latency_ms),
   },
@@ -150,8 +150,8 @@ const COLUMNS: readonly OptionalColumn[] = [
     heading: 'stale reads',
     neededBy: ['stale'],
     ...FAILURE_COLUMN,
-    isShown: inAnyMeasurement((line) => line.readsAtFollowers),
-    value: (line) => metricCell(REPORTED_METRICS.stale, line),
+    isShown: inAnyMeasurement((measurement) => measurement.readsAtFollowers),
+    value: (measurement) => metricCell(REPORTED_METRICS.stale, measurement),
   },
   {
     heading: 'max lag',
@@ -160,7 +160,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     metric: 'lag',
     neededBy: ['lag'],
     isShown: inAnyMeasurement(({ lag, phase }) => lag && phase !== null),
-    value: (line) => metricCell(REPORTED_METRICS.lag, line),
+    value: (measurement) => metricCell(REPORTED_METRICS.lag, measurement),
   },
   {
     heading: 'lag of',
@@ -170,41 +170,44 @@ const COLUMNS: readonly OptionalColumn[] = [
   },
 ];
 
-/** @param named the figures whose values the headline gives */
+/** @param named the metrics whose values the headline gives */
 export function loadTable(loads: readonly LabelledLoad[], named: readonly ReportedMetricName[]): TitledTable {
-  const lines = loadMeasurements(loads);
-  const values = shownColumns(lines, named).filter(({ isDetail }) => !isDetail);
-  const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(lines), ...values];
-  const ofLag = values.some(({ metric: own }) => own === 'lag') ? lagCellNotes(lines.map(({ lag }) => lag)) : [];
-  const notes = [...actionNotes(lines), ...markNotes(lines), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(lines)];
+  const measurements = loadMeasurements(loads);
+  const values = shownColumns(measurements, named).filter(({ isDetail }) => !isDetail);
+  const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(measurements), ...values];
+  const ofLag = values.some(({ metric }) => metric === 'lag') ? lagCellNotes(measurements.map(({ lag }) => lag)) : [];
+  const notes = [...actionNotes(measurements), ...markNotes(measurements), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(measurements)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
-  return { title, table: tableOf(columns, lines, notes) };
+  return { title, table: tableOf(columns, measurements, notes) };
 }
 
 /** Returns the same table with every phase and every column; null if no load has phases. */
 export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   const loads = all.filter(({ timeline }) => timeline !== undefined);
   if (loads.length === 0) return null;
-  const lines = loads.flatMap(phaseMeasurements);
-  const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(lines), ...shownColumns(lines)];
-  return { title: 'Phases', table: tableOf(columns, lines, [startNote(loads), ...markNotes(lines), THIN_NOTE]) };
+  const measurements = loads.flatMap(phaseMeasurements);
+  const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(measurements), ...shownColumns(measurements)];
+  return { title: 'Phases', table: tableOf(columns, measurements, [startNote(loads), ...markNotes(measurements), THIN_NOTE]) };
 }
 
-/** Returns the figures that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
+/** Returns the metrics that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
 export function notableNames(loads: readonly LabelledLoad[]): ReportedMetricName[] {
   return isQuorumSweep(loads) ? [] : notableMetrics(loadMeasurements(loads)).map(({ name }) => name);
 }
 
-/** The columns of the `named` figures stay even in a narrow terminal, so that a reader finds each value of the headline. */
-function shownColumns(lines: readonly LoadMeasurement[], named: readonly ReportedMetricName[] = []): OptionalColumn[] {
-  const notable = notableMetrics(lines).map(({ name }) => name);
-  return COLUMNS.flatMap((column): OptionalColumn[] => {
-    if (column.neededBy?.some((name) => named.includes(name))) return [{ ...column, priority: 'essential' }];
+/** The columns of the `named` metrics stay even in a narrow terminal, so that a reader finds each value of the headline. */
+function shownColumns(measurements: readonly LoadMeasurement[], named: readonly ReportedMetricName[] = []): OptionalColumn[] {
+  const notable = notableMetrics(measurements).map(({ name }) => name);
+  const shown: OptionalColumn[] = [];
+  for (const column of COLUMNS) {
+    const isInHeadline = column.neededBy?.some((name) => named.includes(name));
     const isNotable = column.metric !== undefined && notable.includes(column.metric);
-    return isNotable || column.isShown?.(lines) ? [column] : [];
-  });
+    if (isInHeadline) shown.push({ ...column, priority: 'essential' });
+    else if (isNotable || column.isShown?.(measurements)) shown.push(column);
+  }
+  return shown;
 }
 
 /** The count of a whole load stands in its last line. */
@@ -214,37 +217,38 @@ function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | un
     heading,
     ...FAILURE_COLUMN,
     isShown: inAnyMeasurement(hasLoss),
-    isBad: (line) => endsLoad(line) && hasLoss(line),
-    value: (line) => (endsLoad(line) ? lostCell(countIn(line.load.lastRow)) : ''),
+    isBad: (measurement) => endsLoad(measurement) && hasLoss(measurement),
+    value: (measurement) => (endsLoad(measurement) ? lostCell(countIn(measurement.load.lastRow)) : ''),
   };
 }
 
 /** The heading has the unit. */
 function rateCell(name: ReportedMetricName): LoadColumn['value'] {
-  return (line) => {
-    const rate = REPORTED_METRICS[name].read(line);
+  return (measurement) => {
+    const rate = REPORTED_METRICS[name].read(measurement);
     return rate === null ? null : numberText(rate.value);
   };
 }
 
 /** The first line of a load has the name of its step, and each further one the events that began it. */
 function nameColumn(maxEventsLength: number): LoadColumn {
-  const eventsCell = (line: LoadMeasurement): string => `+${tenths(line.from_ms)} s ${short(eventsText(line), maxEventsLength)}`;
-  return { heading: 'load', value: (line) => (beginsLoad(line) ? line.load.sweep.step : eventsCell(line)) };
+  const eventsCell = (measurement: LoadMeasurement): string =>
+    `+${tenths(measurement.from_ms)} s ${short(eventsText(measurement), maxEventsLength)}`;
+  return { heading: 'load', value: (measurement) => (beginsLoad(measurement) ? measurement.load.sweep.step : eventsCell(measurement)) };
 }
 
 /** Events change the quorum and the nodes that are down. Any other condition stands only in the first line of its load. */
-function conditionColumns(lines: readonly LoadMeasurement[]): LoadColumn[] {
-  const loads = lines.map(({ load }) => load);
+function conditionColumns(measurements: readonly LoadMeasurement[]): LoadColumn[] {
+  const loads = measurements.map(({ load }) => load);
   const names = new Set(labelledConditions(loads));
-  if (varies(({ quorum }) => quorum)(lines)) names.add('quorum');
-  const cellOf = (name: ConditionName, line: LoadMeasurement): string | null | undefined => {
-    if (name === 'quorum') return `${line.quorum}`;
-    if (name === 'down') return line.down;
-    return beginsLoad(line) ? conditionIn(line.load, name) : '';
+  if (varies(({ quorum }) => quorum)(measurements)) names.add('quorum');
+  const cellOf = (name: ConditionName, measurement: LoadMeasurement): string | null | undefined => {
+    if (name === 'quorum') return `${measurement.quorum}`;
+    if (name === 'down') return measurement.down;
+    return beginsLoad(measurement) ? conditionIn(measurement.load, name) : '';
   };
   return [...names].map((name) => ({
-    ...conditionColumn(name, (line: LoadMeasurement) => cellOf(name, line)),
+    ...conditionColumn(name, (measurement: LoadMeasurement) => cellOf(name, measurement)),
     priority: conditionPriority(name, loads),
   }));
 }
@@ -258,11 +262,14 @@ function outagesCell({ outages, phase, load }: LoadMeasurement): string | null {
   return load.timeline?.outages.some(coversPhase) ? 'continues' : null;
 }
 
-/** For a sweep whose phases have no lines, names its actions, and says where the phases are. A failover is no action, and its time differs between the rows. */
-function actionNotes(lines: readonly LoadMeasurement[]): string[] {
-  const loads = lines.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
-  return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, own]) => {
-    const phases = own.flatMap(({ timeline }) => timeline?.phases ?? []);
+/**
+ * A long sweep is shown without its phases. Its notes name the actions, and say where the phases are. They leave out a failover, whose time
+ * differs between the rows.
+ */
+function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
+  const loads = measurements.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
+  return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, ofStep]) => {
+    const phases = ofStep.flatMap(({ timeline }) => timeline?.phases ?? []);
     const planned = phases.filter(({ events }) => events.some(({ kind }) => kind !== 'takeover'));
     const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
     const wherePhasesAre = `The phases of "${step}" are in the report, and in the output of --wide.`;
@@ -270,33 +277,34 @@ function actionNotes(lines: readonly LoadMeasurement[]): string[] {
   });
 }
 
-/** `markNotes` explains the timeouts of a load with phases. */
+/** Explains failed writes and unreliable means. For a load with phases, `markNotes` explains the timeouts instead. */
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
   const revised = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
   return loadNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
 }
 
-function markNotes(lines: readonly LoadMeasurement[]): string[] {
+function markNotes(measurements: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
-  if (lines.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
-  if (lines.some((line) => line.is_unreliable && isRowReliable(line.load, line.from_ms))) notes.push(OVERHEAD_NOTE);
-  if (lines.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);
-  const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
+  if (measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
+  if (measurements.some((measurement) => measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms)))
+    notes.push(OVERHEAD_NOTE);
+  if (measurements.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);
+  const timelines = measurements.flatMap(({ load }) => load.timeline ?? []);
   if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
   return notes;
 }
 
 /** Beside failed writes, a reader would assume that reads failed, too. */
-function servedReadsNotes(lines: readonly LoadMeasurement[]): string[] {
-  const hasReadsBesideHarm = lines.some(({ reads, failed }) => reads > 0 && failed > 0);
-  return hasReadsBesideHarm && lines.every((line) => line.reads_failed === 0) ? ['No read failed.'] : [];
+function servedReadsNotes(measurements: readonly LoadMeasurement[]): string[] {
+  const hasReadsBesideFailures = measurements.some(({ reads, failed }) => reads > 0 && failed > 0);
+  return hasReadsBesideFailures && measurements.every((measurement) => measurement.reads_failed === 0) ? ['No read failed.'] : [];
 }
 
-function inAnyMeasurement(has: (line: LoadMeasurement) => unknown): MeasurementsTest {
-  return (lines) => lines.some(has);
+function inAnyMeasurement(has: (measurement: LoadMeasurement) => unknown): MeasurementsTest {
+  return (measurements) => measurements.some(has);
 }
 
-function varies(valueIn: (line: LoadMeasurement) => unknown): MeasurementsTest {
-  return (lines) => new Set(lines.map(valueIn)).size > 1;
+function varies(valueIn: (measurement: LoadMeasurement) => unknown): MeasurementsTest {
+  return (measurements) => new Set(measurements.map(valueIn)).size > 1;
 }

@@ -1,4 +1,4 @@
-/** Words the account of a scenario's acknowledged writes. */
+/** Words how many acknowledged writes a scenario has lost, and in which loads. */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -9,29 +9,32 @@ import { type LabelledLoad, whereClause } from './labels.ts';
 const MAX_LISTED = 5;
 
 /** Returns a clause like `40 of 40 acknowledged writes were lost, after "kill n1"`; null unless a write is known to be lost. */
-export function describeLosses({ lost_writes: account }: RunResult): string | null {
-  if (account === undefined || account.lost === 0) return null;
-  const { acknowledged, lost, is_exact: isExact, after } = account;
+export function describeLosses({ lost_writes: losses }: RunResult): string | null {
+  if (losses === undefined || losses.lost === 0) return null;
+  const { acknowledged, lost, is_exact: isExact, after } = losses;
   const number = lostText({ lost, is_exact: isExact || lost === acknowledged });
   const loss = `${number} of ${count(acknowledged, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost`;
   const faults = after.map((fault) => `"${fault}"`);
   return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
 }
 
-/** Returns the same as a sentence, then which loads have lost writes themselves, and what rows have destroyed of earlier rows. */
+/**
+ * Returns a sentence about the total, one about the loads that lost their own writes, and one about rows that destroyed writes of earlier
+ * rows.
+ */
 export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
   const total = describeLosses(result);
-  const placed = (countIn: (row: RowValues) => LossCount | undefined): string[] =>
+  const describeByLoad = (countIn: (row: RowValues) => LossCount | undefined): string[] =>
     loads.flatMap((load) => {
       const losses = countIn(load.lastRow);
       return losses?.lost ? lostText(losses) + whereClause(load) : [];
     });
-  const own = placed(lostIn);
-  const destroyed = placed((row) => row.lost_writes?.of_earlier_rows);
+  const lostInOwnLoad = describeByLoad(lostIn);
+  const destroyed = describeByLoad((row) => row.lost_writes?.of_earlier_rows);
   const sentences = total === null ? [] : [`${capitalised(total)}.`];
   // A run of an older version has only the counts of its loads.
-  if (own.length > 0 && (loads.length > 1 || total === null))
-    sentences.push(`Writes lost during their own load: ${shortList(own, 'more load')}.`);
+  if (lostInOwnLoad.length > 0 && (loads.length > 1 || total === null))
+    sentences.push(`Writes lost during their own load: ${shortList(lostInOwnLoad, 'more load')}.`);
   if (destroyed.length > 0) sentences.push(`Writes of earlier rows that a row destroyed: ${shortList(destroyed, 'more row')}.`);
   return sentences;
 }
@@ -51,8 +54,8 @@ export function explainUnknownLosses(loads: readonly LabelledLoad[]): string[] {
 /** Returns the writes of a load that it lost itself or that later steps lost; undefined if they were not counted. */
 export function lostInAllSteps(lastRow: RowValues): LossCount | undefined {
   if (lastRow.lost_writes === undefined) return lostIn(lastRow);
-  const { own, later } = lastRow.lost_writes;
-  return { lost: own.lost + later.lost, is_exact: own.is_exact && later.is_exact };
+  const { own: lostInOwnLoad, later } = lastRow.lost_writes;
+  return { lost: lostInOwnLoad.lost + later.lost, is_exact: lostInOwnLoad.is_exact && later.is_exact };
 }
 
 function shortList(items: readonly string[], more: string): string {

@@ -10,7 +10,7 @@ import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
 const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
 
-interface OutageLine {
+interface OutageEntry {
   readonly load: LabelledLoad;
   readonly outage: Outage | undefined;
   /** False for a further outage of the same load. */
@@ -19,51 +19,51 @@ interface OutageLine {
 
 /** Has a line for each outage, and one for a load without any. Returns null if no load has an outage or a lost write. */
 export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null {
-  const lines = loads.flatMap((load): OutageLine[] => {
+  const entries = loads.flatMap((load): OutageEntry[] => {
     const [first, ...others] = load.timeline?.outages ?? [];
     return [{ load, outage: first, isFirst: true }, ...others.map((outage) => ({ load, outage, isFirst: false }))];
   });
-  if (lines.every(({ load, outage }) => outage === undefined && !hasLost(load))) return null;
-  const counted = (heading: string, textOf: (load: LabelledLoad) => string | null): ColumnDefinition<OutageLine> => ({
+  if (entries.every(({ load, outage }) => outage === undefined && !hasLost(load))) return null;
+  const loadColumn = (heading: string, textOf: (load: LabelledLoad) => string | null): ColumnDefinition<OutageEntry> => ({
     heading,
     isNumber: true,
     value: ({ load, isFirst }) => (isFirst ? textOf(load) : ''),
   });
-  const down: ColumnDefinition<OutageLine> = { heading: 'already down', wrapAt: 7, priority: 'lowest', value: alreadyDown };
+  const down: ColumnDefinition<OutageEntry> = { heading: 'already down', wrapAt: 7, priority: 'lowest', value: alreadyDown };
   const hasUnreplicated = loads.some(({ rows }) => totalOf(rows, 'unreplicated') > 0);
-  const unreplicated = counted('unreplicated', ({ rows }) => `${totalOf(rows, 'unreplicated')}`);
-  const columns: readonly ColumnDefinition<OutageLine>[] = [
-    ...labelColumns(loads, (line: OutageLine) => line.load),
-    { ...counted('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
-    { ...counted('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
+  const unreplicated = loadColumn('unreplicated', ({ rows }) => `${totalOf(rows, 'unreplicated')}`);
+  const columns: readonly ColumnDefinition<OutageEntry>[] = [
+    ...labelColumns(loads, (entry: OutageEntry) => entry.load),
+    { ...loadColumn('writes', ({ rows }) => `${totalOf(rows, 'requests')}`), priority: 'low' },
+    { ...loadColumn('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
     ...(hasUnreplicated ? [unreplicated] : []),
     {
-      ...counted('lost', ({ lastRow }) => lostCell(lostIn(lastRow))),
+      ...loadColumn('lost', ({ lastRow }) => lostCell(lostIn(lastRow))),
       isBrief: true,
       isBad: ({ load, isFirst }) => isFirst && hasLost(load),
     },
     { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
-    ...(lines.some(alreadyDown) ? [down] : []),
+    ...(entries.some(alreadyDown) ? [down] : []),
     { heading: 'events', isWrapped: true, value: outageEvents },
   ];
-  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, lines, [EVENTS_NOTE, LONGEST_NOTE, BOUND_NOTE]) };
+  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, entries, [EVENTS_NOTE, LONGEST_NOTE, BOUND_NOTE]) };
 }
 
 /** Returns the nodes that were down both in the first phase of the outage and before it. */
-function alreadyDown({ load, outage }: OutageLine): string | null {
+function alreadyDown({ load, outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
   const before = load.timeline?.phases[Math.max(0, outage.began_in - 1)];
   const first = load.timeline?.phases[outage.began_in];
   return before?.down.filter((id) => first?.down.includes(id)).join(' ') || null;
 }
 
-function outageTimes({ outage }: OutageLine): string | null {
+function outageTimes({ outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
   const from = tenths(outage.from_ms);
   return outage.ended_in === null ? `${from} s to the end` : `${from} to ${tenths(outage.from_ms + outage.ms)} s`;
 }
 
-function outageEvents({ outage }: OutageLine): string | null {
+function outageEvents({ outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
   if (outage.events === undefined) return 'not stored';
   return outage.events.map(({ text }) => text).join('; ') || null;

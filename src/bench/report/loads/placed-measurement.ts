@@ -1,4 +1,4 @@
-/** A line of a table that the headline can name: its values, and its place in the run. */
+/** A measurement (a row, a phase, or the reads at one time) with its place in the run, by which the headline names it. */
 
 import type { Conditions } from '../../analysis/conditions.ts';
 import type { Measurement } from '../../analysis/metrics/measurement.ts';

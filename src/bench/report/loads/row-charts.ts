@@ -1,4 +1,4 @@
-/** Charts that compare whole loads of a scenario by one figure: a line for each sweep, or a bar for each single load. */
+/** Charts that compare whole loads of a scenario by one metric: a line for each sweep, or a bar for each single load. */
 
 import { capitalised, list } from '../../../lib/text.ts';
 import { hasLost } from '../../analysis/loads.ts';
@@ -42,22 +42,22 @@ const UNRELIABLE_SIGN = `${CAVEAT_MARK} not reliable`;
 /** The lost writes of a load, including those that later steps lost. Only its last row has them. */
 const LOST_IN_ALL_STEPS: ReportedMetric = {
   ...REPORTED_METRICS.lost,
-  read: (line) => REPORTED_METRICS.lost.read({ ...line, lost: line.wholeRow && lostInAllSteps(line.wholeRow) }),
+  read: (measurement) => REPORTED_METRICS.lost.read({ ...measurement, lost: measurement.wholeRow && lostInAllSteps(measurement.wholeRow) }),
 };
 
 /**
- * Returns a chart with a panel for each figure that the headline names. Null if another chart shows them: that of a sweep of the quorum,
+ * Returns a chart with a panel for each metric that the headline names. Null if another chart shows them: that of a sweep of the quorum,
  * or a timeline.
  */
 export function changesChart(result: RunResult, focus: Experiment, all: readonly LabelledLoad[]): Chart | null {
   if (!hasChangesChart(focus.loads)) return null;
   // The chart of single loads has all of them, even those that the headline does not compare because another step lies between.
   const loads = groupComparableLoads(all).find((group) => group.some((load) => focus.loads.includes(load))) ?? focus.loads;
-  const figures = chooseMetrics(focus).map(({ name }) => REPORTED_METRICS[name]);
+  const metrics = chooseMetrics(focus).map(({ name }) => REPORTED_METRICS[name]);
   const hasLoss = loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
-  if (hasLoss) figures.unshift(LOST_IN_ALL_STEPS);
-  if (figures.every((figure) => figure === REPORTED_METRICS.latency)) return latencyChart(result, loads);
-  return chartOfMetrics(loads, figures.slice(0, MAX_PANELS));
+  if (hasLoss) metrics.unshift(LOST_IN_ALL_STEPS);
+  if (metrics.every((metric) => metric === REPORTED_METRICS.latency)) return latencyChart(result, loads);
+  return chartOfMetrics(loads, metrics.slice(0, MAX_PANELS));
 }
 
 /**
@@ -68,8 +68,8 @@ export function changesFiles(result: RunResult, all: readonly LabelledLoad[]): C
   const groups = groupComparableLoads(all).filter(hasChangesChart);
   return groups.flatMap((loads) => {
     const notable = notableMetrics(loadMeasurements(loads)).map(({ name }) => REPORTED_METRICS[name]);
-    const figures = notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS);
-    return [chartOfMetrics(loads, figures), latencyChart(result, loads)];
+    const metrics = notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS);
+    return [chartOfMetrics(loads, metrics), latencyChart(result, loads)];
   });
 }
 
@@ -87,23 +87,23 @@ function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart 
   return findDrawnSweep(loads) === undefined ? meansChart(loads) : metricChart(result, loads, 'latency');
 }
 
-function chartOfMetrics(loads: readonly LabelledLoad[], figures: readonly ReportedMetric[]): Chart {
+function chartOfMetrics(loads: readonly LabelledLoad[], metrics: readonly ReportedMetric[]): Chart {
   const sweep = findDrawnSweep(loads);
-  const panels = figures.map((figure) => changesPanel(loads, figure));
+  const panels = metrics.map((metric) => changesPanel(loads, metric));
   const name = `changes-by-${sweep === undefined ? 'load' : slug(sweep.sweep.parameter)}`;
   const height = sweep === undefined ? BAR_HEIGHT * loads.length : undefined;
   const [only, second] = panels;
   if (only !== undefined && second === undefined) return chart(name, only, height);
-  const nouns = capitalised(list(figures.map(({ noun }) => noun)));
+  const nouns = capitalised(list(metrics.map(({ noun }) => noun)));
   const variable = sweep === undefined ? 'load' : PARAMETERS[sweep.sweep.parameter].noun;
   return chartOfPanels(name, `${nouns} by ${variable}`, panels, height);
 }
 
-function changesPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
+function changesPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): Panel {
   const sweep = findDrawnSweep(loads);
-  if (sweep === undefined) return loadsPanel(loads, figure);
-  if (distinctSweeps(loads).length > 1) return curvesPanel(loads, figure);
-  return metricPanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, figure);
+  if (sweep === undefined) return loadsPanel(loads, metric);
+  if (distinctSweeps(loads).length > 1) return curvesPanel(loads, metric);
+  return metricPanel({ sweeps: [sweep], runs: [], caption: sweepCaption(sweep) }, metric);
 }
 
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
@@ -113,7 +113,7 @@ export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[])
   return groups.map((group) => ({ chart: metricChart(result, group, 'latency'), loads: group }));
 }
 
-/** Returns the charts whose files scripts rely on. Their figures cover all phases of a load, so the report does not begin with them. */
+/** Returns the charts whose files scripts rely on. Their values cover all phases of a load, so the report does not begin with them. */
 export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
   const groups = byParameter(loads);
   if (groups.length === 0) {
@@ -130,16 +130,16 @@ function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
   const ofQuorums = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
   const sweeps = distinctSweeps(ofQuorums);
   if (sweeps.length < 2) return [];
-  const figure = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
-  return [chart('situations', curvesPanel(ofQuorums, figure))];
+  const metric = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
+  return [chart('situations', curvesPanel(ofQuorums, metric))];
 }
 
 /** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
 function metricsWithFiles(loads: readonly LabelledLoad[]): ReportedMetricName[] {
-  const figures: ReportedMetricName[] = ['latency', 'throughput'];
-  if (loads.some(({ timeline }) => timeline !== undefined)) figures.push('outage');
-  if (loads.some(hasLost)) figures.push('lost');
-  return figures;
+  const metrics: ReportedMetricName[] = ['latency', 'throughput'];
+  if (loads.some(({ timeline }) => timeline !== undefined)) metrics.push('outage');
+  if (loads.some(hasLost)) metrics.push('lost');
+  return metrics;
 }
 
 /** Groups the loads of all sweeps with several loads by the parameter that they vary. */
@@ -162,17 +162,17 @@ function meansChart(loads: readonly LabelledLoad[]): Chart {
 }
 
 /** Has a horizontal bar for each load. */
-function loadsPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Panel {
-  const { title, axis } = figure;
+function loadsPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): Panel {
+  const { title, axis } = metric;
   const bars = loads.map((load, place) => ({
     place,
     label: loadLabel(load),
-    ms: metricPoint(load.row, figure)?.ms ?? 0,
-    text: barText(load, figure),
+    ms: metricPoint(load.row, metric)?.y ?? 0,
+    text: barText(load, metric),
   }));
   const values = bars.map((bar) => bar.ms);
   const { encoding } = fromZeroWithLabelRoom(values, axis, 'ms');
-  const legend = loads.some(({ row }) => metricPoint(row, figure)?.mark) ? [UNRELIABLE_SIGN] : [];
+  const legend = loads.some(({ row }) => metricPoint(row, metric)?.mark) ? [UNRELIABLE_SIGN] : [];
   const labels = shortLabels(loads.map(loadLabel), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };
   return {
@@ -193,11 +193,11 @@ function loadsPanel(loads: readonly LabelledLoad[], figure: ReportedMetric): Pan
   };
 }
 
-function barText({ row }: LabelledLoad, figure: ReportedMetric): string {
-  const point = metricPoint(row, figure);
-  const isLatency = figure === REPORTED_METRICS.latency;
+function barText({ row }: LabelledLoad, metric: ReportedMetric): string {
+  const point = metricPoint(row, metric);
+  const isLatency = metric === REPORTED_METRICS.latency;
   const failures = isLatency && row.fails > 0 ? `, ${row.fails} failed` : '';
   if (point === null) return (isLatency ? 'no write succeeded' : 'not measured') + failures;
-  const note = metricNote(row, figure);
-  return pointText(point, valueFormatter(figure)) + (note === null ? '' : ` (${note})`) + failures;
+  const note = metricNote(row, metric);
+  return pointText(point, valueFormatter(metric)) + (note === null ? '' : ` (${note})`) + failures;
 }

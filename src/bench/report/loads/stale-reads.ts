@@ -84,15 +84,15 @@ export function staleBlocks(result: RunResult): Block[] {
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
   if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => readNodesText(reads) });
   for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
-  const linePerRow = rows.map((row) => ({ ...row, label: loadLabel(row) }));
-  const linePerStep = rows.map((row) => ({ ...row, label: row.step }));
-  const chart = times.length > 1 ? staleCurvesChart(linePerRow, chartNote(rows)) : staleByQuorumChart(linePerStep, chartNote(rows));
+  const curvePerRow = rows.map((row) => ({ ...row, label: loadLabel(row) }));
+  const curvePerStep = rows.map((row) => ({ ...row, label: row.step }));
+  const chart = times.length > 1 ? staleCurvesChart(curvePerRow, chartNote(rows)) : staleByQuorumChart(curvePerStep, chartNote(rows));
   const byTime = tableByTime(columns, rows, times, cluster);
   const table = { ...byTime, notes: [...byTime.notes, ...failureNotes(result)] };
   return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
-/** Returns the chart and all figures of each row, unless the report begins with them. */
+/** Returns the chart and all values of each row, unless the report begins with them. */
 export function staleSections(result: RunResult): ReportSection[] {
   if (isSingleCurve(result.stale_reads)) return [];
   return staleRows(result).map((row) => {
@@ -120,21 +120,24 @@ function readNodesText({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
 }
 
-/** Has the counts and the model if there is one time, and else the share at each time. */
+/** Has the counts and the model if there is one time, and else the percentage at each time. */
 function tableByTime(labels: readonly StaleColumn[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
   const percentage = (share: number | null): string | null => (share === null ? null : numberText(share * 100));
   if (times.length > 1) {
-    const shares = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
-    return tableOf([...labels, ...shares], rows, ['Stale reads in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
+    const percentages = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
+    return tableOf([...labels, ...percentages], rows, ['Stale reads in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
   }
   const [afterMs = 0] = times;
-  const figures = [
+  const valueColumns = [
     pointColumn('reads', '', afterMs, ({ reads }) => `${reads}`),
     pointColumn('stale', '', afterMs, ({ stale }) => `${stale}`),
     pointColumn('share', '%', afterMs, ({ share }) => percentage(share)),
     pointColumn('model', '%', afterMs, ({ model }) => percentage(model)),
   ];
-  return tableOf([...labels, ...figures], rows, [`Each read was due ${afterMs} ms after the acknowledgement.`, `Cluster: ${cluster}.`]);
+  return tableOf([...labels, ...valueColumns], rows, [
+    `Each read was due ${afterMs} ms after the acknowledgement.`,
+    `Cluster: ${cluster}.`,
+  ]);
 }
 
 function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): StaleColumn {

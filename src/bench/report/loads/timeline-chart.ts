@@ -53,6 +53,7 @@ interface Axes {
   readonly maxPoints: number;
 }
 
+/** One plot of a load: its writes, the lag of its followers, or its reads. */
 interface Strip extends TimelinePlot {
   readonly heading: string;
 }
@@ -64,7 +65,8 @@ export function timelineChart(
   lag?: LagSamples,
   preferred: readonly LabelledLoad[] = [],
 ): Chart | null {
-  const drawn = [...new Set([...preferred.filter((load) => timed.includes(load)), ...timed])].slice(0, MAX_LOADS);
+  const preferredFirst = new Set([...preferred.filter((load) => timed.includes(load)), ...timed]);
+  const drawn = [...preferredFirst].slice(0, MAX_LOADS);
   const loads = timed.filter((load) => drawn.includes(load));
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => loadRecording(load, byRow, lag?.get(load.name) ?? []));
@@ -99,22 +101,22 @@ export function timelineChart(
 }
 
 function loadRecording(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>, lag: readonly LagSample[]): LoadRecording {
-  const own = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
-  const sinceStart = own.map((request) => ({ ...request, at_ms: request.at_ms - load.row.began_ms }));
+  const requests = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
+  const sinceStart = requests.map((request) => ({ ...request, at_ms: request.at_ms - load.row.began_ms }));
   const { put: writes = [], get: reads = [] } = Object.groupBy(sinceStart, ({ op }) => op);
   return { load, writes, reads, lag };
 }
 
 function sharedAxes(recordings: readonly LoadRecording[]): Axes {
-  const writes = recordings.flatMap((each) => each.writes);
-  const reads = recordings.flatMap((each) => each.reads);
-  const lagging = knownByLag(recordings.flatMap((each) => each.lag)).filter(({ lagMs }) => lagMs > 0);
+  const writes = recordings.flatMap((recording) => recording.writes);
+  const reads = recordings.flatMap((recording) => recording.reads);
+  const lagging = knownByLag(recordings.flatMap((recording) => recording.lag)).filter(({ lagMs }) => lagMs > 0);
   const times = [
     ...recordings.map(({ load }) => load.timeline?.phases.at(-1)?.from_ms ?? 0),
     ...[...writes, ...reads].map((request) => request.at_ms),
     ...lagging.map(({ atMs }) => atMs),
   ];
-  const plots = recordings.flatMap((each) => [each.writes, each.reads]).filter((requests) => requests.length > 0).length;
+  const plots = recordings.flatMap((recording) => [recording.writes, recording.reads]).filter((requests) => requests.length > 0).length;
   const height = Math.max(MIN_HEIGHT, TOTAL_HEIGHT / plots);
   return {
     time: { endMs: times.reduce((last, atMs) => Math.max(last, atMs), 1), width: WIDTH },

@@ -48,8 +48,9 @@ export function lossAdvice(result: RunResult): string[] {
 }
 
 /**
- * The failed writes of a load with events belong to some of its phases, which judge their own means (load-measurements.ts). They speak against the
- * mean of the whole load only if they timed out.
+ * Removes the caveat "writes failed", which makes a mean unreliable, from the loads that have events. Writes that fail after `kill n1`
+ * belong to that phase, which judges its own mean (load-measurements.ts). The caveat stays if many writes timed out, because the mean of
+ * the whole load then lacks its slowest writes.
  */
 export function withoutFailureCaveats(result: RunResult): RunResult {
   const timelines = new Map(result.timelines?.map((timeline) => [timeline.load, timeline]));

@@ -29,8 +29,8 @@ export function explainDifferences({ differences, experiments = [] }: Difference
     ];
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
-    const isKnown = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
-    const found = [...missingWrites(experiment, loads, wasValueRead), ...reorderedWrites(experiment, !isKnown)];
+    const wasAdvised = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
+    const found = [...missingWrites(experiment, loads, wasValueRead), ...reorderedWrites(experiment, !wasAdvised)];
     return found.length > 0 ? found : nothingFound(experiment, failures);
   });
 }
@@ -53,9 +53,12 @@ function missingWrites(experiment: StoredExperiment, { followers, rows }: Measur
     `followers miss acknowledged writes: ${found} of ${keys} keys that were written only once ${found === 1 ? 'was' : 'were'} still ` +
       `missing on a follower after ${ms(waitedMs)}.`,
   );
+  // A spaced write begins when the delay of the previous one is over. If it is missing, the order of messages cannot be the cause.
   const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
+  // At this row, the leader had to wait for all followers.
   const full = rows.find((row) => row.quorum === followers);
-  if (isOrderExcluded && full !== undefined && full.quorum !== quorum && full.fails === 0 && full.successes > 0 && full.settle_ms !== null)
+  const endedInSync = full !== undefined && full.fails === 0 && full.successes > 0 && full.settle_ms !== null;
+  if (isOrderExcluded && endedInSync && full.quorum !== quorum)
     return [
       finding,
       `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${full.quorum}.`,
@@ -84,9 +87,9 @@ function nothingFound(
   more: readonly string[],
 ): string[] {
   const keys = spaced.keys + concurrent.keys;
-  const seen = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
+  const evidence = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
   return [
-    atQuorum(quorum, `the cause of the differences is unknown${seen}.`),
+    atQuorum(quorum, `the cause of the differences is unknown${evidence}.`),
     possibleCausesText([...ORDER, 'a few writes do not reach a follower', ...more]),
   ];
 }
@@ -109,19 +112,19 @@ export interface DifferenceExample {
 export function exampleOfDifference({ differences: [first] }: Pick<LabResult, 'differences'>): DifferenceExample | null {
   if (first === undefined) return null;
   const { row, node, key, leader, follower, writes } = first;
-  const has = (value: string | null): string => (value === null ? 'does not have it' : `has "${shown(value)}"`);
+  const has = (value: string | null): string => (value === null ? 'does not have it' : `has "${withoutPadding(value)}"`);
   const when = row === '' ? '' : ` after ${row.replace('=', ' ')}`;
   const sentence = `Example${when}, key ${visible(key)}: the leader ${has(leader)}, and ${visible(node)} ${has(follower)}.`;
   return { sentence, table: tableOf(WRITE_COLUMNS, writes) };
 }
 
 /** Values of a load are padded to their size. */
-function shown(value: string): string {
+function withoutPadding(value: string): string {
   return visible(value.replace(/^-+(?=.)/, ''));
 }
 
 const WRITE_COLUMNS: readonly ColumnDefinition<LabDifference['writes'][number]>[] = [
-  { heading: 'value', value: ({ value }) => shown(value) },
+  { heading: 'value', value: ({ value }) => withoutPadding(value) },
   { heading: 'sent after', unit: 'ms', isNumber: true, value: ({ sent_ms: sent }) => sent },
   { heading: 'response after', unit: 'ms', isNumber: true, value: ({ answered_ms: answered }) => answered },
   { heading: 'result', value: ({ ok }) => (ok ? 'acknowledged' : 'failed') },

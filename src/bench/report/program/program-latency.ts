@@ -1,4 +1,7 @@
-/** Explains the latencies of the user's own program: by the way of sending that fits them, or with a list of possible causes. */
+/**
+ * Explains the latencies of the user's own program. The analysis has compared them with the usual ways in which a leader sends a write to
+ * its followers (`fanOut`). If one way fits, the sentences name it; otherwise they list possible causes.
+ */
 import { capitalised, count, list, visible } from '../../../lib/text.ts';
 import { hadBusyMachine } from '../../analysis/compare/bounds.ts';
 import {
@@ -14,6 +17,7 @@ import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import { ms, msRange, quorums } from '../format.ts';
 
+/** Means that differ by at most this fraction show no rise. */
 const NEARLY_SAME = 0.1;
 const QUEUE = 'writes wait for a lock or a free thread';
 const BUSY = 'this machine was busy';
@@ -108,7 +112,10 @@ function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
   }
 }
 
-/** Names the followers that had every single write. They are evidence only if the quorum leaves the leader a choice. */
+/**
+ * Names the followers that had each of the single test writes right after its acknowledgement. That shows a preference of the leader only
+ * if the quorum is below the number of followers.
+ */
 function constantHolders({ single, delays }: LabCurve): string[] {
   const always = constantHoldersOf(single);
   if (single === null || always.length < single.quorum || single.quorum >= delays.length) return [];
@@ -128,11 +135,11 @@ function possibleCauses(curve: LabCurve): string[] {
     ...(above.some(hadBusyMachine) ? [BUSY] : []),
   ];
   const faster = ['the leader responds before its quorum is reached', 'its delays are shorter than kvctl assumes'];
-  return [
-    ...(above.length === 0 ? [] : [...constantHolders(curve), distanceText(curve, above, 'more', slower)]),
-    ...(below.length === 0 ? [] : [distanceText(curve, below, 'less', faster)]),
-    ...(above.length + below.length === 0 ? [whyNoWay(curve)] : []),
-  ];
+  if (above.length === 0 && below.length === 0) return [whyNoWay(curve)];
+  const sentences: string[] = [];
+  if (above.length > 0) sentences.push(...constantHolders(curve), distanceText(curve, above, 'more', slower));
+  if (below.length > 0) sentences.push(distanceText(curve, below, 'less', faster));
+  return sentences;
 }
 
 function distanceText({ delays }: LabCurve, rows: readonly Row[], side: 'more' | 'less', causes: readonly string[]): string {

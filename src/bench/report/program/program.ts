@@ -1,6 +1,6 @@
 /**
- * The parts of a report that only the user's own program has: its headline, its settings and the method. program-latency.ts and
- * program-differences.ts explain what was measured.
+ * The parts of a report that only the user's own program has: its headline, its settings and the method. A stored result has the
+ * data about the program in `lab`. program-latency.ts and program-differences.ts explain what was measured.
  */
 
 import { capitalised, count, list, shellWord, visible } from '../../../lib/text.ts';
@@ -20,7 +20,8 @@ export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
   const rows = sweep.results.filter(({ avg_latency_ms: meanMs }) => meanMs !== null);
   const [missing, differences] = [notMeasured(sweep), differencesText(lab, sweep)];
   if (rows.length === 0) {
-    const [text = '', ...others] = sweep.results.some(({ requests }) => requests > 0) ? ['No write succeeded.', ...missing] : missing;
+    const hasSentWrites = sweep.results.some(({ requests }) => requests > 0);
+    const [text = '', ...others] = hasSentWrites ? ['No write succeeded.', ...missing] : missing;
     return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
   }
   if (showsNoEffect(lab, rows)) {
@@ -52,13 +53,13 @@ function differencesText(lab: LabResult, { cluster: { followers }, results: rows
   return explainDifferences(lab, { followers, rows });
 }
 
-/** Names the quorums without a row of figures, with the reason. */
+/** Names the quorums that were not measured, with the reason. */
 function notMeasured({ results }: BenchResult): string[] {
   const rows = results.filter(({ not_set: why }) => why !== undefined);
   const byReason = Map.groupBy(rows, ({ not_set: why = '' }) => why.split('\n')[0] as string);
-  return [...byReason].map(([why, own]) => {
-    const names = quorums(own.map(({ quorum }) => quorum));
-    return `${capitalised(names)} ${own.length === 1 ? 'was' : 'were'} not measured: ${visible(why)}.`;
+  return [...byReason].map(([why, group]) => {
+    const names = quorums(group.map(({ quorum }) => quorum));
+    return `${capitalised(names)} ${group.length === 1 ? 'was' : 'were'} not measured: ${visible(why)}.`;
   });
 }
 
@@ -89,12 +90,10 @@ function settingsText(lab: LabResult, { results, cluster }: BenchResult): string
 function unmeasuredText({ warm_up_writes: warmUp, single_writes: single, experiments = [] }: LabResult): string[] {
   if (warmUp === undefined) return [];
   const experimental = experiments.reduce((sum, { writes }) => sum + writes, 0);
-  const parts = [
-    'a few probes',
-    ...(warmUp === 0 ? [] : [`${warmUp} for the warm-up`]),
-    ...(single === undefined ? [] : [`${single.writes.length} single ones to see how the leader sends`]),
-    ...(experimental === 0 ? [] : [`${experimental} to find the cause of the differences`]),
-  ];
+  const parts = ['a few probes'];
+  if (warmUp > 0) parts.push(`${warmUp} for the warm-up`);
+  if (single !== undefined) parts.push(`${single.writes.length} single ones to see how the leader sends`);
+  if (experimental > 0) parts.push(`${experimental} to find the cause of the differences`);
   return [`Writes besides the measured ones: ${list(parts)}.`];
 }
 
@@ -138,8 +137,8 @@ export function labMethod(lab: LabResult): Readonly<Record<string, string>> {
 export function programsText(a: readonly RunResult[], b: readonly RunResult[]): string[] {
   return Object.entries({ a, b }).flatMap(([side, results]) => {
     const texts = results.flatMap((result, index) => describeProgram(result).map((text) => ({ text, run: `${index + 1}` })));
-    return [...Map.groupBy(texts, ({ text }) => text)].map(([text, own]) => {
-      const runs = own.length === results.length ? '' : ` (${list(own.map(({ run }) => run))} of ${results.length})`;
+    return [...Map.groupBy(texts, ({ text }) => text)].map(([text, group]) => {
+      const runs = group.length === results.length ? '' : ` (${list(group.map(({ run }) => run))} of ${results.length})`;
       return `Run ${side}${runs}, ${text}`;
     });
   });

@@ -46,7 +46,7 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
   const isExisting = topology.source === 'observed';
   const isChosen = ({ setting }: Evaluation): boolean => !isExisting && chosen !== null && isSameSetting(setting, chosen.setting);
   const rows = [...(present === null ? [] : [present]), ...alternativeSettings(advice)];
-  const labelOf = (row: Evaluation): string => {
+  const remarkCell = (row: Evaluation): string => {
     if (row === present) return 'present';
     if (row.times_out) return 'times out';
     if (isChosen(row)) return 'recommended';
@@ -54,7 +54,7 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
     return losses.length === 0 ? '' : `gives up ${losses.join(', ')}`;
   };
   const decimals = decimalsFor(Math.max(0, ...rows.map(({ ms }) => ms ?? 0)));
-  const meanOf = ({ ms, is_estimated: isEstimated }: Evaluation): string | null =>
+  const meanCell = ({ ms, is_estimated: isEstimated }: Evaluation): string | null =>
     ms === null ? null : `${isExisting && isEstimated ? ESTIMATE_MARK : ''}${ms.toFixed(decimals)}`;
   const { zone } = topology.primary;
   const outside: ColumnDefinition<Evaluation> = {
@@ -62,22 +62,19 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
     wrapAt: 7,
     value: ({ setting, copies }) => (copies > 1 && leavesZone(setting, topology) ? 'yes' : 'no'),
   };
-  const columns: readonly ColumnDefinition<Evaluation>[] = [
+  const columns: ColumnDefinition<Evaluation>[] = [
     { heading: 'waits for', value: awaitedText },
-    { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: meanOf },
+    { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: meanCell },
     // The copies are the first to be left out, because they follow from the quorum.
     { heading: 'copies', isNumber: true, priority: 'high', value: ({ copies, commits_hang: hangs }) => (hangs ? null : `${copies}`) },
     { heading: 'may be down', wrapAt: 6, isNumber: true, value: ({ may_be_down: mayBeDown }) => `${mayBeDown}` },
-    ...(zone === undefined ? [] : [outside]),
-    ...(rows.some((row) => labelOf(row) !== '') ? [{ heading: 'setting', isBrief: true, value: labelOf }] : []),
   ];
-  const hasEstimate = rows.some((row) => meanOf(row)?.startsWith(ESTIMATE_MARK));
-  const notes = [
-    ...(hasEstimate ? [estimateNote(store)] : []),
-    ...unknownNotes(rows),
-    ...settingNotes(advice),
-    ...(isExisting && settingChanges(advice, store).length > 0 ? ['The report and `--wide` show the statements for each row.'] : []),
-  ];
+  if (zone !== undefined) columns.push(outside);
+  if (rows.some((row) => remarkCell(row) !== '')) columns.push({ heading: 'setting', isBrief: true, value: remarkCell });
+  const hasEstimate = rows.some((row) => meanCell(row)?.startsWith(ESTIMATE_MARK));
+  const notes = hasEstimate ? [estimateNote(store)] : [];
+  notes.push(...unknownNotes(rows), ...settingNotes(advice));
+  if (isExisting && settingChanges(advice, store).length > 0) notes.push('The report and `--wide` show the statements for each row.');
   return { ...tableOf(columns, rows, notes), chosenRow: rows.findIndex((row) => row === present || isChosen(row)) };
 }
 
@@ -87,15 +84,18 @@ export function estimateNote(store: MeasuredStore): string {
 }
 
 function unknownNotes(rows: readonly Evaluation[]): readonly string[] {
-  return [...Map.groupBy(rows, (row) => row.unknown_because)].flatMap(([reason, own]) =>
-    reason === undefined ? [] : `No latency for ${list(own.map((row) => `"${awaitedText(row)}"`))}, because ${reason}.`,
+  return [...Map.groupBy(rows, (row) => row.unknown_because)].flatMap(([reason, group]) =>
+    reason === undefined ? [] : `No latency for ${list(group.map((row) => `"${awaitedText(row)}"`))}, because ${reason}.`,
   );
 }
 
-/** Leaves out the losses that follow from another one. */
+/**
+ * Returns what a setting gives up compared with the present one, like `1 copy` or `a zone`. A loss that follows from another one is left
+ * out.
+ */
 function lossTexts({ setting }: Evaluation, topology: Topology): readonly string[] {
   const losses = lossesOf(setting, topology);
-  const hasFewer = losses.some(({ kind }) => kind === 'copies');
+  const hasFewerCopies = losses.some(({ kind }) => kind === 'copies');
   const textsOf = (loss: Loss): readonly string[] => {
     switch (loss.kind) {
       case 'copies':
@@ -103,7 +103,7 @@ function lossTexts({ setting }: Evaluation, topology: Topology): readonly string
       case 'zone':
         return setting.quorum === 0 ? [] : ['a zone'];
       case 'receivers': {
-        const ids = loss.ids.filter((id) => !hasFewer || (setting.quorum > 0 && !setting.replicas.includes(id)));
+        const ids = loss.ids.filter((id) => !hasFewerCopies || (setting.quorum > 0 && !setting.replicas.includes(id)));
         return ids.length === 0 ? [] : [`waiting for ${ids.join(',')}`];
       }
       case 'list':
@@ -116,17 +116,14 @@ function lossTexts({ setting }: Evaluation, topology: Topology): readonly string
 function settingNotes({ topology: { primary, replicas, source }, candidates, present }: Advice): readonly string[] {
   const level = candidates[0]?.setting.level;
   const zones = ['n1', ...replicas.map(({ id }) => id)].map((id) => `${id}=…`).join(',');
-  return [
-    'The copies include that of the primary.',
-    ...(level === undefined
-      ? []
-      : [
-          `The ${present === null || present.setting.level === level ? '' : 'other '}rows hold for sessions with synchronous_commit = ${level}.`,
-        ]),
-    ...(primary.zone === undefined && source === 'observed'
-      ? [`If nodes can fail together, name their zones with \`--zones ${zones}\`.`]
-      : []),
-  ];
+  const notes = ['The copies include that of the primary.'];
+  if (level !== undefined) {
+    const holdsForAll = present === null || present.setting.level === level;
+    notes.push(`The ${holdsForAll ? '' : 'other '}rows hold for sessions with synchronous_commit = ${level}.`);
+  }
+  if (primary.zone === undefined && source === 'observed')
+    notes.push(`If nodes can fail together, name their zones with \`--zones ${zones}\`.`);
+  return notes;
 }
 
 export const UNLESS_MANAGED = 'unless a failover manager or an operator manages it';
@@ -137,14 +134,14 @@ export function settingChanges(
   store: MeasuredStore,
 ): readonly { readonly title: string; readonly lines: readonly ConfigLine[] }[] {
   const { topology, present } = advice;
-  const record = descriptorOf(store);
-  if (record === null || topology.manager?.owns_setting) return [];
+  const descriptor = descriptorOf(store);
+  if (descriptor === null || topology.manager?.owns_setting) return [];
   // The warning about a primary that is not persistent has its own commands.
   return alternativeSettings(advice)
     .filter(({ setting }) => present !== null || setting.quorum > 0)
     .map((row) => ({
       title: `To wait for ${awaitedText(row)}`,
-      lines: record.advice.linesOf({ ...row.setting, enables_persistence: false }, topology),
+      lines: descriptor.advice.linesOf({ ...row.setting, enables_persistence: false }, topology),
     }));
 }
 

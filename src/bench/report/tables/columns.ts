@@ -14,7 +14,10 @@ import type { SweptRow } from '../sweep.ts';
 import { lagCellNotes } from './metric-notes.ts';
 import type { ColumnDefinition } from './table.ts';
 
-/** A line of a table. A forecast has no measured `row`, and only a sweep of several quorums has a `tradeoff`. */
+/**
+ * What one line of a table is made from: the measured `row`, and what its quorum costs and protects (`tradeoff`). The forecast of --dry-run
+ * has no row, and only a sweep of several quorums has tradeoffs.
+ */
 export interface QuorumEntry {
   readonly row?: SweptRow | undefined;
   readonly tradeoff?: QuorumTradeoffs['quorums'][number] | undefined;
@@ -34,9 +37,9 @@ export interface TableFacts {
   readonly showsProtection: boolean;
   /** True if no other table of the first screen has the reads. */
   readonly showsReads?: boolean;
-  /** The figures that differ between the rows, or whose equal values are a result. */
+  /** The metrics that differ between the rows, or whose equal values are a result. */
   readonly notable?: readonly ReportedMetricName[];
-  /** The figures whose values the headline gives. */
+  /** The metrics whose values the headline gives. */
   readonly named?: readonly ReportedMetricName[];
   /** True if a fault began, or the leader changed, during a load. */
   readonly isDisturbed: boolean;
@@ -45,7 +48,7 @@ export interface TableFacts {
 interface QuorumColumn extends ColumnDefinition<QuorumEntry> {
   readonly tables: readonly TableId[];
   readonly isShown?: (facts: TableFacts) => boolean;
-  /** It always appears, even in a narrow terminal, if the headline names one of these figures. */
+  /** It always appears, even in a narrow terminal, if the headline names one of these metrics. */
   readonly neededBy?: readonly ReportedMetricName[];
 }
 
@@ -77,14 +80,14 @@ const COLUMNS: readonly QuorumColumn[] = [
     ...COUNT,
     tables: ['latency', 'details', 'series'],
     isBrief: true,
-    isShown: ({ entries: lines }) => lines.some(({ row }) => (row?.fails ?? 0) > 0),
+    isShown: ({ entries }) => entries.some(({ row }) => (row?.fails ?? 0) > 0),
     value: fromRow(({ fails }) => `${fails}`),
   },
   {
     heading: 'unreplicated',
     ...COUNT,
     tables: ['latency'],
-    isShown: ({ entries: lines }) => lines.some(({ row }) => row?.unreplicated),
+    isShown: ({ entries }) => entries.some(({ row }) => row?.unreplicated),
     value: fromRow(({ unreplicated = 0 }) => `${unreplicated}`),
   },
   {
@@ -114,7 +117,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     heading: 'lost later',
     ...COUNT,
     tables: ['latency'],
-    isShown: ({ entries: lines }) => lines.some(({ row }) => row?.lost_writes?.later.lost),
+    isShown: ({ entries }) => entries.some(({ row }) => row?.lost_writes?.later.lost),
     value: fromRow((row) => lostCell(row.lost_writes?.later)),
   },
   {
@@ -193,7 +196,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     ...MS,
     tables: ['details', 'forecast'],
     priority: 'high',
-    isShown: ({ entries: lines }) => lines.some(({ tradeoff }) => tradeoff?.more != null),
+    isShown: ({ entries }) => entries.some(({ tradeoff }) => tradeoff?.more != null),
     value: ({ tradeoff }) => (tradeoff?.more == null ? null : signed(tradeoff.more.ms)),
     isUnreliable: ({ isIncreaseUnreliable = false }) => isIncreaseUnreliable,
   },
@@ -203,7 +206,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     wrapAt: 15,
     tables: ['details'],
     priority: 'lowest',
-    isShown: ({ entries: lines }) => lines.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
+    isShown: ({ entries }) => entries.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
     value: increaseInterval,
   },
   {
@@ -264,7 +267,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     ...COUNT,
     tables: ['details'],
     priority: 'low',
-    isShown: ({ entries: lines }) => lines.some(({ row }) => greatestLag(row?.lag)),
+    isShown: ({ entries }) => entries.some(({ row }) => greatestLag(row?.lag)),
     value: fromRow(({ lag }) => lagWithNode(greatestLag(lag))),
   },
   { heading: 'copies', ...COUNT, tables: ['latency', 'forecast'], priority: 'low', isShown: hasProtectionColumns, value: copiesCell },
@@ -294,35 +297,38 @@ const COLUMNS: readonly QuorumColumn[] = [
 ];
 
 export function chooseColumns(table: TableId, facts: TableFacts): readonly ColumnDefinition<QuorumEntry>[] {
-  const candidates = COLUMNS.filter(({ tables }) => tables.includes(table));
-  return candidates.flatMap((column): QuorumColumn[] => {
-    if (column.neededBy?.some((name) => facts.named?.includes(name))) return [{ ...column, priority: 'essential' }];
-    return (column.isShown?.(facts) ?? true) ? [column] : [];
-  });
+  const chosen: QuorumColumn[] = [];
+  for (const column of COLUMNS) {
+    if (!column.tables.includes(table)) continue;
+    const isInHeadline = column.neededBy?.some((name) => facts.named?.includes(name));
+    if (isInHeadline) chosen.push({ ...column, priority: 'essential' });
+    else if (column.isShown === undefined || column.isShown(facts)) chosen.push(column);
+  }
+  return chosen;
 }
 
-function fromRow<Value>(value: (row: SweptRow) => Value): (line: QuorumEntry) => Value | null {
+function fromRow<Value>(value: (row: SweptRow) => Value): (entry: QuorumEntry) => Value | null {
   return ({ row }) => (row === undefined ? null : value(row));
 }
 
-function latency(member: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (line: QuorumEntry) => string | null {
-  return ({ row }) => latencyCell(row?.[member]);
+function latency(field: keyof SweptRow & (`${string}_latency_ms` | 'model_ms')): (entry: QuorumEntry) => string | null {
+  return ({ row }) => latencyCell(row?.[field]);
 }
 
-function percentile(member: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<QuorumColumn, 'heading' | 'tables'> {
-  return { ...MS, value: latency(member), isThin: isThin(member) };
+function percentile(field: 'p95_latency_ms' | 'p99_latency_ms' | 'p999_latency_ms'): Omit<QuorumColumn, 'heading' | 'tables'> {
+  return { ...MS, value: latency(field), isThin: isThin(field) };
 }
 
-function isThin(member: string): (line: QuorumEntry) => boolean {
-  return ({ row }) => row?.thin.includes(member) ?? false;
+function isThin(field: string): (entry: QuorumEntry) => boolean {
+  return ({ row }) => row?.thin.includes(field) ?? false;
 }
 
-function fromReads(value: (reads: ReadResult) => string | null): (line: QuorumEntry) => string | null {
+function fromReads(value: (reads: ReadResult) => string | null): (entry: QuorumEntry) => string | null {
   return ({ row }) => (row?.reads == null ? null : value(row.reads));
 }
 
 function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: TableFacts) => boolean {
-  return ({ entries: lines, showsReads = false }) => showsReads && lines.some(({ row }) => row?.reads != null && holds(row));
+  return ({ entries, showsReads = false }) => showsReads && entries.some(({ row }) => row?.reads != null && holds(row));
 }
 
 /** Returns the notes that the column of the lag needs; none if the table lacks it. */
@@ -339,8 +345,8 @@ function isNotable(name: ReportedMetricName): (facts: TableFacts) => boolean {
 }
 
 /** True if a row sent another number of writes than its title or its label says. */
-function hasUnplannedCount({ entries: lines }: TableFacts): boolean {
-  return lines.some(({ row }) => {
+function hasUnplannedCount({ entries }: TableFacts): boolean {
+  return entries.some(({ row }) => {
     const { writes, writes_per_client: perClient, concurrency } = row?.conditions ?? {};
     const planned = perClient == null ? writes : `${Number(perClient) * Number(concurrency)}`;
     return planned != null && planned !== `${row?.requests}`;
@@ -351,24 +357,26 @@ function hasKnownRules(facts: TableFacts): boolean {
   return facts.hasKnownRules;
 }
 
-function lacksFollowers({ entries: lines }: TableFacts): boolean {
-  return lines.some(({ row }) => row !== undefined && row.parity_at_last_ack.unreachable + (row.cut_off ?? 0) > 0);
+function lacksFollowers({ entries }: TableFacts): boolean {
+  return entries.some(({ row }) => row !== undefined && row.parity_at_last_ack.unreachable + (row.cut_off ?? 0) > 0);
 }
 
 function hasProtectionColumns(facts: TableFacts): boolean {
   return facts.showsProtection && !hasNewLeader(facts);
 }
 
-function hasNewLeader({ entries: lines }: TableFacts): boolean {
-  return lines.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
+function hasNewLeader({ entries }: TableFacts): boolean {
+  return entries.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 
 export function lostCell(losses: LossCount | undefined): string | null {
   return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
 }
 
+/** An outage that lasted until the end of the load is shown as a lower bound. */
 function outageCell({ gap = null }: SweptRow): number | string | null {
-  return gap === null || gap.is_over ? (gap?.ms ?? null) : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });
+  if (gap === null) return null;
+  return gap.is_over ? gap.ms : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });
 }
 
 /** Without an acknowledged write there is no copy to count. */

@@ -18,13 +18,13 @@ export function enginesTable(sweeps: readonly BenchResult[], system?: string): T
   const quorums = [...new Set(rows.map(({ quorum }) => quorum))].sort((a, b) => a - b);
   const columns: readonly ColumnDefinition<number>[] = [
     { heading: 'quorum', isNumber: true, value: (quorum) => `${quorum}` },
-    ...all.map(({ rows: own, result: { name } }): ColumnDefinition<number> => {
-      const rowOf = (quorum: number) => own.find((row) => row.quorum === quorum);
+    ...all.map(({ rows: rowsOfStore, result: { name } }): ColumnDefinition<number> => {
+      const rowAt = (quorum: number) => rowsOfStore.find((row) => row.quorum === quorum);
       return {
         heading: name,
         isNumber: true,
-        value: (quorum) => latencyCell(rowOf(quorum)?.avg_latency_ms),
-        isUnreliable: (quorum) => rowOf(quorum)?.verdict === 'inconclusive',
+        value: (quorum) => latencyCell(rowAt(quorum)?.avg_latency_ms),
+        isUnreliable: (quorum) => rowAt(quorum)?.verdict === 'inconclusive',
       };
     }),
     {
@@ -35,10 +35,13 @@ export function enginesTable(sweeps: readonly BenchResult[], system?: string): T
     },
     ...sweeps.filter(({ results }) => results.some(mayHaveStaleReads)).map(staleColumn),
   ];
-  const notes = all.flatMap((facts) => {
-    const [locks, failures] = [explainRowLocks(facts), explainFailures(facts)];
-    return [...(locks === null ? [] : [locks]), ...(failures === null ? [] : [`${facts.result.name}: ${failures}`])];
-  });
+  const notes: string[] = [];
+  for (const facts of all) {
+    const locks = explainRowLocks(facts);
+    if (locks !== null) notes.push(locks);
+    const failures = explainFailures(facts);
+    if (failures !== null) notes.push(`${facts.result.name}: ${failures}`);
+  }
   const stores = sweeps.map(({ cluster }) => cluster.store);
   const caveat = driveCacheCaveat(stores, system);
   if (caveat !== null) notes.push(`${capitalised(caveat)}.`);

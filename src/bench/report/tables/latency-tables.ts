@@ -27,9 +27,9 @@ export interface LatencyOptions {
   readonly showsProtection?: boolean;
   /** True if no other table of the first screen has the reads. */
   readonly showsReads?: boolean;
-  /** The figures that get their optional columns. */
+  /** The metrics that get their optional columns. */
   readonly notable?: TableFacts['notable'];
-  /** The figures whose values the headline gives. */
+  /** The metrics whose values the headline gives. */
   readonly named?: TableFacts['named'];
   /** True if a percentile that rests on too few writes is left to the details. */
   readonly omitsThin?: boolean;
@@ -70,7 +70,7 @@ function buildLatencyTable(
   const rows = sweeps.flatMap(({ results }) => results);
   const notes = [...(options.legend ?? []), ...remarks, ...rampDownNotes(rows), ...smallSampleNote(rows)];
   const isOmitted = ({ isThin }: ColumnDefinition<QuorumEntry>): boolean =>
-    options.omitsThin === true && facts.entries.some((line) => isThin?.(line));
+    options.omitsThin === true && facts.entries.some((entry) => isThin?.(entry));
   const values = chooseColumns('latency', facts).filter((column) => !isOmitted(column));
   return tableOf([...labels, ...values.map(withoutMs)], facts.entries, [...notes, ...lagNotes(facts), BOUND_NOTE]);
 }

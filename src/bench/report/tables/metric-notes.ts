@@ -1,4 +1,7 @@
-/** The notes for the figures that analysis/rows/figure-limits.ts and analysis/followers/away-followers.ts have marked. */
+/**
+ * Notes below a table for values that would mislead without them: a rate that is too low, a mean without an interval, or a lag that a fault
+ * has caused. The analysis has marked these values in the rows.
+ */
 import { list } from '../../../lib/text.ts';
 import type { PeakLag } from '../../analysis/followers/lag.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
@@ -11,13 +14,13 @@ const MAX_LISTED = 3;
 export function rampDownNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.is_ramp_down);
   if (marked.length === 0) return [];
-  return [`writes/s is too low${where(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
+  return [`writes/s is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
 }
 
 export function correlationNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.batch_ci95_ms !== undefined);
   if (marked.length === 0) return [];
-  return [`The mean has no interval${where(marked, rows)}: slow writes followed each other, so repeat the run.`];
+  return [`The mean has no interval${rowsClause(marked, rows)}: slow writes followed each other, so repeat the run.`];
 }
 
 /** Returns the notes that explain the cells of the column `max lag`. */
@@ -30,13 +33,13 @@ export function lagCellNotes(peaks: readonly (PeakLag | undefined)[]): string[] 
 /** Names the followers whose lags are long because of a fault. In a cell, the name would push the column off a narrow terminal. */
 function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
   const ofAway = peaks.flatMap((peak) => (peak?.away !== undefined && peak.max_ms ? peak : []));
-  return [...Map.groupBy(ofAway, ({ node, away }) => `${node}, which was ${away}`)].map(([follower, own]) => {
-    const lags = [...new Set(own.map((peak) => `${lagText(peak)}`))];
+  return [...Map.groupBy(ofAway, ({ node, away }) => `${node}, which was ${away}`)].map(([follower, ofFollower]) => {
+    const lags = [...new Set(ofFollower.map((peak) => `${lagText(peak)}`))];
     return lags.length === 1 ? `The lag of ${lags[0]} is that of ${follower}.` : `The lags of ${list(lags)} are those of ${follower}.`;
   });
 }
 
-function where(marked: readonly Row[], rows: readonly Row[]): string {
+function rowsClause(marked: readonly Row[], rows: readonly Row[]): string {
   if (marked.length === rows.length) return '';
   return marked.length > MAX_LISTED ? ` in ${marked.length} of ${rows.length} rows` : ` at ${list(marked.map(({ row }) => row))}`;
 }

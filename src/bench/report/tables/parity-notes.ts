@@ -66,7 +66,10 @@ export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): st
   return loads.filter(hasAck).every(isExact) ? [] : ['A follower may have caught up before it was read.'];
 }
 
-/** Explains the first load at quorum k that left fewer than k followers in sync. */
+/**
+ * Explains the first load at quorum k that left fewer than k followers in sync. At quorum 1, n2 may have acknowledged one key and n3
+ * another, so that no follower has all keys.
+ */
 export function spreadNotes(loads: readonly Load[], labelOf: ColumnDefinition<Load>['value']): string[] {
   const load = loads.find(isSpreadByDelays);
   if (load === undefined) return [];
@@ -95,7 +98,8 @@ export function outcomeNotes(run: Run): string[] {
   const reached = reachedByLoad.flat();
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
   if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
-  if (sent.length === 0 || !reachedByLoad.every(areInSync) || reached.some(({ compared_by: by }) => by === 'position')) return [];
+  const wasComparedByPosition = reached.some(({ compared_by: by }) => by === 'position');
+  if (sent.length === 0 || !reachedByLoad.every(areInSync) || wasComparedByPosition) return [];
   const unverified = Math.max(...reached.map(({ unverified_keys: keys = 0 }) => keys));
   const limits = unverified === 0 ? [] : [`kvctl could not compare ${count(unverified, 'key')} whose writes were still under way.`];
   if (reached.every(({ compared_keys: keys }) => keys === 0)) return unverified === 0 ? ['The leader had no keys to compare.'] : limits;

@@ -53,7 +53,7 @@ export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(
 export function briefParityTable(run: Run): TitledTable | null {
   const compared = run.loads.filter((load) => hasAck(load) && !load.ended_without_leader);
   const bySweep = [...Map.groupBy(compared, ({ sweep }) => sweep).values()];
-  const worst = bySweep.flatMap((own) => own.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
+  const worst = bySweep.flatMap((ofSweep) => ofSweep.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
   const chosen = compared.length > MAX_BRIEF_LINES ? worst : compared;
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
@@ -319,7 +319,9 @@ function inSyncAfterText(load: Load): string | null {
   if (stayedDifferent(load)) return `never${waited}`;
   if (!hasAck(load)) return null;
   if (!areInSync(reachedIn(settled)) || method === undefined) return 'unknown';
-  if (method.source === 'trace' && settleMs !== null && !method.is_settle_bound) return settleMs === 0 ? '0 ms' : ms(settleMs);
+  const isTimeExact = method.source === 'trace' && settleMs !== null && !method.is_settle_bound;
+  if (isTimeExact) return settleMs === 0 ? '0 ms' : ms(settleMs);
+  // If the first reading after the load found them in sync, its time is the bound. Otherwise it is the end of the wait.
   const wereInSync = reachedIn(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
   const boundMs = wereInSync ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;

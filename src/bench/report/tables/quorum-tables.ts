@@ -1,4 +1,7 @@
-/** The tables and the legend that follow from the rules of a store, with one row per quorum. They need no measurement. */
+/**
+ * The tables and the legend that say what each quorum waits for and protects. They follow from the rules of a store, and need no
+ * measurement.
+ */
 import { traitsOf } from '../../../databases/traits.ts';
 import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { chooseColumns, type QuorumEntry, type TableId } from './columns.ts';
@@ -7,7 +10,8 @@ import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './
 export const QUORUM_COLUMN: ColumnDefinition<QuorumEntry> = {
   heading: 'quorum',
   isNumber: true,
-  value: ({ row, tradeoff }) => `${(row ?? tradeoff)?.quorum}`,
+  // A measured table has the quorum in its rows. A table that is only computed has it in the tradeoffs.
+  value: ({ row, tradeoff }) => `${row?.quorum ?? tradeoff?.quorum}`,
 };
 
 /** Says what a quorum waits for, and what happens to a write without it. Nothing for a program, whose rules are unknown. */
@@ -16,6 +20,7 @@ export function quorumLegend({ cluster: { store } }: BenchResult): string[] {
   return hasKnownRules ? [QUORUM_LEGENDS[withoutQuorum]] : [];
 }
 
+/** By what the store does with a write when too few followers are up. */
 const QUORUM_LEGENDS = {
   fails: 'At quorum k, a write waits for k followers, and fails if fewer are up.',
   waits: 'Quorum k waits for the k fastest followers. With fewer up, new commits hang.',
@@ -25,16 +30,17 @@ const QUORUM_LEGENDS = {
 } as const;
 
 /** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
-export function failoverTable(answer: QuorumTradeoffs): TitledTable {
-  return { title: 'What a failover needs to keep acknowledged writes', table: tradeoffTable('failover', answer, []) };
+export function failoverTable(tradeoffs: QuorumTradeoffs): TitledTable {
+  return { title: 'What a failover needs to keep acknowledged writes', table: tradeoffTable('failover', tradeoffs, []) };
 }
 
-export function forecastTable(answer: QuorumTradeoffs): Table {
-  return tradeoffTable('forecast', answer, [QUORUM_LEGENDS[traitsOf(answer.store ?? 'sqlite').withoutQuorum]]);
+/** Returns the table of --dry-run: the latency that the delays predict for each quorum, and what the quorum protects. */
+export function forecastTable(tradeoffs: QuorumTradeoffs): Table {
+  return tradeoffTable('forecast', tradeoffs, [QUORUM_LEGENDS[traitsOf(tradeoffs.store ?? 'sqlite').withoutQuorum]]);
 }
 
 function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
-  const lines = quorums.map((tradeoff) => ({ tradeoff }));
-  const columns = chooseColumns(id, { entries: lines, hasKnownRules: true, showsProtection: true, isDisturbed: false });
-  return tableOf([QUORUM_COLUMN, ...columns], lines, notes);
+  const entries = quorums.map((tradeoff) => ({ tradeoff }));
+  const columns = chooseColumns(id, { entries, hasKnownRules: true, showsProtection: true, isDisturbed: false });
+  return tableOf([QUORUM_COLUMN, ...columns], entries, notes);
 }

@@ -1,4 +1,4 @@
-/** Notes on loads whose design distorts the figures of their reads. Each is one sentence: the reason, and what to change. */
+/** Notes on loads whose design distorts the values of their reads. Each is one sentence: the reason, and what to change. */
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { foundFewValues } from '../../analysis/followers/staleness.ts';
 import { isDisturbed } from '../../analysis/loads.ts';

@@ -32,10 +32,10 @@ const COLUMNS: readonly ReadsColumn[] = [
     heading: 'mean',
     isNumber: true,
     isBrief: true,
-    value: (line) => latencyCell(line.avg_latency_ms),
+    value: (entry) => latencyCell(entry.avg_latency_ms),
     isUnreliable: ({ row }) => hasOnlyReads(row) && row.verdict !== 'ok',
   },
-  { heading: 'median', isNumber: true, priority: 'lowest', value: (line) => latencyCell(line.median_latency_ms) },
+  { heading: 'median', isNumber: true, priority: 'lowest', value: (entry) => latencyCell(entry.median_latency_ms) },
   { ...percentileColumn('p95_latency_ms'), priority: 'medium' },
   { ...percentileColumn('p99_latency_ms'), priority: 'lowest' },
   { ...percentileColumn('p999_latency_ms'), priority: 'lowest' },
@@ -47,16 +47,19 @@ const LAG: ReadsColumn = { heading: 'max lag', isNumber: true, priority: 'high',
 /** Returns null if there were no reads. */
 export function readsTable(result: RunResult): TitledTable | null {
   const { sweeps } = result;
-  const lines = sweeps.flatMap(({ results }) => results.flatMap(readsByNode));
-  if (lines.length === 0) return null;
-  const measured = [STALE, LAG].filter(({ value }) => lines.some((line) => value(line) !== null));
+  const entries = sweeps.flatMap(({ results }) => results.flatMap(readsByNode));
+  if (entries.length === 0) return null;
+  const measured = [STALE, LAG].filter(({ value }) => entries.some((entry) => value(entry) !== null));
   const notes: string[] = [];
   if (measured.includes(STALE)) notes.push(STALE_NOTE);
   notes.push(...readNotes(result));
-  if (lines.some(({ lag, unjudged }) => lagBound(lag) ?? staleBound(unjudged))) notes.push(BOUND_NOTE);
+  if (entries.some(({ lag, unjudged }) => lagBound(lag) ?? staleBound(unjudged))) notes.push(BOUND_NOTE);
   if (sweeps.some(spreadsReadsOnOneMachine)) notes.push(MACHINE_NOTE);
-  if (lines.some((line) => COLUMNS.some(({ isThin }) => isThin?.(line)))) notes.push(THIN_NOTE);
-  return { title: 'Reads by node, with their latency in ms', table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], lines, notes) };
+  if (entries.some((entry) => COLUMNS.some(({ isThin }) => isThin?.(entry)))) notes.push(THIN_NOTE);
+  return {
+    title: 'Reads by node, with their latency in ms',
+    table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], entries, notes),
+  };
 }
 
 function readsByNode(row: Row): NodeReads[] {
@@ -70,10 +73,10 @@ function labelColumn([first, other]: readonly BenchResult[]): ReadsColumn {
   return { ...sweptHeading(first), value: ({ row }) => row.value };
 }
 
-function percentileColumn(member: keyof typeof LATENCY_PERCENTILES): ReadsColumn {
-  const rank = LATENCY_PERCENTILES[member];
+function percentileColumn(field: keyof typeof LATENCY_PERCENTILES): ReadsColumn {
+  const rank = LATENCY_PERCENTILES[field];
   const isThin = ({ successes }: NodeReads): boolean => isThinPercentile(rank, successes);
-  return { heading: `p${rank}`, isNumber: true, isThin, value: (line) => latencyCell(line[member]) };
+  return { heading: `p${rank}`, isNumber: true, isThin, value: (entry) => latencyCell(entry[field]) };
 }
 
 function spreadsReadsOnOneMachine({ workload, cluster }: BenchResult): boolean {

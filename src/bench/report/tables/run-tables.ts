@@ -100,7 +100,7 @@ function tookSeconds({ began_ms, ended_ms }: StepResult): string | null {
   return began_ms === null || ended_ms === null ? null : seconds(ended_ms - began_ms);
 }
 
-/** Returns what was done to the cluster. */
+/** Returns the table of the marks: the events on the timeline of the run, such as `kill n2`. */
 export function marksBlocks({ marks }: RunResult): Block[] {
   const rows = marksInOrder(marks);
   const columns: readonly ColumnDefinition<Mark>[] = [
@@ -113,16 +113,16 @@ export function marksBlocks({ marks }: RunResult): Block[] {
 }
 
 export function staleTable({ points }: StaleReads): Table {
-  const share = (value: number | null | undefined) => (value === null || value === undefined ? null : numberText(value * 100));
+  const percentage = (value: number | null | undefined) => (value === null || value === undefined ? null : numberText(value * 100));
   const columns: readonly ColumnDefinition<StalePoint>[] = [
     { heading: 'after the ack', unit: 'ms', isNumber: true, value: (row) => `${Number(row.after_ms.toPrecision(6))}` },
     { heading: 'sent', unit: 'ms', isNumber: true, priority: 'low', value: (row) => row.sent_ms },
     { heading: 'reads', isNumber: true, priority: 'high', value: (row) => `${row.reads}` },
     { heading: 'missed the write', isNumber: true, value: (row) => `${row.stale}` },
-    { heading: 'share', unit: '%', isNumber: true, value: (row) => share(row.share) },
-    { heading: '95 % from', unit: '%', isNumber: true, priority: 'medium', value: (row) => share(row.ci95?.[0]) },
-    { heading: 'to', unit: '%', isNumber: true, priority: 'medium', value: (row) => share(row.ci95?.[1]) },
-    { heading: 'model', unit: '%', isNumber: true, value: (row) => share(row.model) },
+    { heading: 'share', unit: '%', isNumber: true, value: (row) => percentage(row.share) },
+    { heading: '95 % from', unit: '%', isNumber: true, priority: 'medium', value: (row) => percentage(row.ci95?.[0]) },
+    { heading: 'to', unit: '%', isNumber: true, priority: 'medium', value: (row) => percentage(row.ci95?.[1]) },
+    { heading: 'model', unit: '%', isNumber: true, value: (row) => percentage(row.model) },
   ];
   return tableOf(columns, points);
 }
@@ -146,18 +146,18 @@ export function operationsTable({ operations }: ChaosResult): Table {
 
 /** Returns how often each kind of fault took effect, with the observed effect of one of them as an example. */
 export function faultsTable({ faults }: ChaosResult): Table {
-  const columns: readonly ColumnDefinition<readonly [kind: string, own: readonly ChaosFault[]]>[] = [
+  const columns: readonly ColumnDefinition<readonly [kind: string, ofKind: readonly ChaosFault[]]>[] = [
     { heading: 'fault', value: ([kind]) => kind },
-    { heading: 'planned', isNumber: true, value: ([, own]) => `${own.length}` },
-    { heading: 'took effect', isNumber: true, value: ([, own]) => `${own.filter((fault) => fault.took_effect).length}` },
+    { heading: 'planned', isNumber: true, value: ([, ofKind]) => `${ofKind.length}` },
+    { heading: 'took effect', isNumber: true, value: ([, ofKind]) => `${ofKind.filter((fault) => fault.took_effect).length}` },
     {
       heading: 'of the leader',
       isNumber: true,
       priority: 'high',
-      value: ([, own]) =>
-        own.every(({ nodes }) => nodes.length === 0) ? null : `${own.filter((fault) => fault.took_effect && fault.of_leader).length}`,
+      value: ([, ofKind]) =>
+        ofKind.every(({ nodes }) => nodes.length === 0) ? null : `${ofKind.filter((fault) => fault.took_effect && fault.of_leader).length}`,
     },
-    { heading: 'seen by', value: ([, own]) => own.find((fault) => fault.took_effect)?.effect ?? null },
+    { heading: 'seen by', value: ([, ofKind]) => ofKind.find((fault) => fault.took_effect)?.effect ?? null },
   ];
   return tableOf(columns, [...Map.groupBy(faults, ({ kind }) => kind)]);
 }

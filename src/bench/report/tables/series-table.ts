@@ -16,7 +16,7 @@ import { QUORUM_COLUMN } from './quorum-tables.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
-/** A level of `synchronous_commit` has no `row`. */
+/** One line of the table: the pooled values of a row. A line for a level of `synchronous_commit` has no `row`. */
 interface SeriesEntry extends QuorumEntry {
   readonly spread: Spread;
 }
@@ -28,17 +28,17 @@ const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the 
 export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
   const rows = sweeps.flatMap(rowsInRunOrder);
-  const lines = seriesSpread(pooled).map((spread): SeriesEntry => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
-  const isByQuorum = isOneQuorumSweep(sweeps) && lines.length === rows.length;
+  const entries = seriesSpread(pooled).map((spread): SeriesEntry => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
+  const isByQuorum = isOneQuorumSweep(sweeps) && entries.length === rows.length;
   const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  const facts = { entries: lines, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
+  const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
   const counts = chooseColumns('series', facts);
-  const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(lines)] : column));
-  const columns = hasWrites ? [label, ...latencyColumns(lines), ...ofReads] : [label, ...ofReads];
+  const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(entries)] : column));
+  const columns = hasWrites ? [label, ...latencyColumns(entries), ...ofReads] : [label, ...ofReads];
   const ofWrites = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
   const notes = [...leftOutNotes(pooled.rows), ...ofWrites, ...new Set(results.flatMap(readNotes)), ...lagNotes(facts), BOUND_NOTE];
-  return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, lines, notes) };
+  return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, entries, notes) };
 }
 
 function leftOutNotes(rows: readonly PooledRow[]): string[] {
@@ -46,10 +46,10 @@ function leftOutNotes(rows: readonly PooledRow[]): string[] {
   return names.length === 0 ? [] : [`The interrupted run is left out at ${list(names)}, because it lacks its slowest requests.`];
 }
 
-function staleIntervalColumns(lines: readonly SeriesEntry[]): SeriesColumn[] {
+function staleIntervalColumns(entries: readonly SeriesEntry[]): SeriesColumn[] {
   const value = ({ spread: { stale_share_ci95_low: low, stale_share_ci95_high: high } }: SeriesEntry): string | null =>
     low === null || high === null ? null : `${percent(low).replace(' %', '')}-${percent(high)}`;
-  return lines.some(value) ? [{ heading: 'its 95 % interval', isNumber: true, wrapAt: 8, priority: 'high', value }] : [];
+  return entries.some(value) ? [{ heading: 'its 95 % interval', isNumber: true, wrapAt: 8, priority: 'high', value }] : [];
 }
 
 export function estimateNotes(results: readonly RunResult[]): string[] {
@@ -57,9 +57,9 @@ export function estimateNotes(results: readonly RunResult[]): string[] {
   return estimated.length === 0 ? [] : [`The latencies at ${quorums(estimated)} are estimates.`];
 }
 
-function latencyColumns(lines: readonly SeriesEntry[]): SeriesColumn[] {
-  const latency = (heading: string, msIn: (line: SeriesEntry) => number | null | undefined): SeriesColumn => {
-    return { heading, isNumber: true, isBrief: true, value: (line) => latencyCell(msIn(line)) };
+function latencyColumns(entries: readonly SeriesEntry[]): SeriesColumn[] {
+  const latency = (heading: string, msIn: (entry: SeriesEntry) => number | null | undefined): SeriesColumn => {
+    return { heading, isNumber: true, isBrief: true, value: (entry) => latencyCell(msIn(entry)) };
   };
   const columns: SeriesColumn[] = [
     { heading: 'runs', isNumber: true, value: ({ spread }) => `${spread.runs}` },
@@ -69,5 +69,5 @@ function latencyColumns(lines: readonly SeriesEntry[]): SeriesColumn[] {
     { ...latency('highest', ({ spread }) => spread.highest_ms), priority: 'medium', isBrief: false },
   ];
   const model: SeriesColumn = { ...latency('model', ({ spread }) => spread.model_ms), priority: 'high' };
-  return lines.some(model.value) ? [...columns, model] : columns;
+  return entries.some(model.value) ? [...columns, model] : columns;
 }

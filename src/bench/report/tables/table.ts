@@ -7,7 +7,7 @@ import { BOUND_MARK, decimalsFor } from '../format.ts';
 
 export interface Table {
   readonly columns: readonly TableColumn[];
-  /** Each row has as many cells as there are columns; `-` stands for a missing figure. */
+  /** Each row has as many cells as there are columns; `-` stands for a missing value. */
   readonly rows: readonly (readonly string[])[];
   /** Lines below the table. They explain its marks, and why a row cannot be trusted. */
   readonly notes: readonly string[];
@@ -54,9 +54,9 @@ type Priority = (typeof PRIORITIES)[number];
 export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   readonly heading: string;
   readonly value: (row: Row) => number | string | null;
-  /** Returns true if the figure of this row rests on too few values, so that its cell is marked. */
+  /** Returns true if the value of this row rests on too few requests, so that its cell is marked. */
   readonly isThin?: (row: Row) => boolean;
-  /** Returns true if the figure of this row cannot be trusted, so that its cell is marked. */
+  /** Returns true if the value of this row cannot be trusted, so that its cell is marked. */
   readonly isUnreliable?: (row: Row) => boolean;
   readonly isBad?: (row: Row) => boolean;
 }
@@ -98,9 +98,11 @@ export function fitTable(table: Table, width: number, gap: number): Table {
   const total = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
   const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
   while (total() > width) {
-    const last = kept.reduce((least, i) => (rankOf(i) >= rankOf(least) ? i : least));
-    if (rankOf(last) === 0) break;
-    kept.splice(kept.indexOf(last), 1);
+    // Of columns with the same priority, the rightmost one goes first.
+    const leastImportant = kept.reduce((least, i) => (rankOf(i) >= rankOf(least) ? i : least));
+    const isEssential = rankOf(leastImportant) === 0;
+    if (isEssential) break;
+    kept.splice(kept.indexOf(leastImportant), 1);
   }
   const narrowed = selectColumns(table, kept);
   if (total() <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
@@ -175,17 +177,11 @@ function selectColumns(table: Table, kept: readonly number[] = [...table.columns
 
 function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
   const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad } = column;
-  const badRows = isBad && rows.flatMap((row, index) => (isBad(row) ? [index] : []));
-  return {
-    heading,
-    unit,
-    isNumber,
-    priority,
-    isBrief,
-    ...(wrapAt && { wrapAt }),
-    ...(isWrapped && { isWrapped }),
-    ...(badRows && { badRows }),
-  };
+  let resolved: TableColumn = { heading, unit, isNumber, priority, isBrief };
+  if (wrapAt) resolved = { ...resolved, wrapAt };
+  if (isWrapped) resolved = { ...resolved, isWrapped };
+  if (isBad) resolved = { ...resolved, badRows: rows.flatMap((row, index) => (isBad(row) ? [index] : [])) };
+  return resolved;
 }
 
 function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {
