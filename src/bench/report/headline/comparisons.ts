@@ -72,15 +72,18 @@ function describeSubject(name: ReportedMetricName, { measurements }: Experiment)
   return isBesideReads ? `${REPORTED_METRICS.latency.subject} of a write` : REPORTED_METRICS[name].subject;
 }
 
-/** Gives the values of the first series. It also names the others, because a reader would otherwise assume that they do not differ. */
+/**
+ * Gives the values of the first series. If the metric changes over time in other rows, too, it names them, because a reader would otherwise
+ * assume that they stay the same. It does not name the other phases in which rows differ: "the rows differ after "heal all"" would read
+ * as an effect of that event.
+ */
 function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
   const describeShared = ({ series }: SeriesDifference): string => describePlaceIn(experiment, sharedPlace(series));
   const predicate = first.kind === 'changes' ? describeChanges(name, first.series, first.changes) : describeLevels(name, first);
   const ofFirst = { context: describeShared(first), clause: `${describeSubject(name, experiment)} ${predicate}` };
-  if (others.length === 0) return [ofFirst];
-  const verb = first.kind === 'changes' ? 'it also changes' : 'the rows also differ';
+  if (others.length === 0 || first.kind !== 'changes') return [ofFirst];
   const elsewhere = others.length > MAX_LISTED ? `in ${others.length} more cases` : list(others.map(describeShared));
-  return [ofFirst, { context: '', clause: `${verb} ${elsewhere}` }];
+  return [ofFirst, { context: '', clause: `it also changes ${elsewhere}` }];
 }
 
 function describeChanges(name: ReportedMetricName, series: MeasurementSeries, changes: readonly MetricChange[]): string {

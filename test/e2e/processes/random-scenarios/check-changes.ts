@@ -21,7 +21,7 @@ const OPENING = /^(?:in "([\w-]+)")? ?((?:at|after|in) .*?)?, (?=the |no read|at
 const METRIC =
   /^the (percentage of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (.*)$/;
 /** Follows a comparison, and names the other series in which the metric differs. */
-const ELSEWHERE = /^(?:it also changes|the rows also differ) (?:at|after|in) /;
+const ELSEWHERE = /^it also changes (?:at|after|in) /;
 const COUNT = /^(?:at least )?(\d+) of (\d+) (?:(write|read)s? failed|reads? w(?:as|ere) stale)(.*)$/;
 const VALUE = String.raw`\d+ of \d+|[≥<>]?[\d.]+ (?:m?s|%|writes/s|requests/s)`;
 const SUMMARY = new RegExp(
