@@ -138,7 +138,10 @@ const network = z
 
 const promotion = z.strictObject({
   node: nodes.describe('The node that becomes the leader.'),
-  force: z.boolean().optional().describe('Promotes it even if acknowledged writes can be lost, as `promote --force` does.'),
+  force: z
+    .boolean()
+    .optional()
+    .describe("Promotes it even if acknowledged writes can be lost, as `promote --force` does. kvctl's own nodes still need a majority."),
 });
 export const promotionStep = promotion.extend({
   expect: z.enum(['ok', 'refused']).optional().describe('The expected outcome of the promotion. Not allowed in `during`.'),
@@ -159,7 +162,9 @@ const ACTIONS = {
     .union([nodes, promotion])
     .describe('Makes a node the leader. Fails if an acknowledged write could be lost, unless it is forced.'),
   restart: nodes.describe('Restarts nodes with their data, and waits until they have caught up.'),
-  partition: groups.describe('Cuts one group off from the other nodes, or several groups from each other. Clients still reach all nodes.'),
+  partition: groups.describe(
+    'Cuts links. `[[n2, n3]]` is one group, which is cut off from the other nodes. `[n2, n3]` is two groups, which are cut off only from each other. Clients still reach all nodes.',
+  ),
   heal: groups.describe('Ends all partitions. `heal: n3` undoes only an earlier `partition: n3`, and the same holds for groups.'),
   'slow-disk': z
     .strictObject({ nodes, by: addedDelaySchema('slow-disk') })

@@ -39,7 +39,10 @@ export async function perform(context: StepContext, action: Action, beganMs: Ms 
   const outcome = await attempt(context, action, PROMOTE_MS, beganMs);
   if ('detail' in outcome) return outcome.detail;
   const refusal = `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${formatAdvice(outcome.refusal, 'scenario')}`;
-  throw new KvctlError('not_ready', `${refusal}. Outside of \`during\`, \`expect: refused\` within \`promote\` expects this`);
+  throw new KvctlError(
+    'not_ready',
+    `${refusal}. If the refusal is intended, make the promotion a step of its own, with \`expect: refused\``,
+  );
 }
 
 /** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
