@@ -1,9 +1,9 @@
 /** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare/runs.ts decides what counts as a change. */
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare/limits.ts';
-import { OBSERVED_FIGURES, type Observed, type ObservedDifference } from '../analysis/compare/observations.ts';
+import { OBSERVED_METRICS, type ObservedDifference, type ObservedValue } from '../analysis/compare/observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts';
-import { type Change, SHARE_FIGURES } from '../analysis/compare/runs.ts';
+import { type Change, COMPARED_FRACTIONS } from '../analysis/compare/runs.ts';
 import type { ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
@@ -114,7 +114,7 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string
 /** Returns a sentence for each metric, about the row in which it differs most. */
 export function observationSentences(differences: readonly ObservedDifference[]): string[] {
   const sizeOf = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
-  return OBSERVED_FIGURES.flatMap((metric) => {
+  return OBSERVED_METRICS.flatMap((metric) => {
     const noun = metric.unit === 'share' ? metric.noun : metric.subject;
     const [largest, ...others] = differences.filter((each) => each.figure === metric.observedAs).sort((x, y) => sizeOf(y) - sizeOf(x));
     if (largest === undefined) return [];
@@ -124,7 +124,7 @@ export function observationSentences(differences: readonly ObservedDifference[])
   });
 }
 
-function observedText(observed: Observed | null, metric: ReportedMetric): string {
+function observedText(observed: ObservedValue | null, metric: ReportedMetric): string {
   return observed === null
     ? 'not measured'
     : valueText(metric, { value: observed.value, bound: observed.bound && { side: observed.bound } });
@@ -162,8 +162,8 @@ function areInSync({ not_in_sync: others, unread }: FollowerCounts): boolean {
   return others + unread === 0;
 }
 
-function findFractionMetric(metric: string): (typeof SHARE_FIGURES)[number] | undefined {
-  return SHARE_FIGURES.find((each) => each.figure === metric);
+function findFractionMetric(metric: string): (typeof COMPARED_FRACTIONS)[number] | undefined {
+  return COMPARED_FRACTIONS.find((each) => each.figure === metric);
 }
 
 function rowsText(some: readonly Pick<Change, 'row'>[], all: readonly Pick<Change, 'row'>[]): string {

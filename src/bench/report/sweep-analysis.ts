@@ -6,7 +6,7 @@
  */
 
 import { NEARLY_EQUAL } from '../analysis/metrics/noise.ts';
-import { withBatchInterval } from '../analysis/rows/figure-limits.ts';
+import { withBatchInterval } from '../analysis/rows/method-limits.ts';
 import { followersOf, halfInterval } from '../analysis/rows/row-values.ts';
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';

@@ -1,17 +1,17 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 
 import { type Command, Option } from 'commander';
-import { doubtOf, hadBusyMachine } from '../../bench/analysis/compare/bounds.ts';
+import { hadBusyMachine, latencyDoubtOf } from '../../bench/analysis/compare/bounds.ts';
 import { compareConditions, describeDifference } from '../../bench/analysis/compare/conditions.ts';
-import { LATENCY_FIGURES } from '../../bench/analysis/compare/latencies.ts';
+import { COMPARED_LATENCIES } from '../../bench/analysis/compare/latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare/limits.ts';
-import { compareAccounts, compareObservations, hasOlderStaleMethod, isDifference } from '../../bench/analysis/compare/observations.ts';
+import { compareLossTotals, compareObservations, hasOlderStaleMethod, isDifference } from '../../bench/analysis/compare/observations.ts';
 import { compareParity } from '../../bench/analysis/compare/parity.ts';
 import {
   type Change,
   type ComparedRowData,
   compareRuns,
-  ROW_SHARES,
+  ROW_FRACTIONS,
   rowsOfSamples,
   rowsOfTrials,
 } from '../../bench/analysis/compare/runs.ts';
@@ -69,8 +69,8 @@ export function describe(command: Command): void {
 Two programs are measured first, with the same delays and the same load: directories with a Compose file, or kvctl.
 Two folders of \`--runs N\` are compared run by run.
 
-Metrics: ${list(LATENCY_FIGURES.map(({ figure }) => figure))} of the write latency, and the percentage of \
-${list(ROW_SHARES.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
+Metrics: ${list(COMPARED_LATENCIES.map(({ figure }) => figure))} of the write latency, and the percentage of \
+${list(ROW_FRACTIONS.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 percentages of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and replication lag are named without a verdict.
 ${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'a limit is broken for certain, or one of --expect is undecided' })}`,
@@ -115,7 +115,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   const tables = [comparisonTable(shown, settings), parityComparisonTable(parity)].filter((table) => table !== null);
   const conclusion = [comparisonSentence(changes), parityComparisonSentence(parity)].filter((text) => text !== null).join(' ');
   const observations = [
-    ...compareAccounts(resultsOf(seriesA), resultsOf(seriesB)),
+    ...compareLossTotals(resultsOf(seriesA), resultsOf(seriesB)),
     ...compareObservations(measuredRows(seriesA), measuredRows(seriesB)),
   ];
   const observed = observationSentences(observations).join(' ');
@@ -243,9 +243,9 @@ const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: Row) => bo
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
   [
     'the machine was busy, so the intervals allow for any latency between the simulated delay and the measured value',
-    (row) => hadBusyMachine(row) && doubtOf(row).overheadShare > 0,
+    (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadShare > 0,
   ],
-  ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && doubtOf(row).overheadShare === 0],
+  ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadShare === 0],
 ];
 
 /** Returns why one of the runs is not fully comparable: what is wrong with its folder, and the rows that the other run lacks. */

@@ -7,7 +7,7 @@ import { exampleOfDifference, explainDifferences } from '../../bench/report/prog
 import { type CauseExperiment, findCause } from '../../bench/testbeds/program/cause-experiment.ts';
 import { failedWriteOf } from '../../bench/testbeds/program/failed-write.ts';
 import { settle } from '../../bench/testbeds/program/settle.ts';
-import { freshPrefix, Writer } from '../../bench/testbeds/program/writes.ts';
+import { freshPrefix, LabWriter } from '../../bench/testbeds/program/writes.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { assignments } from '../../labs/api/exchange.ts';
 import type { Variables } from '../../labs/compose/settings.ts';
@@ -55,7 +55,7 @@ export async function compareProgram(
   const opening = about.isSubmission ? `building and starting ${visible(about.name)}` : 'looking at the servers';
   const lab = await out.step(opening, ({ detail }) => start({ signal, onStep: detail, keepsSettings: true }));
   try {
-    const [writer, prefix, prng] = [new Writer(lab, signal), freshPrefix(), new Prng(seed)];
+    const [writer, prefix, prng] = [new LabWriter(lab, signal), freshPrefix(), new Prng(seed)];
     const planned = Array.from({ length: WRITES }, (_, index) => ({ key: prefix + keyOf(index, LAB_LOAD.keys, prng), value: `v${index}` }));
     await out.step(`making ${WRITES} writes`, ({ detail }) =>
       writer.writeAll(planned, LAB_LOAD.concurrency, (done) => detail(count(done, 'write'))),

@@ -1,19 +1,19 @@
 /** False alarms, power and coverage of `compare`, against simulated runs whose true change is known. */
 import { expect, test } from 'vitest';
-import { type Doubt, doubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
+import { type LatencyDoubt, latencyDoubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
 import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare/runs.ts';
 import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { exponential, type Random, seeded, shareOf, times } from '../simulated-latencies.ts';
 
 const ROW = makeBench({ quorums: [1] }).result.results[0]!;
-const BUSY = doubtOf({ ...ROW, others_busy: 0.7 });
+const BUSY = latencyDoubtOf({ ...ROW, others_busy: 0.7 });
 
 const delaysOf = (random: Random): number[] => times(40, () => 120 + 120 * random());
 const meanChange = (a: ComparedRowData[][], b: ComparedRowData[][]): Change => compareRuns(a, b, 0.01)[0]!;
 
 /** Each run has its own mean overhead, from 0 to `maxOverheadMs`. */
-function runOf(random: Random, delays: readonly number[], maxOverheadMs: number, doubt: Doubt): ComparedRowData[] {
+function runOf(random: Random, delays: readonly number[], maxOverheadMs: number, doubt: LatencyDoubt): ComparedRowData[] {
   const overheadMs = maxOverheadMs * random();
   const writes = delays.map((delayMs) => ({ delayMs, latencyMs: delayMs + exponential(random, overheadMs) }));
   return [{ row: 'quorum=1', writes, doubt, shares: {} }];
@@ -21,7 +21,7 @@ function runOf(random: Random, delays: readonly number[], maxOverheadMs: number,
 
 test('the load of other programs is a change in at most 1 of 20 pairs, and in many if it is ignored', () => {
   const random = seeded(7_654_321);
-  const alarms = (doubt: Doubt): number =>
+  const alarms = (doubt: LatencyDoubt): number =>
     shareOf(20, () => {
       const delays = delaysOf(random);
       const { verdict } = meanChange([runOf(random, delays, 30, doubt)], [runOf(random, delays, 30, doubt)]);
@@ -67,7 +67,7 @@ test('a burst of failures in one run of a series is no significant change', () =
 
 const RECORDED = [{ code: 'recorded', text: 'a reason' }] as const;
 
-test.each<[string, Partial<Row>, Partial<Doubt>]>([
+test.each<[string, Partial<Row>, Partial<LatencyDoubt>]>([
   ['faults on a busy machine', { others_busy: 0.7, overhead_ms: null }, {}],
   ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadShare: 0.5 }],
   ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadShare: 1 }],
@@ -75,5 +75,5 @@ test.each<[string, Partial<Row>, Partial<Doubt>]>([
   ['an older reason that its figures explain', { leader_busy: 0.9, caveats: RECORDED }, { overheadShare: 1 }],
   ['another older reason', { caveats: RECORDED }, { isOpenAbove: true, isOpenBelow: true }],
 ])('a row with %s has the range that the manual states', (_, row, doubt) => {
-  expect(doubtOf({ ...ROW, ...row })).toEqual({ ...NO_DOUBT, ...doubt });
+  expect(latencyDoubtOf({ ...ROW, ...row })).toEqual({ ...NO_DOUBT, ...doubt });
 });

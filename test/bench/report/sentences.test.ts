@@ -21,7 +21,7 @@ import { detailsTable, latencyTable } from '../../../src/bench/report/tables/lat
 import { failoverTable, quorumLegend } from '../../../src/bench/report/tables/quorum-tables.ts';
 import { mainColumns } from '../../../src/bench/report/tables/table.ts';
 import { estimate } from '../../../src/bench/testbeds/database/estimate.ts';
-import { levelOf } from '../../../src/bench/testbeds/database/result.ts';
+import { summarizeLevel } from '../../../src/bench/testbeds/database/result.ts';
 import { settingsOf } from '../../../src/databases/advice/advise.ts';
 import type { Topology } from '../../../src/databases/advice/topology.ts';
 import { traitsOf } from '../../../src/databases/traits.ts';
@@ -187,7 +187,7 @@ function observed(
   const lags = new Map(standbys.map(([name, ms], i) => [`n${i + 2}`, name === silent ? null : ms]));
   const observation = { database: { found: { topology } }, writes: [{ sample: took(2), lags }], isConcurrent: false };
   return {
-    commit_levels: ['local', 'on', 'remote_apply'].map((level) => levelOf(level, [took(7.5)])),
+    commit_levels: ['local', 'on', 'remote_apply'].map((level) => summarizeLevel(level, [took(7.5)])),
     estimates: settingsOf(traitsOf(store), topology, quorums).map((setting) => ({ ...setting, ...estimate(observation, setting) })),
   };
 }

@@ -3,12 +3,12 @@
  * simulated delay (its floor), so the undisturbed latency lies between the floor and the measurement.
  */
 
-import { VARYING_SHARE } from '../metrics/noise.ts';
+import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
 import { judgeRow, MANY_OTHERS } from '../rows/row-reliability.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
-export interface Doubt {
+export interface LatencyDoubt {
   /** The part of each write's time above its floor that another run might not have, from 0 to 1. */
   readonly overheadShare: number;
   /** True if the true latencies may be higher by any amount, for example because the slowest writes are missing. */
@@ -18,7 +18,7 @@ export interface Doubt {
   readonly isMarked: boolean;
 }
 
-export const NO_DOUBT: Doubt = { overheadShare: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
+export const NO_DOUBT: LatencyDoubt = { overheadShare: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
 
 type Effect = 'disturbed' | 'own overhead' | 'writes missing' | 'other conditions';
 
@@ -45,7 +45,7 @@ const EFFECTS: Readonly<Record<Caveat['code'], Effect>> = {
   recorded: 'other conditions',
 };
 
-export function doubtOf(row: Row): Doubt {
+export function latencyDoubtOf(row: Row): LatencyDoubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
   return {
     overheadShare: doubtedOverhead(row, effects),
@@ -64,7 +64,7 @@ function doubtedOverhead(row: Row, effects: ReadonlySet<Effect>): number {
   if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
   if (!effects.has('own overhead')) return 0;
   const wasIdle = row.others_busy != null && !hadBusyMachine(row);
-  return wasIdle ? VARYING_SHARE : 1;
+  return wasIdle ? VARYING_FRACTION : 1;
 }
 
 /** Older versions stored reasons without codes. The figures of the row give the codes again, unless it had further reasons. */

@@ -9,16 +9,16 @@ import { percentile } from '../../../lib/quantile.ts';
 import { bootstrap, type Interval, pairedInterval, welch } from '../../stats/confidence-intervals.ts';
 import { mean } from '../../stats/statistics.ts';
 import { ROW_METRICS } from '../metrics/row-metrics.ts';
-import type { Doubt } from './bounds.ts';
+import type { LatencyDoubt } from './bounds.ts';
 import { haveSameRandomDelays } from './pairing.ts';
 
-export const LATENCY_FIGURES = ROW_METRICS.flatMap(({ comparedLatencies = [] }) => comparedLatencies);
+export const COMPARED_LATENCIES = ROW_METRICS.flatMap(({ comparedLatencies = [] }) => comparedLatencies);
 
 /** One row of one run. */
 export interface TimedRow {
   /** The successful writes in the order in which the leader took them, with the simulated delay that each had to wait for. */
   readonly writes: readonly { readonly latencyMs: number; readonly delayMs: number | null }[];
-  readonly doubt: Doubt;
+  readonly doubt: LatencyDoubt;
 }
 
 /**
@@ -39,7 +39,7 @@ interface Uncertainty {
 export const NO_INTERVAL: Uncertainty = { ci95: null, bounds: [-Infinity, Infinity], atMost: Infinity };
 
 /** The change of one figure, b minus a. */
-export interface Difference extends Uncertainty {
+export interface MetricDifference extends Uncertainty {
   readonly figure: string;
   readonly a: number | null;
   readonly b: number | null;
@@ -52,27 +52,27 @@ export type SamplingUnit = 'write' | 'run';
 /** The latencies of each run. */
 type Latencies = readonly (readonly number[])[];
 
-interface Side extends Omit<Doubt, 'overheadShare'> {
+interface Side extends Omit<LatencyDoubt, 'overheadShare'> {
   readonly measured: Latencies;
   /** The latencies without the overhead that is in doubt; null if none is. */
   readonly fastest: Latencies | null;
 }
 
 /** Each side gives the same row of each of its runs. */
-export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): Difference[] {
+export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): MetricDifference[] {
   const a = sideOf(runsA);
   const b = sideOf(runsB);
   const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
   if (writeCounts.length === 0) return [];
   const isPaired = runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
 
-  // Each of these lists has an interval for each of LATENCY_FIGURES.
+  // Each of these lists has an interval for each of COMPARED_LATENCIES.
   const intervalsOf = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
   const asMeasured = intervalsOf(a.measured, b.measured, isPaired);
   const withFastestA = a.fastest === null ? asMeasured : intervalsOf(a.fastest, b.measured, isPaired);
   const withFastestB = b.fastest === null ? asMeasured : intervalsOf(a.measured, b.fastest, isPaired);
 
-  return LATENCY_FIGURES.map(({ figure, statistic, minWrites }, i) => {
+  return COMPARED_LATENCIES.map(({ figure, statistic, minWrites }, i) => {
     const values = { figure, a: averageOf(a, statistic), b: averageOf(b, statistic), isPaired };
     const measured = asMeasured[i];
     if (measured == null || Math.min(...writeCounts) < minWrites) return { ...values, ...NO_INTERVAL };
@@ -119,7 +119,7 @@ function ofEachRun(runs: Latencies, statistic: 'mean' | number): number[] {
 
 function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (Interval | undefined)[] {
   if (a === undefined || b === undefined) return [];
-  const statistics = LATENCY_FIGURES.map(({ statistic }) => statistic);
+  const statistics = COMPARED_LATENCIES.map(({ statistic }) => statistic);
   const percentiles = statistics.filter((each) => each !== 'mean').sort((x, y) => x - y);
   // The seed is fixed, so that the same two runs always compare alike.
   const [ofMean, ...ofPercentiles] = bootstrap(a, b, { percentiles, isPaired, prng: new Prng(1) });
@@ -128,5 +128,5 @@ function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (
 
 function intervalsOfRuns(a: Latencies, b: Latencies, isPaired: boolean): (Interval | null)[] {
   const intervalOf = isPaired ? pairedInterval : welch;
-  return LATENCY_FIGURES.map(({ statistic }) => intervalOf(ofEachRun(a, statistic), ofEachRun(b, statistic)));
+  return COMPARED_LATENCIES.map(({ statistic }) => intervalOf(ofEachRun(a, statistic), ofEachRun(b, statistic)));
 }

@@ -2,8 +2,8 @@
 import { EXIT } from '../../../lib/errors.ts';
 import { fail, ok, type Result } from '../../../lib/result.ts';
 import { jsonStart } from '../../../lib/text.ts';
-import { LATENCY_FIGURES } from './latencies.ts';
-import { absoluteChange, type Change, SHARE_FIGURES } from './runs.ts';
+import { COMPARED_LATENCIES } from './latencies.ts';
+import { absoluteChange, type Change, COMPARED_FRACTIONS } from './runs.ts';
 
 /** A limit of --fail-on or --expect: by how much a figure may grow. */
 export interface Limit {
@@ -26,11 +26,11 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   const otherOption = option === '--expect' ? '--fail-on' : '--expect';
   if (operator !== undefined && operator !== ownOperator)
     return fail(`${option} takes a limit with ${ownOperator}; use ${otherOption} for one with ${operator}`);
-  const latency = LATENCY_FIGURES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
-  const share = SHARE_FIGURES.find((each) => unit === '%' && (each.name === name || each.figure === name));
+  const latency = COMPARED_LATENCIES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
+  const share = COMPARED_FRACTIONS.find((each) => unit === '%' && (each.name === name || each.figure === name));
   const figure = (latency ?? share)?.figure;
   if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
-  const names = [...LATENCY_FIGURES.map((each) => each.figure), ...SHARE_FIGURES.map((each) => each.name)].join(', ');
+  const names = [...COMPARED_LATENCIES.map((each) => each.figure), ...COMPARED_FRACTIONS.map((each) => each.name)].join(', ');
   const examples = `"p(95) ${ownOperator} 10%" or "mean{quorum=3} ${ownOperator} 20ms"`;
   return fail(`expected a limit like ${examples}, of one of ${names} (failed and lost writes in % only), got ${jsonStart(text)}`);
 }

@@ -16,9 +16,9 @@ import { WHOLE_RUN } from '../verdict/finding.ts';
 
 const LOST_TOTAL: ReportedMetric = { ...REPORTED_METRICS.lost, observedAs: 'lost_total' };
 const ROW_FIGURES = Object.values(REPORTED_METRICS).filter(({ observedAs }) => observedAs !== undefined);
-export const OBSERVED_FIGURES: readonly ReportedMetric[] = [LOST_TOTAL, ...ROW_FIGURES];
+export const OBSERVED_METRICS: readonly ReportedMetric[] = [LOST_TOTAL, ...ROW_FIGURES];
 
-export interface Observed {
+export interface ObservedValue {
   readonly value: number;
   readonly bound: Bound['side'] | null;
 }
@@ -28,8 +28,8 @@ export interface ObservedDifference {
   readonly figure: ReportedMetric['observedAs'];
   readonly unit: ReportedMetric['unit'];
   /** Null if the run did not measure it. */
-  readonly a: Observed | null;
-  readonly b: Observed | null;
+  readonly a: ObservedValue | null;
+  readonly b: ObservedValue | null;
 }
 
 /** Takes the rows of all runs of each side. */
@@ -47,7 +47,7 @@ export function compareObservations(a: readonly Row[], b: readonly Row[]): Obser
 }
 
 /** Returns the lost writes of all steps if either side has any, even if both have the same. A run without an account is unknown. */
-export function compareAccounts(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
+export function compareLossTotals(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
   const [before, after] = [a, b].map((runs) => {
     const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
     return readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];

@@ -5,16 +5,16 @@ import type { DurabilityTrial } from '../durability.ts';
 import type { Load } from '../loads.ts';
 import { ROW_METRICS } from '../metrics/row-metrics.ts';
 import { termNamed } from '../metrics/threshold.ts';
-import { doubtOf, NO_DOUBT } from './bounds.ts';
-import { compareLatencies, type Difference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './latencies.ts';
+import { latencyDoubtOf, NO_DOUBT } from './bounds.ts';
+import { compareLatencies, type MetricDifference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './latencies.ts';
 
-export const ROW_SHARES = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
+export const ROW_FRACTIONS = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
   comparedShare ? { figure: name, name, ...comparedShare } : [],
 );
 
 /** The shares of a row, and those of `bench --durability`. Files have the `figure`, and tables and limits the `name`. */
-export const SHARE_FIGURES = [
-  ...ROW_SHARES,
+export const COMPARED_FRACTIONS = [
+  ...ROW_FRACTIONS,
   { figure: 'lost_alone', name: 'lost_unsafely', noun: 'writes lost in an unsafe promotion' },
   { figure: 'lost_safely', name: 'lost_safely', noun: 'writes lost in a safe promotion' },
 ];
@@ -61,8 +61,8 @@ export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, l
     return {
       row,
       writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
-      shares: Object.fromEntries(ROW_SHARES.map(({ figure, count }) => [figure, count(requests, result)])),
-      doubt: result === undefined ? NO_DOUBT : doubtOf(result),
+      shares: Object.fromEntries(ROW_FRACTIONS.map(({ figure, count }) => [figure, count(requests, result)])),
+      doubt: result === undefined ? NO_DOUBT : latencyDoubtOf(result),
     };
   });
 }
@@ -101,7 +101,7 @@ export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number)
 }
 
 /** The order of the members is that of the columns of CSV. */
-function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: Difference, minChange: number): Change {
+function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: MetricDifference, minChange: number): Change {
   const { row, unit, doubted_run } = subject;
   const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
   return {
@@ -128,8 +128,8 @@ function markedRun(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doub
   return b.some(isMarked) ? 'b' : null;
 }
 
-function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): Difference[] {
-  return SHARE_FIGURES.flatMap(({ figure }): Difference[] => {
+function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): MetricDifference[] {
+  return COMPARED_FRACTIONS.flatMap(({ figure }): MetricDifference[] => {
     const trialsOf = (runs: readonly ComparedRowData[]): Trials[] =>
       runs.flatMap(({ shares }) => shares[figure] ?? []).filter(({ trials }) => trials > 0);
     const before = trialsOf(a);

@@ -6,7 +6,7 @@ import type { Trials } from '../../stats/confidence-intervals.ts';
 import type { Conditions } from '../conditions.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
-import { withBatchInterval } from '../rows/figure-limits.ts';
+import { withBatchInterval } from '../rows/method-limits.ts';
 import type { LossCount, Phase, RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 

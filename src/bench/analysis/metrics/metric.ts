@@ -6,14 +6,14 @@
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';
 import type { FindingKind } from '../verdict/finding.ts';
 import type { Bound } from './bound.ts';
-import { judge, type Lookup, type Term, type Threshold, termNamed, termsIn, type Value } from './threshold.ts';
+import { judge, type Lookup, type Term, type TermValue, type Threshold, termNamed, termsIn } from './threshold.ts';
 
 /** `Data` is what a step has measured. */
 export interface Metric<Data = never> extends Term {
   /** For the manual, in Markdown. */
   readonly meaning: string;
   /** Null if it was not measured. `argument` is the 95 of `p(95)`. */
-  readonly value: (data: Data, argument: number) => Value;
+  readonly value: (data: Data, argument: number) => TermValue;
   /** If false, the value meets no threshold: `failed==0` must not pass without a write. */
   readonly isMeasured?: (data: Data) => boolean;
   /** Completes the hint "`NAME` needs …" for a threshold that got no value, or only a lower bound. */
@@ -79,7 +79,7 @@ export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric
   });
 }
 
-function farthestValue(value: number, { side, within }: Bound): Value {
+function farthestValue(value: number, { side, within }: Bound): TermValue {
   if (side === 'upper') return 0;
   return within === undefined ? { atLeast: value } : value + within;
 }

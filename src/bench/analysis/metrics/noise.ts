@@ -14,7 +14,7 @@ export const NEARLY_EQUAL = 0.1;
 const MIN_LAG_RATIO = 1.5;
 const MIN_LAG_CHANGE_MS = 50;
 /** The overhead differs between loads even on an idle machine, which one load cannot show. This allows for a factor of two. */
-export const VARYING_SHARE = 0.5;
+export const VARYING_FRACTION = 0.5;
 /** A read takes a few ms, all of which are overhead. A smaller change comes from the scheduling of the processes. */
 const MIN_READ_CHANGE_MS = 2;
 /** Less than 5 %, because the intervals of a few requests are too narrow, and because stale reads come in bursts. */
@@ -33,19 +33,19 @@ export function withContinuityCorrection(high: MetricValue): MetricValue {
 }
 
 /** Treats the requests as independent. */
-export function isHigherShare({ counts: high }: MetricValue, { counts: low }: MetricValue, z: number): boolean {
+export function isHigherFraction({ counts: high }: MetricValue, { counts: low }: MetricValue, z: number): boolean {
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
 }
 
 /** Treats the two means as independent, and allows for an overhead that varies by itself. */
 export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
   const noiseMs = Math.hypot(chanceMs(high.measurement, z), chanceMs(low.measurement, z));
-  const varyingMs = VARYING_SHARE * Math.max(0, overheadMs(high.measurement) - noiseMs);
+  const varyingMs = VARYING_FRACTION * Math.max(0, overheadMs(high.measurement) - noiseMs);
   return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
 }
 
 export function isHigherReadLatency(high: MetricValue, low: MetricValue): boolean {
-  return (1 - VARYING_SHARE) * high.value > low.value + MIN_READ_CHANGE_MS;
+  return (1 - VARYING_FRACTION) * high.value > low.value + MIN_READ_CHANGE_MS;
 }
 
 /** Clients that wait for their responses are as uncertain in their rate as in their mean latency. */

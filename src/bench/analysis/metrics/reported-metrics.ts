@@ -10,7 +10,7 @@ import { totalOf } from '../loads.ts';
 import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { Bound } from './bound.ts';
 import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
-import { isClosedLoop, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency, isHigherShare } from './noise.ts';
+import { isClosedLoop, isHigherFraction, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 
 type Lines = readonly Measurement[];
@@ -49,7 +49,7 @@ const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted af
 const LONG_LAG_MS = 500;
 const LONG_LAG_RATIO = 10;
 
-const HARMFUL_SHARE = { unit: 'share', isHarm: true, isBeyondNoise: isHigherShare } as const;
+const HARMFUL_SHARE = { unit: 'share', isHarm: true, isBeyondNoise: isHigherFraction } as const;
 const RATE = { noun: 'throughput', subject: 'the throughput', title: 'Throughput', isBeyondNoise: isHigherRate, isAsked: () => true };
 
 /** In the order of a headline, which begins with the gravest harm. */

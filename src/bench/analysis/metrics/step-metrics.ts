@@ -6,7 +6,7 @@ import { isCompared } from '../rows/row-values.ts';
 import type { LossTotal, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 import type { Metric, Scope } from './metric.ts';
-import type { Value } from './threshold.ts';
+import type { TermValue } from './threshold.ts';
 
 const MODEL = 'successful reads, and neither simulated loss nor a slow disk';
 
@@ -110,7 +110,7 @@ function difference(name: keyof ParityTotals, meaning: string): ParityMetric {
   return { ...total(name, meaning), isMeasured: (rows) => rows.some(isCompared), whyPartial: uncomparedAt('looked') };
 }
 
-export function worstStatus(rows: readonly ParityRow[]): Value {
+export function worstStatus(rows: readonly ParityRow[]): TermValue {
   const word = STATUSES.findLast((status) => rows.some((row) => row.status === status));
   if (word === undefined) return null;
   return rows.some(isCompared) ? word : { word, mayHide: ['lag', 'mismatch'] };

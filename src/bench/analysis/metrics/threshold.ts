@@ -52,10 +52,10 @@ export interface UncertainWord {
   readonly mayHide: readonly string[];
 }
 
-export type Value = number | string | AtLeast | UncertainWord | null;
+export type TermValue = number | string | AtLeast | UncertainWord | null;
 
 /** Returns the value of a figure by its name and argument, or null if it does not exist. */
-export type Lookup = (name: string, argument: number | null) => Value;
+export type Lookup = (name: string, argument: number | null) => TermValue;
 
 export interface ThresholdJudgement {
   /** Value of the left side, `>1483` if only a bound of it is known; null if one of the two sides has no value. */
@@ -178,7 +178,7 @@ export function isUndecided(threshold: Threshold, lookup: Lookup): boolean {
   return !isCertain(operator) && !isCertain(OPPOSITES[operator] ?? operator);
 }
 
-function wordOf(value: Value): UncertainWord | null {
+function wordOf(value: TermValue): UncertainWord | null {
   if (typeof value === 'string') return { word: value, mayHide: [] };
   return typeof value === 'object' && value !== null && 'word' in value ? value : null;
 }
@@ -246,7 +246,7 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
   }
 }
 
-function rangeOf(value: Value): Range {
+function rangeOf(value: TermValue): Range {
   if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, value.atMost ?? Infinity];
   return typeof value === 'number' ? [value, value] : NOTHING;
 }

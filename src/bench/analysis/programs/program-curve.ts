@@ -8,7 +8,7 @@ import { recordedDelays } from '../../../lib/delay-plan.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import { hadBusyMachine } from '../compare/bounds.ts';
 import { type Caveat, reliabilityOf } from '../rows/caveats.ts';
-import { withBatchInterval } from '../rows/figure-limits.ts';
+import { withBatchInterval } from '../rows/method-limits.ts';
 import type { BenchResult, LabResult, Row } from '../schemas/result-schema.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 

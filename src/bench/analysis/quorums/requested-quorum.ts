@@ -3,7 +3,7 @@
  * longer at the highest quorum than at the lowest.
  */
 import { reliabilityOf } from '../rows/caveats.ts';
-import { withBatchInterval } from '../rows/figure-limits.ts';
+import { withBatchInterval } from '../rows/method-limits.ts';
 import type { LabResult, Row } from '../schemas/result-schema.ts';
 
 /** The intervals of the two means must be this factor apart, because the speed of a machine also changes between rows. */

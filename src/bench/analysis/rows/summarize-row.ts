@@ -23,7 +23,7 @@ import { awaitedFollower } from '../quorums/slow-follower.ts';
 import type { ReadResult, RowValues } from '../schemas/result-schema.ts';
 import { longestGap } from '../write-outage.ts';
 import type { Caveat } from './caveats.ts';
-import { correlatedInterval, isMostlyRampDown } from './figure-limits.ts';
+import { correlatedInterval, isMostlyRampDown } from './method-limits.ts';
 import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
 import { toleratedOutagesIn } from './row-values.ts';
 

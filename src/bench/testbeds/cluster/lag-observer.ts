@@ -17,14 +17,14 @@ const LONGEST_INTERVAL_MS: Ms = 500;
 const GAP_MS: Ms = 1_000;
 
 /** Its time is on the clock of the run. */
-export interface Observation extends LagPoll {
+export interface LagObservation extends LagPoll {
   /** True if the follower is known to be down or cut off. A poll without a response does not show that. */
   readonly isFaulty: boolean;
 }
 
 export class LagObserver {
   readonly #context: StepContext;
-  readonly #observations: Observation[] = [];
+  readonly #observations: LagObservation[] = [];
   #isStopped = false;
   /** Ends the pause before the next observation. */
   #pause = new AbortController();
@@ -104,10 +104,10 @@ export class LagObserver {
  * Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. If the leader
  * does not respond again, they end with the first one that it has missed.
  */
-export function untilCaughtUp(own: readonly Observation[], endMs: Ms): readonly Observation[] {
+export function untilCaughtUp(own: readonly LagObservation[], endMs: Ms): readonly LagObservation[] {
   const lastBehind = own.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
   const lastKnown = own.findLastIndex(({ lagMs }) => lagMs !== null);
-  const isEnd = ({ lagMs, isFaulty }: Observation, index: number): boolean =>
+  const isEnd = ({ lagMs, isFaulty }: LagObservation, index: number): boolean =>
     isFaulty || (lagMs === 0 && index > lastBehind) || index > lastKnown;
   const last = own.findIndex((observation, index) => observation.atMs > endMs && isEnd(observation, index));
   return last === -1 ? own : own.slice(0, last + 1);

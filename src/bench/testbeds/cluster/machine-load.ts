@@ -36,7 +36,7 @@ export function readMachineTimes(statuses: readonly NodeStatus[]): MachineTimes 
 }
 
 /** Returns the share of the machine's processors, from 0 to 1; null if that is not known, as when a node died or was started meanwhile. */
-export function othersBetween(before: MachineTimes | null, after: MachineTimes | null): number | null {
+export function othersBusyBetween(before: MachineTimes | null, after: MachineTimes | null): number | null {
   if (before === null || after === null || after.quota !== null) return null;
   const lookMs = after.atMs - before.atMs;
   const own = [...after.ownMs].map(([id, ms]) => ms - (before.ownMs.get(id) ?? Number.POSITIVE_INFINITY));

@@ -8,7 +8,7 @@ import type { MeasureStep } from '../../plan/plan.ts';
 import type { Filling } from '../../plan/warm-up.ts';
 import type { LoadConnections } from '../../workload/load-connections.ts';
 import { connectToLeader, readSettingsWhenConnected } from './connect-to-leader.ts';
-import { followerFigures } from './follower-figures.ts';
+import { measureFollowers } from './follower-metrics.ts';
 import { LagObserver } from './lag-observer.ts';
 import { lateActions } from './late-actions.ts';
 import { withObservedFaults } from './observed-faults.ts';
@@ -132,7 +132,7 @@ async function judgeLoad(
   const { audit, recorder, nowMs } = context;
   const samples = withQuorumsInForce(load.samples, load.beganMs, recorder.marks.list(nowMs()));
   const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader: leaders.length > 1 });
-  return { ...followerFigures(context, { load: { ...load, samples }, writes, observer, trace }), losses };
+  return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace }), losses };
 }
 
 /** A floor covers only the first network delay of a record. Retransmissions and a slow disk add others. */

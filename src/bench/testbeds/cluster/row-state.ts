@@ -9,7 +9,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
-import { busyBetween, type MachineTimes, othersBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
+import { busyBetween, type MachineTimes, othersBusyBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { FAILOVER_TIMEOUT_MS } from './prepare-row.ts';
 import { type FinalReading, type ReplicaReading, readReplicas, readWhenInSync } from './row-parity.ts';
@@ -110,7 +110,7 @@ export async function readStateAfter(
     readings: { first, final },
     busy: {
       leaderBusy: status === null ? null : busyBetween(before.status.loop, status.loop),
-      othersBusy: othersBetween(before.machine, machine),
+      othersBusy: othersBusyBetween(before.machine, machine),
     },
   };
 }

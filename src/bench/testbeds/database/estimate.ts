@@ -12,7 +12,7 @@ import { NO_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
 import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import { mean } from '../../stats/statistics.ts';
 
-export interface Observation {
+export interface EstimateInput {
   readonly database: Pick<ExternalDatabase, 'doubtAbout'> & { readonly found: Pick<FoundDatabase, 'untimed' | 'alwaysWaits' | 'topology'> };
   readonly writes: readonly ObservedWrite[];
   /** True if the estimate is for a load with several writes at a time. */
@@ -24,7 +24,7 @@ const STALL = { ms: 150, writes: 3, share: 0.02 };
 /** A replica does not matter for a setting if the others alone are at most this much slower. */
 const SAME = 1.1;
 
-export function estimate({ database, writes: all, isConcurrent }: Observation, { quorum, replicas }: Setting): SettingLatency {
+export function estimate({ database, writes: all, isConcurrent }: EstimateInput, { quorum, replicas }: Setting): SettingLatency {
   const { untimed, alwaysWaits, topology } = database.found;
   const unknown = (reason: string): SettingLatency => ({ ms: null, unknown_because: reason });
   const waitAmong = (ids: readonly string[], write: ObservedWrite): Ms =>

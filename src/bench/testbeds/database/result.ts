@@ -14,16 +14,16 @@ import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
 import { lockWait } from '../../stats/row-locks.ts';
 import { summarise } from '../../stats/statistics.ts';
-import { estimate, type Observation, withoutTimes } from './estimate.ts';
+import { type EstimateInput, estimate, withoutTimes } from './estimate.ts';
 import { type DatabasePlan, remarksOf } from './plan.ts';
 
-export type Level = DatabaseResult['commit_levels'][number];
+export type CommitLevelResult = DatabaseResult['commit_levels'][number];
 
 /** Enough for the mean of the model with row locks. */
 const LOCKED_WRITES = 2_000;
 
 /** @param untimed why the times of these commits are left out */
-export function levelOf(level: string, samples: readonly Sample[], untimed?: string): Level {
+export function summarizeLevel(level: string, samples: readonly Sample[], untimed?: string): CommitLevelResult {
   const successes = samples.filter(({ ok }) => ok);
   const latency = summarise(untimed === undefined ? successes.map(latencyOf) : []);
   return {
@@ -38,9 +38,9 @@ export function levelOf(level: string, samples: readonly Sample[], untimed?: str
   };
 }
 
-interface Observed extends Observation {
+interface Observed extends EstimateInput {
   readonly database: ExternalDatabase;
-  readonly levels: readonly Level[];
+  readonly levels: readonly CommitLevelResult[];
   /** By quorum, for the fastest of all replicas. */
   readonly rows: ReadonlyMap<number, SettingLatency>;
   /** The ids of the replicas that had the last write which was followed to all of them. Null if none was, as on etcd. */

@@ -59,7 +59,11 @@ export function withUnappliedAtTimeout(stored: Lags, atLevel: Lags): Lags {
   return new Map([...stored].map(([id, ms]) => [id, atLevel.get(id) ?? (ms === null ? null : WRITE_MS)]));
 }
 
-export function summarize(step: DatabaseStep, { samples, trace, parity, load }: RowData, circumstances: Circumstances): RowValues {
+export function summarizeDatabaseRow(
+  step: DatabaseStep,
+  { samples, trace, parity, load }: RowData,
+  circumstances: Circumstances,
+): RowValues {
   const { database, observed, beganMs, longestStallMs, othersBusy } = circumstances;
   const row = summarizeRow({
     ...load,

@@ -18,28 +18,28 @@ import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.t
 import { isOpenLoop } from '../../plan/load.ts';
 import type { Step } from '../../plan/plan.ts';
 import type { LoadOutcome } from '../../workload/load-generator.ts';
-import { type MachineTimes, othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
-import { estimate, type Observation, withoutTimes } from './estimate.ts';
+import { type MachineTimes, othersBusyBetween, readMachineTimes } from '../cluster/machine-load.ts';
+import { type EstimateInput, estimate, withoutTimes } from './estimate.ts';
 import { type DatabaseParity, parityAfterLoad } from './parity.ts';
 import { basisOf, type DatabasePlan, type DatabaseStep, forecastsFromLag, isOneByOne, OBSERVED_WRITES } from './plan.ts';
-import { type Level, levelOf, withDatabase } from './result.ts';
+import { type CommitLevelResult, summarizeLevel, withDatabase } from './result.ts';
 import {
   type Circumstances,
   clusterFacts,
   forecastRow,
   type RowData,
   sequentialLoad,
-  summarize,
+  summarizeDatabaseRow,
   withUnappliedAtTimeout,
   writeLatencies,
 } from './rows.ts';
-import { MAX_CONSECUTIVE_FAILURES, type StepContext, sendLoad, withPut, withWrites, writeOneByOne } from './writes.ts';
+import { type DatabaseStepContext, MAX_CONSECUTIVE_FAILURES, sendLoad, withPut, withWrites, writeOneByOne } from './writes.ts';
 
 export class DatabaseTestbed implements Testbed {
   readonly isDisposable = false;
   readonly #plan: DatabasePlan;
   readonly #database: ExternalDatabase;
-  readonly #levels: Level[] = [];
+  readonly #levels: CommitLevelResult[] = [];
   /** Aborts when the user interrupts the run, or when the server rejects a request. */
   #signal: AbortSignal;
   /** The writes that waited for no replica, with the time until each replica had stored them. */
@@ -109,7 +109,7 @@ export class DatabaseTestbed implements Testbed {
     return [...(this.#review?.stopped ?? []).map(({ text }) => text), ...(await this.#database.close())];
   }
 
-  #observation(): Observation {
+  #observation(): EstimateInput {
     const isConcurrent = this.#plan.steps.some(({ load }) => load.concurrency > 1 || isOpenLoop(load));
     return { database: this.#database, writes: this.#observedWrites, isConcurrent };
   }
@@ -121,7 +121,7 @@ export class DatabaseTestbed implements Testbed {
     return planned;
   }
 
-  async #executeStep(context: StepContext): Promise<void> {
+  async #executeStep(context: DatabaseStepContext): Promise<void> {
     const { step, database } = context;
     const recordForecast = (): Promise<void> => this.#recordRow(context, forecastRow(database.found, this.#observedWrites, step.quorum));
     switch (step.method) {
@@ -141,7 +141,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Makes one write at a time, each when all replicas have stored the one before, so that the times belong to a single write. */
-  async #observeSingleWrites(context: StepContext): Promise<void> {
+  async #observeSingleWrites(context: DatabaseStepContext): Promise<void> {
     const { database, signal } = context;
     const observed: ObservedWrite[] = [];
     this.#observedWrites = observed;
@@ -177,7 +177,7 @@ export class DatabaseTestbed implements Testbed {
     return lags === null || this.#signal.aborted ? new Map() : lags;
   }
 
-  async #measureLoad(context: StepContext): Promise<void> {
+  async #measureLoad(context: DatabaseStepContext): Promise<void> {
     const load = await sendLoad(context, () => this.#connect(context.step));
     await this.#recordRow(
       context,
@@ -236,7 +236,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   /** Measures real commits with the settings of the server, at one level of PostgreSQL's `synchronous_commit`. */
-  async #measureLevel(context: StepContext): Promise<void> {
+  async #measureLevel(context: DatabaseStepContext): Promise<void> {
     const { step, run, database } = context;
     const endStallMeasurement = measureStalls();
     const load = await this.#commitAtLevel(context);
@@ -245,15 +245,15 @@ export class DatabaseTestbed implements Testbed {
     const untimed = database.whyLevelIsUntimed?.(step.value);
     await run.keep({ row: step.step, samples: untimed === undefined ? samples : [] });
     if (database.unreplicated !== undefined) return;
-    this.#levels.push(levelOf(step.value, measured(samples, 'put'), untimed));
+    this.#levels.push(summarizeLevel(step.value, measured(samples, 'put'), untimed));
     const parity = { atLastAck: [], settled: [], totals: parityTotals([]), settleMs: null, method: undefined };
-    const row = summarize(step, { samples, trace: [], parity, load }, this.#circumstances(longestStallMs));
+    const row = summarizeDatabaseRow(step, { samples, trace: [], parity, load }, this.#circumstances(longestStallMs));
     const times = untimed === undefined ? { row, latencies: writeLatencies(samples) } : { row: withoutTimes(row), latencies: [] };
     run.recorder.judgeLoad(step.step, { ...parity, ...times });
   }
 
   /** A concurrent load begins with a few single commits, and is left out if one fails, so that it does not pile up commits that hang. */
-  async #commitAtLevel(context: StepContext): Promise<RowData['load'] & Pick<RowData, 'samples'>> {
+  async #commitAtLevel(context: DatabaseStepContext): Promise<RowData['load'] & Pick<RowData, 'samples'>> {
     const { step, database, signal } = context;
     const connect = (): LoadClient => {
       if (database.writerAt === undefined) throw new Error(`expected a database with the level ${step.value}`);
@@ -271,7 +271,7 @@ export class DatabaseTestbed implements Testbed {
     return isDone ? { ...sequentialLoad(singles), samples: singles } : sendLoad(context, connect);
   }
 
-  async #recordRow({ step, run }: StepContext, data: RowData, ownStallMs: Ms = 0): Promise<void> {
+  async #recordRow({ step, run }: DatabaseStepContext, data: RowData, ownStallMs: Ms = 0): Promise<void> {
     const { samples, trace, parity } = data;
     const { found, unreplicated } = this.#database;
     if (unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
@@ -279,7 +279,7 @@ export class DatabaseTestbed implements Testbed {
       return;
     }
     const { quorum } = step;
-    const summary = summarize(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
+    const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
     const basis = basisOf(found, quorum);
     const estimated = basis === 'commits' ? null : estimate(this.#observation(), { quorum, replicas: found.replicas.map(({ id }) => id) });
     const isWithheld = estimated?.ms === null && summary.successes > 0;
@@ -300,7 +300,7 @@ export class DatabaseTestbed implements Testbed {
   }
 
   #circumstances(longestStallMs: Ms): Circumstances {
-    const othersBusy = othersBetween(this.#machineAtStart, readMachineTimes([]));
+    const othersBusy = othersBusyBetween(this.#machineAtStart, readMachineTimes([]));
     return { database: this.#database, observed: this.#observedWrites, beganMs: this.#stepBeganMs, longestStallMs, othersBusy };
   }
 }

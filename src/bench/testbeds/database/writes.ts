@@ -17,7 +17,7 @@ export const MAX_CONSECUTIVE_FAILURES = 3;
 /** The least latency that is assumed when choosing how many connections an open loop opens in advance. */
 const ASSUMED_LATENCY_MS: Ms = 20;
 
-export interface StepContext {
+export interface DatabaseStepContext {
   readonly plan: DatabasePlan;
   readonly step: DatabaseStep;
   readonly run: PlanRun;
@@ -27,13 +27,13 @@ export interface StepContext {
 }
 
 /** Returns the context of the same step with a fixed number of writes. */
-export function withWrites(context: StepContext, writes: number): StepContext {
+export function withWrites(context: DatabaseStepContext, writes: number): DatabaseStepContext {
   const { step } = context;
   return { ...context, step: { ...step, load: { ...step.load, writes, durationMs: null } } };
 }
 
 /** Yields each write, those of the warm-up first, and sends the next one only when the caller continues. Closes the writer. */
-export async function* writeOneByOne({ plan, step, run, signal }: StepContext, writer: LoadClient): AsyncGenerator<Sample> {
+export async function* writeOneByOne({ plan, step, run, signal }: DatabaseStepContext, writer: LoadClient): AsyncGenerator<Sample> {
   const { load } = step;
   const limit = requestLimitOf(run, step);
   const mix = new RequestMix({ label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 }, new Prng(plan.seed).fork('load'));
@@ -69,7 +69,10 @@ export async function* writeOneByOne({ plan, step, run, signal }: StepContext, w
   }
 }
 
-export function sendLoad({ plan, step, run, database, signal: ofRun }: StepContext, connect: () => LoadClient): Promise<LoadOutcome> {
+export function sendLoad(
+  { plan, step, run, database, signal: ofRun }: DatabaseStepContext,
+  connect: () => LoadClient,
+): Promise<LoadOutcome> {
   const { load, quorum } = step;
   const spec = { quorum, requestQuorum: quorum, keys: load.keys, valueBytes: load.valueBytes, seed: plan.seed };
   const warmUp = { ...spec, phase: 'warmup', writes: plan.initialWarmUp + load.warmup, connections: load.concurrency } as const;

@@ -14,7 +14,7 @@ import type { LabNode } from '../../../labs/servers.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { textOf } from './compare-replicas.ts';
 import { settle } from './settle.ts';
-import { freshPrefix, Writer } from './writes.ts';
+import { freshPrefix, LabWriter } from './writes.ts';
 
 export type CauseExperiment = NonNullable<LabResult['experiments']>[number];
 
@@ -33,7 +33,7 @@ const POLL_MS = 10;
 /** `quorum` is the one in force; null if it is unknown. Throws if it is interrupted. */
 export async function findCause(lab: Lab, quorum: number | null, signal: AbortSignal): Promise<CauseExperiment> {
   const { followers } = lab.servers;
-  const [writer, api, prefix] = [new Writer(lab, signal), new Api(lab.servers, signal), freshPrefix()];
+  const [writer, api, prefix] = [new LabWriter(lab, signal), new Api(lab.servers, signal), freshPrefix()];
   const keysOf = (name: string, length: number): string[] => Array.from({ length }, (_, index) => `${prefix}${name}${index}`);
   const [spaced, concurrent, paired] = [keysOf('spaced', SPACED), keysOf('once', CONCURRENT), keysOf('twice', PAIRS)];
   const arrivalMs = (lab.delay === null ? UNKNOWN_DELAY_MS : lab.longestDelayMs) + TRANSIT_MS;

@@ -23,7 +23,7 @@ interface LabLoadOptions {
   readonly progress: (doing: StepProgress) => void;
 }
 
-export interface SentLoad extends LoadOutcome {
+export interface SentLabLoad extends LoadOutcome {
   /** All writes, including those of the warm-up, in the order of their responses. */
   readonly writes: readonly LabWrite[];
   /** Null if no write failed. */
@@ -31,7 +31,7 @@ export interface SentLoad extends LoadOutcome {
 }
 
 /** Warms the program up, and sends the load. Its keys have names that no other load uses. */
-export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, signal, progress }: LabLoadOptions): Promise<SentLoad> {
+export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, signal, progress }: LabLoadOptions): Promise<SentLabLoad> {
   const prefix = freshPrefix();
   const nameOf = (key: string) => `${prefix}${key}`;
   const writes: LabWrite[] = [];

@@ -5,7 +5,7 @@
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { SingleWrites } from '../../analysis/programs/infer-fan-out.ts';
-import { freshPrefix, Writer } from './writes.ts';
+import { freshPrefix, LabWriter } from './writes.ts';
 
 export const SINGLE_WRITES = 12;
 /** No further write begins after this time. */
@@ -14,7 +14,7 @@ const MAX_MS = 20_000;
 /** Throws if it is interrupted. */
 export async function writeSingly(lab: Pick<Lab, 'servers'>, quorum: number, signal: AbortSignal): Promise<SingleWrites> {
   const { followers } = lab.servers;
-  const [writer, api, prefix] = [new Writer(lab, signal), new Api(lab.servers, signal), freshPrefix()];
+  const [writer, api, prefix] = [new LabWriter(lab, signal), new Api(lab.servers, signal), freshPrefix()];
   const endMs = performance.now() + MAX_MS;
   const writes: SingleWrites['writes'][number][] = [];
   while (writes.length < SINGLE_WRITES && performance.now() < endMs) {

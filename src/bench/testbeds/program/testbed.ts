@@ -19,7 +19,7 @@ import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
 import { foundMissing } from '../../report/program/program-differences.ts';
-import { othersBetween, readMachineTimes } from '../cluster/machine-load.ts';
+import { othersBusyBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
 import { failedWriteOf } from './failed-write.ts';
 import { delaysOf, sendLoad } from './load.ts';
@@ -239,5 +239,5 @@ const NO_LOAD = {
 async function measureBackgroundLoad(signal: AbortSignal): Promise<number | null> {
   const before = readMachineTimes([]);
   await sleep(IDLE_SAMPLE_MS, signal);
-  return othersBetween(before, readMachineTimes([]));
+  return othersBusyBetween(before, readMachineTimes([]));
 }

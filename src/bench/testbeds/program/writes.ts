@@ -22,7 +22,7 @@ export function freshPrefix(): string {
 }
 
 /** Sends writes to the leader, and keeps them. Its methods throw if they are interrupted. */
-export class Writer {
+export class LabWriter {
   /** In the order of their responses. */
   readonly writes: LabWrite[] = [];
   /** Null if no write failed. */

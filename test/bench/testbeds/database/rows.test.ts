@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { LAB_LOAD } from '../../../../src/bench/plan/load.ts';
 import { type DatabaseStep, planDatabase } from '../../../../src/bench/testbeds/database/plan.ts';
-import { forecastRow, summarize } from '../../../../src/bench/testbeds/database/rows.ts';
+import { forecastRow, summarizeDatabaseRow } from '../../../../src/bench/testbeds/database/rows.ts';
 import { type ExternalDatabase, timed } from '../../../../src/databases/existing.ts';
 
 const database = { found: { engine: 'postgres', replicas: [{ id: 'n2', name: 'far' }] }, stages: new Map() } as unknown as ExternalDatabase;
@@ -16,7 +16,7 @@ test.for([
   const observed = [{ sample: { ...(await timed(async () => ({}))), ...write }, lags: new Map([['n2', 200]]) }];
   const { steps } = planDatabase({ found: database.found, rows: [{ quorum, method: 'single' }], levels: [], load: LAB_LOAD, seed: 1 });
   const data = forecastRow(database.found, observed, quorum);
-  expect(summarize(steps[0] as DatabaseStep, data, { database, observed, beganMs: 0, longestStallMs: 0, othersBusy }).caveats).toEqual(
-    caveats,
-  );
+  expect(
+    summarizeDatabaseRow(steps[0] as DatabaseStep, data, { database, observed, beganMs: 0, longestStallMs: 0, othersBusy }).caveats,
+  ).toEqual(caveats);
 });

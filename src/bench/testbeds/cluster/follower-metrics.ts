@@ -24,7 +24,7 @@ interface FollowerFigures {
   readonly lag: readonly LagSample[];
 }
 
-export function followerFigures({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerFigures {
+export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerFigures {
   const { load, writes, observer, trace } = observed;
   const reads = judgeReads(load.samples, writes);
   // The trace of a gateway has only estimates.

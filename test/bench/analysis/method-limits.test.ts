@@ -1,6 +1,6 @@
 /** Figures outside the range of their method, against simulations whose true values are known. */
 import { expect, test } from 'vitest';
-import { correlatedInterval } from '../../../src/bench/analysis/rows/figure-limits.ts';
+import { correlatedInterval } from '../../../src/bench/analysis/rows/method-limits.ts';
 import { detailsTable, latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
 import type { Interval } from '../../../src/bench/stats/confidence-intervals.ts';
 import { serialInterval95 } from '../../../src/bench/stats/statistics.ts';
