@@ -1,7 +1,9 @@
-/** The rule that places a time in a part of a load: in a phase, or in a segment. */
+/**
+ * Finds the part of a load that contains a time. The parts are its phases (between two events) or its segments (between two settings).
+ */
 import type { Ms } from '../../lib/units.ts';
 
-/** A time on a boundary belongs to the later part, however the two were rounded. */
+/** A time on a boundary belongs to the later part, even if rounding has put it up to this much before the boundary. */
 const ROUNDING_MS: Ms = 0.001;
 
 /**

@@ -2,8 +2,9 @@
  * Computes how often acknowledged writes are lost under each write quorum. In each trial the leader dies at the moment at which it
  * acknowledges a write, a follower is promoted, and the write is looked for.
  *
- * The expected share follows from the definition of a quorum: k of N followers hold the write, so a follower that is promoted with its own
- * data only lacks it in N - k of N cases. A safe promotion collects the data of the other followers and finds the write if k is at least 1.
+ * The expected fraction follows from the definition of a quorum: k of N followers hold the write, so a follower that is promoted with its
+ * own data only lacks it in N - k of N cases. A safe promotion collects the data of the other followers and finds the write if k is at
+ * least 1.
  */
 import { z } from 'zod';
 import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
@@ -43,43 +44,45 @@ export const PROMOTION_MODES = ['alone', 'safe'] as const satisfies readonly Dur
 
 /** An expected fraction outside the interval of this width is significant: by chance, that happens once in 2,000 rows. */
 const Z_BEYOND = normalQuantile(1 - 0.0005 / 2);
-/** How many followers more than the quorum may hold a write on average: with more the figures are those of another quorum. */
-const MAX_SURPLUS = 0.25;
+/** How many followers more than the quorum may hold a write on average. With more, the row in effect measures a higher quorum. */
+const MAX_EXTRA_HOLDERS = 0.25;
 
-/** The share of acknowledged writes that a follower drawn at random does not have: (N - k) / N. */
+/** The fraction of acknowledged writes that a follower drawn at random does not have: (N - k) / N. */
 export function expectedLoss(quorum: number, followers: number): number {
   return (followers - quorum) / followers;
 }
 
 /** Returns a row for each quorum, in the order in which the quorums were tried. `trials` were planned for each quorum and way. */
-export function durabilityOf(made: readonly DurabilityTrial[], trials: number, cluster: DurabilityResult['cluster']): DurabilityResult {
+export function durabilityOf(
+  completed: readonly DurabilityTrial[],
+  trials: number,
+  cluster: DurabilityResult['cluster'],
+): DurabilityResult {
   const ids = Array.from({ length: cluster.followers }, (_, i) => `n${i + 2}`);
   const delays = delaysOf(recordedDelays(cluster.delay), ids);
-  const results = [...Map.groupBy(made, ({ quorum }) => quorum)].map(([quorum, own]) => durabilityRow(quorum, own, delays));
+  const results = [...Map.groupBy(completed, ({ quorum }) => quorum)].map(([quorum, ofQuorum]) => durabilityRow(quorum, ofQuorum, delays));
   return { trials, cluster, results, plot: null };
 }
 
 /** Returns the row of one quorum from all of its trials and the distribution of the simulated delay of each follower. */
 export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[], delays: readonly Distribution[]): DurabilityRow {
   const followers = delays.length;
-  const of = (way: DurabilityTrial['way']) => trials.filter((trial) => trial.way === way);
   const latencies = trials.map((trial) => trial.latency_ms);
-  const aloneTrials = of('alone');
-  const alone = lossOf(aloneTrials, expectedLoss(quorum, followers));
+  const unsafeTrials = trials.filter(({ way }) => way === 'alone');
+  const alone = countLosses(unsafeTrials, expectedLoss(quorum, followers));
+  const safeTrials = trials.filter(({ way }) => way === 'safe');
   // A promotion that was refused lost nothing and proves nothing.
-  const { true: refused = [], false: promoted = [] } = Object.groupBy(of('safe'), ({ fate }) => `${fate === 'refused'}` as const);
-  const safe = { ...lossOf(promoted, 0), refused: refused.length };
+  const promoted = safeTrials.filter(({ fate }) => fate !== 'refused');
+  const safe = { ...countLosses(promoted, 0), refused: safeTrials.length - promoted.length };
   const held = trials.length === 0 ? null : mean(trials.map((trial) => trial.held_by.length));
-  const violations = violationsOf(quorum, followers, trials);
-  const caveats = [
-    ...(held !== null && held - quorum > MAX_SURPLUS
-      ? [
-          `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
-            'further followers got it before the leader crashed, as happens if the delays differ little',
-        ]
-      : []),
-    ...(isBeyond(alone) ? [`${alone.lost} of ${alone.trials} lost is far from the expected ${percent(alone.expected)}`] : []),
-  ];
+  const violations = describeViolations(quorum, followers, trials);
+  const caveats: string[] = [];
+  if (held !== null && held - quorum > MAX_EXTRA_HOLDERS)
+    caveats.push(
+      `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
+        'further followers got it before the leader crashed, as happens if the delays differ little',
+    );
+  if (isFarFromExpected(alone)) caveats.push(`${alone.lost} of ${alone.trials} lost is far from the expected ${percent(alone.expected)}`);
   return {
     quorum,
     writes: latencies.length,
@@ -100,7 +103,7 @@ function verdictOf(violations: readonly string[], caveats: readonly string[]): D
 }
 
 /** Describes each loss that must never happen. */
-function violationsOf(quorum: number, followers: number, trials: readonly DurabilityTrial[]): string[] {
+function describeViolations(quorum: number, followers: number, trials: readonly DurabilityTrial[]): string[] {
   const lost = trials.filter(({ fate }) => fate === 'lost');
   const gone = trials.filter((trial) => trial.is_back === false);
   return [
@@ -117,18 +120,18 @@ function violationsOf(quorum: number, followers: number, trials: readonly Durabi
   ];
 }
 
-function lossOf(trials: readonly DurabilityTrial[], expected: number): LossRow {
+function countLosses(trials: readonly DurabilityTrial[], expected: number): LossRow {
   const hits = trials.filter(({ fate }) => fate === 'lost').length;
   if (trials.length === 0) return { trials: 0, lost: 0, share: null, ci95: null, expected, is_expected: null };
   const counted = { hits, trials: trials.length };
   const ci95 = wilson(counted);
-  return { trials: trials.length, lost: hits, share: hits / trials.length, ci95, expected, is_expected: holds(ci95, expected) };
+  return { trials: trials.length, lost: hits, share: hits / trials.length, ci95, expected, is_expected: contains(ci95, expected) };
 }
 
-function isBeyond({ lost, trials, expected }: LossRow): boolean {
-  return trials > 0 && !holds(wilson({ hits: lost, trials }, Z_BEYOND), expected);
+function isFarFromExpected({ lost, trials, expected }: LossRow): boolean {
+  return trials > 0 && !contains(wilson({ hits: lost, trials }, Z_BEYOND), expected);
 }
 
-function holds([low, high]: Interval, value: number): boolean {
+function contains([low, high]: Interval, value: number): boolean {
   return value >= low && value <= high;
 }

@@ -62,18 +62,19 @@ function buildLoad(rows: Load['rows'], sweep: BenchResult, { parity, steps, time
   };
 }
 
+/** Returns true if the load had planned actions, or a new leader. */
 export function isDisturbed(load: LoadFacts): boolean {
   return load.has_actions || load.has_new_leader;
 }
 
 type Counted = 'requests' | 'successes' | 'fails' | 'unreplicated' | 'replication_unacked';
 
-export function totalOf(rows: readonly Row[], member: Counted): number {
-  return rows.reduce((sum, row) => sum + (row[member] ?? 0), 0);
+export function totalOf(rows: readonly Row[], field: Counted): number {
+  return rows.reduce((sum, row) => sum + (row[field] ?? 0), 0);
 }
 
 /**
- * Returns the writes that a load has lost itself, from its last row; undefined if they were not counted. Without an account, `lost`
+ * Returns the writes that a load has lost itself, from its last row; undefined if they were not counted. Without `lost_writes`, `lost`
  * is all that is known, and a later write of a key may have hidden a loss from it.
  */
 export function lostIn({ lost, lost_writes: losses }: RowValues): LossCount | undefined {

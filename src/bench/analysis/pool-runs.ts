@@ -31,7 +31,7 @@ export interface PooledRow {
   readonly inconclusiveRuns: number;
   /** The runs in which this row was interrupted, and is left out. */
   readonly leftOutRuns: number;
-  /** 95 % interval of the share of stale reads; null unless two runs have judged reads. */
+  /** 95 % interval of the fraction of stale reads; null unless two runs have judged reads. */
   readonly staleInterval: Interval | null;
 }
 
@@ -42,28 +42,28 @@ export function poolRuns(all: readonly RunResult[]): PooledRuns {
   const sweeps = poolSweeps(results);
   const byName = Map.groupBy(results.flatMap(rowsIn), ({ row }) => row);
   const rows = rowsIn({ sweeps }).map((row): PooledRow => {
-    const own = byName.get(row.row) ?? [];
+    const rowsOfRuns = byName.get(row.row) ?? [];
     return {
       name: row.row,
-      meansMs: meansOf(own),
+      meansMs: meansOf(rowsOfRuns),
       writes: row,
       row,
-      inconclusiveRuns: own.filter(({ verdict }) => verdict === 'inconclusive').length,
+      inconclusiveRuns: rowsOfRuns.filter(({ verdict }) => verdict === 'inconclusive').length,
       leftOutRuns: leftOutRunsOf(row.row),
-      staleInterval: staleIntervalOf(own),
+      staleInterval: staleIntervalOf(rowsOfRuns),
     };
   });
-  const levels = [...Map.groupBy(results.flatMap(levelsIn), ({ row }) => row)].map(([name, own]): PooledRow => {
+  const levels = [...Map.groupBy(results.flatMap(levelsIn), ({ row }) => row)].map(([name, rowsOfRuns]): PooledRow => {
     // A level has no expected latency, so it is never inconclusive.
-    const ofRuns = { meansMs: meansOf(own), inconclusiveRuns: 0, leftOutRuns: leftOutRunsOf(name) };
-    return { name, ...ofRuns, writes: poolWrites(own), row: undefined, staleInterval: null };
+    const ofRuns = { meansMs: meansOf(rowsOfRuns), inconclusiveRuns: 0, leftOutRuns: leftOutRunsOf(name) };
+    return { name, ...ofRuns, writes: poolWrites(rowsOfRuns), row: undefined, staleInterval: null };
   });
   return { results, sweeps, rows: [...rows, ...levels] };
 }
 
 /**
- * Returns for each run the names of its interrupted rows that another run has completed. The first writes to end are the fast ones, so
- * such a row is no sample.
+ * Returns for each run the names of its interrupted rows that another run has completed. An interrupted row has only the writes
+ * that ended first, which are the fast ones, so it would lower the mean of the series.
  */
 export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
   const runs = results.map((result) => {
@@ -72,7 +72,8 @@ export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
     const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isInterrupted(row) }));
     return [...ofSweeps, ...ofLevels];
   });
-  const completed = new Set(runs.flat().flatMap(({ name, isComplete }) => (isComplete ? name : [])));
+  const completeRows = runs.flat().filter(({ isComplete }) => isComplete);
+  const completed = new Set(completeRows.map(({ name }) => name));
   return runs.map((rows) => rows.filter(({ name, isComplete }) => !isComplete && completed.has(name)).map(({ name }) => name));
 }
 
@@ -109,7 +110,7 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
 
 /**
  * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, their greatest lag, and all their
- * caveats. Percentiles cannot be pooled, so they are null. Its other members are those of the first run.
+ * caveats. Percentiles cannot be pooled, so they are null. Its other fields are those of the first run.
  */
 function poolRows(rows: readonly Row[]): Row {
   const { batch_ci95_ms: _, ...first } = rows[0] as Row;
@@ -143,8 +144,8 @@ export function poolReads(rows: readonly Row[]): ReadResult | null {
 /** The upper end allows for the reads that could not be judged. */
 function staleIntervalOf(rows: readonly Row[]): Interval | null {
   const judged = rows.flatMap(({ reads }) => (reads?.stale === undefined ? [] : reads));
-  const atLeast = shareInterval(judged, ({ stale = 0 }) => stale);
-  const atMost = shareInterval(judged, ({ stale = 0, unjudged = 0 }) => stale + unjudged);
+  const atLeast = fractionInterval(judged, ({ stale = 0 }) => stale);
+  const atMost = fractionInterval(judged, ({ stale = 0, unjudged = 0 }) => stale + unjudged);
   return atLeast === null || atMost === null ? null : [atLeast[0], atMost[1]];
 }
 
@@ -152,11 +153,11 @@ function staleIntervalOf(rows: readonly Row[]): Interval | null {
  * Stale reads come in bursts, so the interval follows from the differences between the runs, as for a ratio of two totals. Runs that
  * happen to agree prove no more than independent reads would, so it also covers Wilson's interval.
  */
-function shareInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) => number): Interval | null {
+function fractionInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) => number): Interval | null {
   const total = { hits: sum(runs, hitsIn), trials: sum(runs, ({ successes }) => successes) };
-  const share = total.hits / total.trials;
+  const fraction = total.hits / total.trials;
   const trialsPerRun = total.trials / runs.length;
-  const ofRuns = meanInterval95(runs.map((reads) => share + (hitsIn(reads) - share * reads.successes) / trialsPerRun));
+  const ofRuns = meanInterval95(runs.map((reads) => fraction + (hitsIn(reads) - fraction * reads.successes) / trialsPerRun));
   if (ofRuns === null) return null;
   const ofReads = wilson(total);
   return [Math.max(0, Math.min(ofRuns[0], ofReads[0])), Math.min(1, Math.max(ofRuns[1], ofReads[1]))];

@@ -1,4 +1,7 @@
-/** What the command that repeats a run can say about a running cluster, and what it cannot. */
+/**
+ * A report prints a command that repeats its run on a new cluster. If the run used a running cluster, that command cannot express every
+ * condition, such as another leader than n1. This file converts the delays for the command, and names what the command leaves out.
+ */
 import { describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { type DelayPlan, delaysByNode, formatDelayMap, formatDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import type { BenchCluster } from './schemas/result-schema.ts';
@@ -18,10 +21,9 @@ export function portableDelay(plan: DelayPlan, followers: readonly string[]): st
 
 /** Returns the remark beside the command; null if the command expresses everything. */
 export function describeUnrepeated(settings: SettingsInForce, { leader, delay }: BenchCluster): string | null {
-  const lacking = [
-    ...(leader === 'n1' ? [] : [`${leader} as the leader`]),
-    ...(portableDelay(recordedDelays(delay), Object.keys(settings.links)) === null ? [`delay ${delay} ms`] : []),
-    ...describeDeviations(settings),
-  ];
+  const lacking: string[] = [];
+  if (leader !== 'n1') lacking.push(`${leader} as the leader`);
+  if (portableDelay(recordedDelays(delay), Object.keys(settings.links)) === null) lacking.push(`delay ${delay} ms`);
+  lacking.push(...describeDeviations(settings));
   return lacking.length === 0 ? null : `On a new cluster, the command does not repeat these conditions: ${lacking.join(', ')}.`;
 }

@@ -1,10 +1,12 @@
 /**
- * The timeline of a load. An event has one time, at which it began, and a request has one time, at which it was due. Both count from
- * the beginning of the load. `cutLoad` compares the two, for the phases and for the segments of a split load.
+ * Divides a load into *phases* at its events, such as a kill or a failover, and computes the values of each phase. The result stores the
+ * events as *marks*. With a kill at 2 s and a restart at 5 s, a load has three phases.
+ *
+ * An event has one time, at which it began, and a request has one time, at which it was due. Both count from the beginning of the load.
+ * `cutLoad` compares the two, for the phases and for the segments of a split load.
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
  */
-
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -19,7 +21,7 @@ import { judgePhase } from './rows/row-reliability.ts';
 import type { Mark, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
 import { outagesOf } from './write-outage.ts';
 
-type Samples = ReadonlyMap<string, readonly Sample[]>;
+type RequestsByRow = ReadonlyMap<string, readonly Sample[]>;
 
 /** The beginning of a phase. Its times count from the beginning of the load. */
 interface Boundary {
@@ -30,9 +32,9 @@ interface Boundary {
 }
 
 /** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
-export function addTimelines(result: RunResult, samples: Samples, lag: LagSamples = new Map()): RunResult {
+export function addTimelines(result: RunResult, samples: RequestsByRow, lag: LagSamples = new Map()): RunResult {
   if (result.kind !== 'run') return result;
-  const timelines = withLoads(result).loads.flatMap((load) => timelineOf(load, result.marks, samples, lag) ?? load.timeline ?? []);
+  const timelines = withLoads(result).loads.flatMap((load) => buildTimeline(load, result.marks, samples, lag) ?? load.timeline ?? []);
   return { ...result, timelines };
 }
 
@@ -68,11 +70,11 @@ export function downNodes(faults: readonly Mark[]): string[] {
 }
 
 /** Returns null if nothing happened during the load, or if its requests are missing. */
-function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: LagSamples): Timeline | null {
+function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRow, lag: LagSamples): Timeline | null {
   const [first] = load.rows;
   const originMs = first.began_ms;
-  const boundaries = boundariesOf(marks, originMs, load.lastRow.ended_ms);
-  const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => measuredFrom(samples.get(row) ?? [], beganMs - originMs));
+  const boundaries = phaseBoundaries(marks, originMs, load.lastRow.ended_ms);
+  const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => shiftedLoadRequests(samples.get(row) ?? [], beganMs - originMs));
   if (boundaries.length === 1 || requests.length === 0) return null;
   const writes = requests.filter(({ op }) => op === 'put');
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
@@ -86,8 +88,9 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: L
     const greatest = greatestLag(peakLags(lagInPart(lag.get(load.name) ?? [], startsMs, index)));
     const untilMs = startsMs[index + 1] ?? Number.POSITIVE_INFINITY;
     const period = { fromMs: originMs + cut.fromMs, toMs: Math.min(originMs + untilMs, load.lastRow.ended_ms), leader: state.leader };
-    const ofLag = greatest && { lag: withAway(greatest, marks, period) };
-    return judgePhase({ ...phase, ...state, ...countsOf(cut.requests, untilMs), ...ofLag }, overheadMs);
+    const values = { ...phase, ...state, ...summarizePhase(cut.requests, untilMs) };
+    if (greatest === undefined) return judgePhase(values, overheadMs);
+    return judgePhase({ ...values, lag: withAway(greatest, marks, period) }, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
@@ -95,7 +98,7 @@ function timelineOf(load: Load, marks: readonly Mark[], samples: Samples, lag: L
 
 /** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
 export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
-  return boundariesOf(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
+  return phaseBoundaries(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
 }
 
 function changesLeader({ kind }: Mark): boolean {
@@ -134,7 +137,7 @@ function eventsOf(marks: readonly Mark[]): Phase['events'] {
   return [...new Map(events.map((event) => [event.text, event])).values()];
 }
 
-function measuredFrom(samples: readonly Sample[], offsetMs: Ms): Sample[] {
+function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[] {
   return samples.filter(({ phase }) => phase === 'load').map((sample) => shifted(sample, offsetMs));
 }
 
@@ -144,7 +147,7 @@ export function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
 }
 
 /** The first boundary is the beginning of the load. */
-function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
+function phaseBoundaries(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary[] {
   const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
   const inOrder = during.toSorted((a, b) => beginningOf(a) - beginningOf(b));
   const sinceOrigin = (atMs: Ms): Ms => Number((atMs - originMs).toFixed(3));
@@ -157,7 +160,10 @@ function boundariesOf(marks: readonly Mark[], originMs: Ms, endMs: Ms): Boundary
 }
 
 /** `untilMs` is the end of the phase. */
-function countsOf(requests: readonly Sample[], untilMs: Ms): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
+function summarizePhase(
+  requests: readonly Sample[],
+  untilMs: Ms,
+): Omit<Phase, 'from_ms' | 'events' | 'done_ms' | 'quorum' | 'leader' | 'down'> {
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
   const latencies = writes.filter(({ ok }) => ok).map(latencyOf);
   const latency = summarise(latencies);

@@ -42,7 +42,10 @@ export function longestGap(writes: readonly Sample[], actionsMs: readonly Ms[] =
   return longest;
 }
 
-/** True if a write succeeded that was due after all failed writes and all actions. The gap then only waits for earlier writes to time out. */
+/**
+ * Returns true for a gap at the end of a load that is no outage: a write that was due after all failed writes and all actions has
+ * succeeded, so the cluster has recovered. The load then only waits for earlier writes to time out.
+ */
 function isAfterRecovery({ fromMs, ms, servedUntilMs }: Gap, writes: readonly Sample[], actionsMs: readonly Ms[]): boolean {
   const hasLaterAction = actionsMs.some((atMs) => atMs >= servedUntilMs && atMs <= fromMs + ms);
   return !hasLaterAction && writes.every(({ ok, intendedMs }) => ok || intendedMs < servedUntilMs);
@@ -55,17 +58,17 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
   const outages: Outage[] = [];
   for (const gap of gapsOf(writes)) {
     // Every phase except the first begins with events: actions, or a change of the leader.
-    const eventful = phases.slice(1).filter((phase) => isEventOf(gap, phase));
-    const stalledAtMs = eventful.length === 0 ? null : stallIn(gap, writes, medianMs);
+    const phasesWithEvent = phases.slice(1).filter((phase) => isEventOf(gap, phase));
+    const stalledAtMs = phasesWithEvent.length === 0 ? null : stallTimeMs(gap, writes, medianMs);
     if (!gap.isFailing && stalledAtMs === null) continue;
     // An outage begins in the phase of its first event, unless writes had stalled before that event.
-    const firstEventMs = eventful[0]?.from_ms ?? gap.fromMs;
+    const firstEventMs = phasesWithEvent[0]?.from_ms ?? gap.fromMs;
     outages.push({
       from_ms: gap.fromMs,
       ms: gap.ms,
       began_in: partAt(startsMs, Math.min(firstEventMs, stalledAtMs ?? firstEventMs)),
       ended_in: gap.success === undefined ? null : partAt(startsMs, gap.success.endMs),
-      events: eventful.flatMap((phase) => phase.events),
+      events: phasesWithEvent.flatMap((phase) => phase.events),
     });
   }
   return longestPerPhases(outages);
@@ -80,7 +83,7 @@ function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
 }
 
 /** Returns when writes stalled, or null. A write is expected to take its simulated delay, or `medianMs` if that delay is unknown. */
-function stallIn({ fromMs, ms }: Gap, writes: readonly Sample[], medianMs: Ms): Ms | null {
+function stallTimeMs({ fromMs, ms }: Gap, writes: readonly Sample[], medianMs: Ms): Ms | null {
   if (ms < STALL_MS) return null;
   const unanswered = writes.filter(({ endMs }) => endMs > fromMs);
   const expectedMs = unanswered.map(({ intendedMs, floorMs }) => intendedMs + (floorMs ?? medianMs));
@@ -115,9 +118,9 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
     const wasUnderWayThroughout = write.intendedMs < fromMs;
     yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasUnderWayThroughout, servedUntilMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
-    const wanted = byDue[oldestWaiting];
-    if (wanted === undefined) return;
-    fromMs = Math.max(write.endMs, wanted.intendedMs);
+    const nextWaiting = byDue[oldestWaiting];
+    if (nextWaiting === undefined) return;
+    fromMs = Math.max(write.endMs, nextWaiting.intendedMs);
     hasFailure = false;
     servedUntilMs = Math.max(servedUntilMs, write.intendedMs);
   }

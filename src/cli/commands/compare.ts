@@ -243,9 +243,9 @@ const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: Row) => bo
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
   [
     'the machine was busy, so the intervals allow for any latency between the simulated delay and the measured value',
-    (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadShare > 0,
+    (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadFraction > 0,
   ],
-  ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadShare === 0],
+  ['the machine was busy, which the intervals do not cover', (row) => hadBusyMachine(row) && latencyDoubtOf(row).overheadFraction === 0],
 ];
 
 /** Returns why one of the runs is not fully comparable: what is wrong with its folder, and the rows that the other run lacks. */

@@ -69,10 +69,10 @@ const RECORDED = [{ code: 'recorded', text: 'a reason' }] as const;
 
 test.each<[string, Partial<Row>, Partial<LatencyDoubt>]>([
   ['faults on a busy machine', { others_busy: 0.7, overhead_ms: null }, {}],
-  ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadShare: 0.5 }],
-  ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadShare: 1 }],
+  ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 0.5 }],
+  ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 1 }],
   ['failed writes', { caveats: [{ code: 'failed_writes' }] }, { isOpenAbove: true }],
-  ['an older reason that its figures explain', { leader_busy: 0.9, caveats: RECORDED }, { overheadShare: 1 }],
+  ['an older reason that its figures explain', { leader_busy: 0.9, caveats: RECORDED }, { overheadFraction: 1 }],
   ['another older reason', { caveats: RECORDED }, { isOpenAbove: true, isOpenBelow: true }],
 ])('a row with %s has the range that the manual states', (_, row, doubt) => {
   expect(latencyDoubtOf({ ...ROW, ...row })).toEqual({ ...NO_DOUBT, ...doubt });

@@ -1,8 +1,10 @@
 /**
- * Decides what the latencies of a row prove about an undisturbed run. A disturbance only adds time, and no write is faster than its
- * simulated delay (its floor), so the undisturbed latency lies between the floor and the measurement.
+ * For `kvctl compare`: decides how far the latencies of a row may be from those of an undisturbed run.
+ *
+ * A disturbance only adds time, and no write is faster than its simulated delay (its *floor*). So if a write with a floor of 100 ms took
+ * 130 ms on a busy machine, it would have taken 100 to 130 ms on an idle one. The *caveats* of a row, which are the reasons why its mean
+ * is unreliable, say which kind of doubt applies.
  */
-
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
 import { judgeRow, MANY_OTHERS } from '../rows/row-reliability.ts';
@@ -10,19 +12,20 @@ import type { Row } from '../schemas/result-schema.ts';
 
 export interface LatencyDoubt {
   /** The part of each write's time above its floor that another run might not have, from 0 to 1. */
-  readonly overheadShare: number;
+  readonly overheadFraction: number;
   /** True if the true latencies may be higher by any amount, for example because the slowest writes are missing. */
   readonly isOpenAbove: boolean;
+  /** True if they may be lower by any amount, because the row was measured under other conditions. */
   readonly isOpenBelow: boolean;
   /** True if the run itself marked the row with `?`. */
   readonly isMarked: boolean;
 }
 
-export const NO_DOUBT: LatencyDoubt = { overheadShare: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
+export const NO_DOUBT: LatencyDoubt = { overheadFraction: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
 
-type Effect = 'disturbed' | 'own overhead' | 'writes missing' | 'other conditions';
+type CaveatEffect = 'disturbed' | 'own overhead' | 'writes missing' | 'other conditions';
 
-const EFFECTS: Readonly<Record<Caveat['code'], Effect>> = {
+const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
   machine_busy: 'disturbed',
   generator_stalled: 'disturbed',
   throttled: 'disturbed',
@@ -48,7 +51,7 @@ const EFFECTS: Readonly<Record<Caveat['code'], Effect>> = {
 export function latencyDoubtOf(row: Row): LatencyDoubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
   return {
-    overheadShare: doubtedOverhead(row, effects),
+    overheadFraction: doubtedOverhead(row, effects),
     isOpenAbove: effects.has('writes missing') || effects.has('other conditions'),
     isOpenBelow: effects.has('other conditions'),
     isMarked: row.verdict === 'inconclusive',
@@ -59,7 +62,8 @@ export function hadBusyMachine(row: Row): boolean {
   return (row.others_busy ?? 0) > MANY_OTHERS;
 }
 
-function doubtedOverhead(row: Row, effects: ReadonlySet<Effect>): number {
+/** Returns the `overheadFraction` of a row. */
+function doubtedOverhead(row: Row, effects: ReadonlySet<CaveatEffect>): number {
   // A row with faults or lost messages has no overhead: its time above the floor is what it measures.
   if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
   if (!effects.has('own overhead')) return 0;
@@ -67,7 +71,10 @@ function doubtedOverhead(row: Row, effects: ReadonlySet<Effect>): number {
   return wasIdle ? VARYING_FRACTION : 1;
 }
 
-/** Older versions stored reasons without codes. The figures of the row give the codes again, unless it had further reasons. */
+/**
+ * Older versions stored caveats as sentences without codes (`recorded`). Judging the row again finds their codes. If that finds fewer
+ * caveats than were stored, some are unknown, and the stored ones are returned.
+ */
 function codedCaveats(row: Row): readonly Caveat[] {
   const coded = row.caveats.filter(({ code }) => code !== 'recorded');
   if (coded.length === row.caveats.length) return coded;

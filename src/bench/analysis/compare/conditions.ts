@@ -1,22 +1,25 @@
-/** The conditions in which two runs, or two series, differ. Each of them alone may explain a change. */
-
+/** For `kvctl compare`: names the conditions, such as the delay, in which two runs or two series differ. Each may explain a change. */
 import { count, list } from '../../../lib/text.ts';
 import { CHANGING, CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../conditions.ts';
 import { clusterConditions } from '../rows/row-conditions.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
 
-/** Takes the runs of each side. Returns a sentence for each condition that differs in one of these rows, and names them unless it is all. */
+/**
+ * Takes the runs of each side. Returns a sentence for each condition that differs in one of `rows`. If the condition does not differ in
+ * all rows, the sentence names the rows in which it does.
+ */
 export function compareConditions(a: readonly RunResult[], b: readonly RunResult[], rows: readonly string[]): string[] {
-  const differences = rows.flatMap((row) => {
+  const differences: { row: string; text: string }[] = [];
+  for (const row of rows) {
     const ofA = conditionsOfRuns(a, row);
     const ofB = conditionsOfRuns(b, row);
-    return CONDITION_NAMES.flatMap((name) => {
-      const text = describeDifference(valuesOf(ofA, name), valuesOf(ofB, name));
-      return text === null ? [] : { row, text: `${CONDITIONS[name].noun}: ${text}` };
-    });
-  });
-  return [...Map.groupBy(differences, ({ text }) => text)].map(([text, own]) => {
-    const where = own.length === rows.length ? '' : ` (at ${list(own.map(({ row }) => row))})`;
+    for (const name of CONDITION_NAMES) {
+      const text = describeDifference(knownValues(ofA, name), knownValues(ofB, name));
+      if (text !== null) differences.push({ row, text: `${CONDITIONS[name].noun}: ${text}` });
+    }
+  }
+  return [...Map.groupBy(differences, ({ text }) => text)].map(([text, occurrences]) => {
+    const where = occurrences.length === rows.length ? '' : ` (at ${list(occurrences.map(({ row }) => row))})`;
     return `The runs differ in ${text}${where}.`;
   });
 }
@@ -26,19 +29,19 @@ export function differencesWithin(results: readonly RunResult[]): string[] {
   const rows = new Set(results.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results.map(({ row }) => row))));
   const ofRows = [...rows].map((row) => conditionsOfRuns(results, row));
   return CONDITION_NAMES.flatMap((name) => {
-    const values = ofRows.map((runs) => new Set(valuesOf(runs, name))).find(({ size }) => size > 1);
+    const values = ofRows.map((runs) => new Set(knownValues(runs, name))).find(({ size }) => size > 1);
     return values === undefined ? [] : `${CONDITIONS[name].noun} (${[...values].join(', ')})`;
   });
 }
 
 /**
- * Takes a value for each run of each side. Returns a text like `none in a, n3 in b`; null if each value has the same share of the runs
+ * Takes a value for each run of each side. Returns a text like `none in a, n3 in b`; null if each value has the same fraction of the runs
  * on both sides, or if a side has no value.
  */
 export function describeDifference(a: readonly string[], b: readonly string[]): string | null {
   if (a.length === 0 || b.length === 0) return null;
-  const shareIn = (values: readonly string[], value: string): number => values.filter((each) => each === value).length / values.length;
-  if (a.every((value) => shareIn(a, value) === shareIn(b, value))) return null;
+  const fractionIn = (values: readonly string[], value: string): number => values.filter((each) => each === value).length / values.length;
+  if (a.every((value) => fractionIn(a, value) === fractionIn(b, value))) return null;
   return `${describeSide(a, 'a')}, ${describeSide(b, 'b')}`;
 }
 
@@ -48,7 +51,7 @@ function describeSide(values: readonly string[], side: string): string {
   return `${list(groups.map(([value, runs]) => `${value} in ${count(runs.length, 'run')}`))} of ${side}`;
 }
 
-/** The runs of a series have successive seeds, so each gets the first one. */
+/** Returns the conditions of a row in each run. The runs of a series have successive seeds, so all are given the seed of the first. */
 function conditionsOfRuns(results: readonly RunResult[], row: string): Conditions[] {
   const recorded = results.flatMap((result) => conditionsOfRow(result, row) ?? []);
   const seed = `${results[0]?.seed}`;
@@ -62,7 +65,7 @@ function conditionsOfRow({ sweeps, durability, seed }: RunResult, name: string):
 }
 
 /** An unknown value is no difference, so it is left out. */
-function valuesOf(runs: readonly Conditions[], name: ConditionName): string[] {
+function knownValues(runs: readonly Conditions[], name: ConditionName): string[] {
   return runs.filter((conditions) => conditions[name] !== undefined).map((conditions) => valueText(conditions, name));
 }
 

@@ -24,8 +24,9 @@ export interface TimedRow {
 /**
  * The range of a change, for each of its three uses. An end is infinite if the runs set no bound.
  *
- * Example, without chance: on a busy machine, both sides measure 117 ms, with a floor of 100 ms. That is too little overhead for a `?`, but
- * either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
+ * Example, without chance: on a busy machine, both sides measure 117 ms, of which 100 ms are simulated delay. That is too little
+ * overhead for the row to be marked as unreliable (`?`), but either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17.
+ * A limit refers to the 117 ms that a reported, so `atMost` is 0.
  */
 interface Uncertainty {
   /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
@@ -38,7 +39,7 @@ interface Uncertainty {
 
 export const NO_INTERVAL: Uncertainty = { ci95: null, bounds: [-Infinity, Infinity], atMost: Infinity };
 
-/** The change of one figure, b minus a. */
+/** The change of one metric, b minus a. `figure` is the name of the metric, as in the JSON output. */
 export interface MetricDifference extends Uncertainty {
   readonly figure: string;
   readonly a: number | null;
@@ -52,7 +53,7 @@ export type SamplingUnit = 'write' | 'run';
 /** The latencies of each run. */
 type Latencies = readonly (readonly number[])[];
 
-interface Side extends Omit<LatencyDoubt, 'overheadShare'> {
+interface SideLatencies extends Omit<LatencyDoubt, 'overheadFraction'> {
   readonly measured: Latencies;
   /** The latencies without the overhead that is in doubt; null if none is. */
   readonly fastest: Latencies | null;
@@ -60,8 +61,8 @@ interface Side extends Omit<LatencyDoubt, 'overheadShare'> {
 
 /** Each side gives the same row of each of its runs. */
 export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): MetricDifference[] {
-  const a = sideOf(runsA);
-  const b = sideOf(runsB);
+  const a = collectLatencies(runsA);
+  const b = collectLatencies(runsB);
   const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
   if (writeCounts.length === 0) return [];
   const isPaired = runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
@@ -87,22 +88,22 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
 }
 
 /** If a side may be slower or faster by any amount, b minus a has no bound in that direction. */
-function withOpenEnds([low, high]: Interval, a: Side, b: Side): Interval {
+function withOpenEnds([low, high]: Interval, a: SideLatencies, b: SideLatencies): Interval {
   const mayBeLower = a.isOpenAbove || b.isOpenBelow;
   const mayBeHigher = a.isOpenBelow || b.isOpenAbove;
   return [mayBeLower ? -Infinity : low, mayBeHigher ? Infinity : high];
 }
 
-function averageOf({ measured }: Side, statistic: 'mean' | number): number | null {
-  return measured.length === 0 ? null : mean(ofEachRun(measured, statistic));
+function averageOf({ measured }: SideLatencies, statistic: 'mean' | number): number | null {
+  return measured.length === 0 ? null : mean(statisticPerRun(measured, statistic));
 }
 
-function sideOf(runs: readonly TimedRow[]): Side {
+function collectLatencies(runs: readonly TimedRow[]): SideLatencies {
   const timed = runs.filter(({ writes }) => writes.length > 0);
   const measured = timed.map(({ writes }) => writes.map(({ latencyMs }) => latencyMs));
   return {
     measured,
-    fastest: timed.some(({ doubt }) => doubt.overheadShare > 0) ? timed.map(fastestLatencies) : null,
+    fastest: timed.some(({ doubt }) => doubt.overheadFraction > 0) ? timed.map(fastestLatencies) : null,
     isOpenAbove: timed.length < runs.length || runs.some(({ doubt }) => doubt.isOpenAbove),
     isOpenBelow: runs.some(({ doubt }) => doubt.isOpenBelow),
     isMarked: runs.some(({ doubt }) => doubt.isMarked),
@@ -110,10 +111,10 @@ function sideOf(runs: readonly TimedRow[]): Side {
 }
 
 function fastestLatencies({ writes, doubt }: TimedRow): number[] {
-  return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadShare * Math.max(0, latencyMs - (delayMs ?? 0)));
+  return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadFraction * Math.max(0, latencyMs - (delayMs ?? 0)));
 }
 
-function ofEachRun(runs: Latencies, statistic: 'mean' | number): number[] {
+function statisticPerRun(runs: Latencies, statistic: 'mean' | number): number[] {
   return runs.map((latencies) => (statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic)));
 }
 
@@ -128,5 +129,5 @@ function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (
 
 function intervalsOfRuns(a: Latencies, b: Latencies, isPaired: boolean): (Interval | null)[] {
   const intervalOf = isPaired ? pairedInterval : welch;
-  return COMPARED_LATENCIES.map(({ statistic }) => intervalOf(ofEachRun(a, statistic), ofEachRun(b, statistic)));
+  return COMPARED_LATENCIES.map(({ statistic }) => intervalOf(statisticPerRun(a, statistic), statisticPerRun(b, statistic)));
 }

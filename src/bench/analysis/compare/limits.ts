@@ -5,10 +5,11 @@ import { jsonStart } from '../../../lib/text.ts';
 import { COMPARED_LATENCIES } from './latencies.ts';
 import { absoluteChange, type Change, COMPARED_FRACTIONS } from './runs.ts';
 
-/** A limit of --fail-on or --expect: by how much a figure may grow. */
+/** A limit of --fail-on or --expect: by how much a metric may grow. */
 export interface Limit {
   readonly option: '--fail-on' | '--expect';
   readonly text: string;
+  /** The name of the metric, as in `Change`. */
   readonly figure: string;
   /** The name of a row or the end of it; null for every row. */
   readonly row: string | null;
@@ -16,44 +17,45 @@ export interface Limit {
   readonly unit: '%' | 'ms';
 }
 
-/** FIGURE, an optional {ROW}, the operator, the size and its unit. */
+/** The metric, an optional {ROW}, the operator, the size and its unit. */
 const LIMIT = /^([^\s{<>]+) *(?:\{([^{}]+)\} *)?([<>])=? *(\d+(?:\.\d+)?) *(%|ms)$/;
 
 /** Reads `p(95)>10%`, `mean>20ms` or `failed{quorum=3}>5%`, and for --expect the same with `<`. */
 export function parseLimit(text: string, option: Limit['option'] = '--fail-on'): Result<Limit> {
   const [, name = '', row = null, operator, size, unit] = LIMIT.exec(text.trim()) ?? [];
-  const ownOperator = option === '--expect' ? '<' : '>';
+  const expectedOperator = option === '--expect' ? '<' : '>';
   const otherOption = option === '--expect' ? '--fail-on' : '--expect';
-  if (operator !== undefined && operator !== ownOperator)
-    return fail(`${option} takes a limit with ${ownOperator}; use ${otherOption} for one with ${operator}`);
+  if (operator !== undefined && operator !== expectedOperator)
+    return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
   const latency = COMPARED_LATENCIES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
-  const share = COMPARED_FRACTIONS.find((each) => unit === '%' && (each.name === name || each.figure === name));
-  const figure = (latency ?? share)?.figure;
+  const fraction = COMPARED_FRACTIONS.find((each) => unit === '%' && (each.name === name || each.figure === name));
+  const figure = (latency ?? fraction)?.figure;
   if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
   const names = [...COMPARED_LATENCIES.map((each) => each.figure), ...COMPARED_FRACTIONS.map((each) => each.name)].join(', ');
-  const examples = `"p(95) ${ownOperator} 10%" or "mean{quorum=3} ${ownOperator} 20ms"`;
+  const examples = `"p(95) ${expectedOperator} 10%" or "mean{quorum=3} ${expectedOperator} 20ms"`;
   return fail(`expected a limit like ${examples}, of one of ${names} (failed and lost writes in % only), got ${jsonStart(text)}`);
 }
 
 export interface LimitResult {
   readonly limit: string;
   readonly change: Change;
-  /** `failed` if the figure certainly grew by more than the limit, or b has no such figure; `ok` if it grew by at most the limit. */
+  /** `failed` if the value certainly grew by more than the limit, or b has no value; `ok` if it grew by at most the limit. */
   readonly verdict: 'ok' | 'failed' | 'undecided';
   /** As in a scenario, an expectation fails unless it is shown to hold. */
   readonly fails: boolean;
 }
 
 export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
-  const matching = changes.filter((change) => change.figure === figure && (row === null || ` ${change.row}`.endsWith(` ${row}`)));
+  const isInRow = (change: Change): boolean => row === null || ` ${change.row}`.endsWith(` ${row}`);
+  const matching = changes.filter((change) => change.figure === figure && isInRow(change));
   return matching.map((change) => {
-    const verdict = verdictOf(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
+    const verdict = judgeChange(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
     const fails = option === '--expect' ? verdict !== 'ok' : verdict === 'failed';
     return { limit: text, change, verdict, fails };
   });
 }
 
-function verdictOf({ a, b, at_least: atLeast, at_most: atMost }: Change, maxChange: number): LimitResult['verdict'] {
+function judgeChange({ a, b, at_least: atLeast, at_most: atMost }: Change, maxChange: number): LimitResult['verdict'] {
   // A run in which nothing succeeded must not pass.
   if (a !== null && b === null) return 'failed';
   if (atLeast !== null && atLeast > maxChange) return 'failed';

@@ -1,8 +1,7 @@
 /**
- * The figures that `compare` names without a verdict. Stale and failed reads come in bursts, and lost writes and the lag may be bounds,
- * so no interval describes their change.
+ * The metrics whose values `kvctl compare` shows without calling them better or worse. Stale and failed reads come in bursts, and of lost
+ * writes and the lag often only a lower bound is known, so no interval describes their change.
  */
-
 import { Z95 } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
@@ -15,8 +14,8 @@ import type { LossCount, Row, RunResult } from '../schemas/result-schema.ts';
 import { WHOLE_RUN } from '../verdict/finding.ts';
 
 const LOST_TOTAL: ReportedMetric = { ...REPORTED_METRICS.lost, observedAs: 'lost_total' };
-const ROW_FIGURES = Object.values(REPORTED_METRICS).filter(({ observedAs }) => observedAs !== undefined);
-export const OBSERVED_METRICS: readonly ReportedMetric[] = [LOST_TOTAL, ...ROW_FIGURES];
+const OBSERVED_ROW_METRICS = Object.values(REPORTED_METRICS).filter(({ observedAs }) => observedAs !== undefined);
+export const OBSERVED_METRICS: readonly ReportedMetric[] = [LOST_TOTAL, ...OBSERVED_ROW_METRICS];
 
 export interface ObservedValue {
   readonly value: number;
@@ -34,25 +33,28 @@ export interface ObservedDifference {
 
 /** Takes the rows of all runs of each side. */
 export function compareObservations(a: readonly Row[], b: readonly Row[]): ObservedDifference[] {
+  const rowsOfA = Map.groupBy(a, ({ row }) => row);
   const rowsOfB = Map.groupBy(b, ({ row }) => row);
-  return ROW_FIGURES.flatMap((figure) =>
-    [...Map.groupBy(a, ({ row }) => row)].flatMap(([row, rowsOfA]) => {
-      const others = rowsOfB.get(row);
-      if (others === undefined) return [];
-      const [before] = readMetricValues(figure, [pooledLine(rowsOfA)]);
-      const [after] = readMetricValues(figure, [pooledLine(others)]);
-      return isNotable(figure, before, after) ? differenceOf(row, figure, before, after) : [];
-    }),
-  );
+  const differences: ObservedDifference[] = [];
+  for (const metric of OBSERVED_ROW_METRICS) {
+    for (const [row, runsOfA] of rowsOfA) {
+      const runsOfB = rowsOfB.get(row);
+      if (runsOfB === undefined) continue;
+      const [before] = readMetricValues(metric, [pooledMeasurement(runsOfA)]);
+      const [after] = readMetricValues(metric, [pooledMeasurement(runsOfB)]);
+      if (isNotable(metric, before, after)) differences.push(toObservedDifference(row, metric, before, after));
+    }
+  }
+  return differences;
 }
 
-/** Returns the lost writes of all steps if either side has any, even if both have the same. A run without an account is unknown. */
+/** Returns the lost writes of all steps if either side has any, even if both have the same. A run without a total is unknown. */
 export function compareLossTotals(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
   const [before, after] = [a, b].map((runs) => {
-    const lost = greatestLoss(runs.map(({ lost_writes: account }) => account));
+    const lost = greatestLoss(runs.map((run) => run.lost_writes));
     return readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
   });
-  return before?.value || after?.value ? [differenceOf(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
+  return before?.value || after?.value ? [toObservedDifference(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
 }
 
 /** The text of `compare` names a loss that is equal in both runs, but its field `observations` lists only differences. */
@@ -68,8 +70,8 @@ export function hasOlderStaleMethod({ reads }: Row): boolean {
   return reads?.stale !== undefined && reads.span_ms === undefined;
 }
 
-/** A series has the shares of all its reads, and the greatest loss and lag of one run. */
-function pooledLine(rows: readonly Row[]): Measurement {
+/** Pools one row of several runs: the counts of reads are added up, and the loss and the lag are the greatest of any run. */
+function pooledMeasurement(rows: readonly Row[]): Measurement {
   const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);
   return { ...NO_REQUESTS, ...readCounts(poolReads(rows)), lag: greatestLag(peaks), lost: greatestLoss(rows.map(lostIn)) };
 }
@@ -80,18 +82,23 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
   return { lost: Math.max(...known.map(({ lost }) => lost)), is_exact: counts.every((each) => each?.is_exact) };
 }
 
-/** A harm that only one run has is always named. */
+/** Lost writes, and failed or stale reads, are always notable if only one side has any. Other differences must exceed the noise. */
 function isNotable({ isHarm, isBeyondNoise }: ReportedMetric, a: MetricValue | undefined, b: MetricValue | undefined): boolean {
   if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
   if (a === undefined || b === undefined || a.value === b.value) return false;
   return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);
 }
 
-function differenceOf(
+function toObservedDifference(
   row: string,
   { observedAs, unit }: ReportedMetric,
-  ...sides: [MetricValue | undefined, MetricValue | undefined]
+  a: MetricValue | undefined,
+  b: MetricValue | undefined,
 ): ObservedDifference {
-  const [a = null, b = null] = sides.map((reading) => reading && { value: reading.value, bound: reading.bound?.side ?? null });
-  return { row, figure: observedAs, unit, a, b };
+  return { row, figure: observedAs, unit, a: toObservedValue(a), b: toObservedValue(b) };
+}
+
+function toObservedValue(measured: MetricValue | undefined): ObservedValue | null {
+  if (measured === undefined) return null;
+  return { value: measured.value, bound: measured.bound?.side ?? null };
 }

@@ -18,10 +18,14 @@ const MIN_CORRELATION = 0.9;
  */
 export function haveSameRandomDelays(a: Writes, b: Writes): boolean {
   if (a.length !== b.length || a.length === 0) return false;
-  const pairs = a.map(({ delayMs }, i) => [delayMs, b[i]?.delayMs ?? null] as const);
-  const known = pairs.flatMap(([x, y]) => (x === null || y === null ? [] : [[x, y] as const]));
-  if (known.length < pairs.length || known.every(([x]) => x === 0)) return false;
-  return known.every(([x, y]) => x === y) || correlation(known) >= MIN_CORRELATION;
+  const pairs: [number, number][] = [];
+  for (const [i, { delayMs: delayA }] of a.entries()) {
+    const delayB = b[i]?.delayMs ?? null;
+    if (delayA === null || delayB === null) return false;
+    pairs.push([delayA, delayB]);
+  }
+  if (pairs.every(([delayA]) => delayA === 0)) return false;
+  return pairs.every(([delayA, delayB]) => delayA === delayB) || correlation(pairs) >= MIN_CORRELATION;
 }
 
 /** Returns Pearson's coefficient; 0 if one of the two does not vary. */

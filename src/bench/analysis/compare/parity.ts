@@ -1,4 +1,7 @@
-/** Compares the replicas of two runs row by row. Only final comparisons count: earlier ones depend on when the replicas were read. */
+/**
+ * For `kvctl compare`: counts the followers that were in sync after each row of two runs. Only the last comparison of the replicas in a
+ * row counts, because an earlier one depends on how soon the replicas were read.
+ */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
 
@@ -20,24 +23,27 @@ type Runs = readonly Pick<RunResult, 'parity'>[];
 
 /** Returns the rows after which both sides compared their replicas, in the order of a. The followers of several runs are added up. */
 export function compareParity(a: Runs, b: Runs): ParityChange[] {
-  const ofB = finalCounts(b);
-  return [...finalCounts(a)].flatMap(([row, counts]) => {
-    const other = ofB.get(row);
-    return other === undefined ? [] : [{ row, a: counts, b: other }];
-  });
+  const countsOfB = finalCounts(b);
+  const changes: ParityChange[] = [];
+  for (const [row, ofA] of finalCounts(a)) {
+    const ofB = countsOfB.get(row);
+    if (ofB !== undefined) changes.push({ row, a: ofA, b: ofB });
+  }
+  return changes;
 }
 
 function finalCounts(runs: Runs): Map<string, FollowerCounts> {
   const byStep = Map.groupBy(runs.flatMap(finalComparisons), ({ step }) => step);
-  return new Map([...byStep].map(([step, columns]) => [step, countsOf(columns.flatMap(({ rows }) => rows))]));
+  return new Map([...byStep].map(([step, columns]) => [step, countFollowers(columns.flatMap(({ rows }) => rows))]));
 }
 
 function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {
   const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
-  return [...new Map(final.map((column) => [column.step, column])).values()];
+  const lastByStep = new Map(final.map((comparison) => [comparison.step, comparison]));
+  return [...lastByStep.values()];
 }
 
-function countsOf(rows: readonly ParityRow[]): FollowerCounts {
+function countFollowers(rows: readonly ParityRow[]): FollowerCounts {
   const counted = (...statuses: readonly ParityRow['status'][]): number => rows.filter(({ status }) => statuses.includes(status)).length;
   return { in_sync: counted('match'), not_in_sync: counted('lag', 'mismatch'), unread: counted('unreachable', 'unknown') };
 }

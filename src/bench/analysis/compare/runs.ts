@@ -8,22 +8,26 @@ import { termNamed } from '../metrics/threshold.ts';
 import { latencyDoubtOf, NO_DOUBT } from './bounds.ts';
 import { compareLatencies, type MetricDifference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './latencies.ts';
 
+/** The metrics of a row that are compared as a fraction of its requests, such as the failed writes. */
 export const ROW_FRACTIONS = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
   comparedShare ? { figure: name, name, ...comparedShare } : [],
 );
 
-/** The shares of a row, and those of `bench --durability`. Files have the `figure`, and tables and limits the `name`. */
+/**
+ * The fractions of a row, and those of `bench --durability`. `figure` is the name in JSON and CSV, and `name` the one in tables and
+ * limits.
+ */
 export const COMPARED_FRACTIONS = [
   ...ROW_FRACTIONS,
   { figure: 'lost_alone', name: 'lost_unsafely', noun: 'writes lost in an unsafe promotion' },
   { figure: 'lost_safely', name: 'lost_safely', noun: 'writes lost in a safe promotion' },
 ];
 
-/** How one figure of one row differs between run a and run b. */
+/** How one metric of one row differs between run a and run b. `figure` is the name of the metric. */
 export interface Change {
   readonly row: string;
   readonly figure: string;
-  /** Latencies are in milliseconds, shares from 0 to 1. */
+  /** Latencies are in milliseconds. A `share` is a fraction from 0 to 1. */
   readonly unit: 'ms' | 'share';
   /** Null if the run has nothing to compute it from, for example because no write succeeded. */
   readonly a: number | null;
@@ -83,7 +87,7 @@ type ComparedRuns = readonly (readonly ComparedRowData[])[];
 
 /**
  * Returns the changes of the rows that both sides have, in the order of a. `minChange` is the smallest change that counts, from 0 to 1:
- * 0.01 is 1 % of a latency, and one percentage point of a share.
+ * 0.01 is 1 % of a latency, and one percentage point of a fraction.
  */
 export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number): Change[] {
   const unit = a.length === 1 && b.length === 1 ? 'write' : 'run';
@@ -91,17 +95,17 @@ export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number)
   return [...Map.groupBy(a.flat(), ({ row }) => row)].flatMap(([row, before]) => {
     const after = rowsOfB.get(row);
     if (after === undefined) return [];
-    const latency = { row, unit: 'ms', doubted_run: markedRun(before, after) } as const;
+    const latency = { row, unit: 'ms', doubted_run: unreliableSide(before, after) } as const;
     const share = { row, unit: 'share', doubted_run: null } as const;
     return [
-      ...compareLatencies(before, after, unit).map((difference) => changeOf(latency, difference, minChange)),
-      ...compareShares(before, after, unit).map((difference) => changeOf(share, difference, minChange)),
+      ...compareLatencies(before, after, unit).map((difference) => toChange(latency, difference, minChange)),
+      ...compareFractions(before, after, unit).map((difference) => toChange(share, difference, minChange)),
     ];
   });
 }
 
-/** The order of the members is that of the columns of CSV. */
-function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: MetricDifference, minChange: number): Change {
+/** The order of the fields is that of the columns of CSV. */
+function toChange(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: MetricDifference, minChange: number): Change {
   const { row, unit, doubted_run } = subject;
   const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
   return {
@@ -114,7 +118,7 @@ function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, differe
     change: a === null || b === null ? null : b - a,
     ci95_low: ci95?.[0] ?? null,
     ci95_high: ci95?.[1] ?? null,
-    verdict: verdictOf(figure, bounds, absoluteChange(minChange, { unit, a })),
+    verdict: judgeInterval(figure, bounds, absoluteChange(minChange, { unit, a })),
     is_doubted: doubted_run !== null,
     doubted_run,
     at_least: Number.isFinite(bounds[0]) ? bounds[0] : null,
@@ -122,24 +126,24 @@ function changeOf(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, differe
   };
 }
 
-function markedRun(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doubted_run'] {
+function unreliableSide(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doubted_run'] {
   const isMarked = ({ doubt }: TimedRow): boolean => doubt.isMarked;
   if (a.some(isMarked)) return b.some(isMarked) ? 'both' : 'a';
   return b.some(isMarked) ? 'b' : null;
 }
 
-function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): MetricDifference[] {
+function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): MetricDifference[] {
   return COMPARED_FRACTIONS.flatMap(({ figure }): MetricDifference[] => {
     const trialsOf = (runs: readonly ComparedRowData[]): Trials[] =>
       runs.flatMap(({ shares }) => shares[figure] ?? []).filter(({ trials }) => trials > 0);
     const before = trialsOf(a);
     const after = trialsOf(b);
     if (before.length + after.length === 0) return [];
-    const from = before.length === 0 ? null : shareOf(total(before));
-    const to = after.length === 0 ? null : shareOf(total(after));
+    const from = before.length === 0 ? null : fractionOf(total(before));
+    const to = after.length === 0 ? null : fractionOf(total(after));
     const ci95 = from === null || to === null ? null : intervalOfChange(before, after, unit);
     const bounds = ci95 ?? NO_INTERVAL.bounds;
-    // A share of 0 has not grown, whatever it was before.
+    // A fraction of 0 has not grown, whatever it was before.
     const atMost = to === 0 ? Math.min(0, bounds[1]) : bounds[1];
     return [{ figure, a: from, b: to, isPaired: false, ci95, bounds, atMost }];
   });
@@ -147,9 +151,9 @@ function compareShares(a: readonly ComparedRowData[], b: readonly ComparedRowDat
 
 /** Returns null if a series has too few runs. */
 function intervalOfChange(before: readonly Trials[], after: readonly Trials[], unit: SamplingUnit): Interval | null {
-  const ofWrites = intervalOfShares(total(before), total(after));
+  const ofWrites = intervalOfFractions(total(before), total(after));
   // Failures come in bursts, so runs can differ by more than independent writes would.
-  const ofRuns = unit === 'run' ? welch(before.map(shareOf), after.map(shareOf)) : ofWrites;
+  const ofRuns = unit === 'run' ? welch(before.map(fractionOf), after.map(fractionOf)) : ofWrites;
   if (ofRuns === null) return null;
   return [Math.max(-1, Math.min(ofWrites[0], ofRuns[0])), Math.min(1, Math.max(ofWrites[1], ofRuns[1]))];
 }
@@ -158,25 +162,24 @@ function total(runs: readonly Trials[]): Trials {
   return runs.reduce((sum, { hits, trials }) => ({ hits: sum.hits + hits, trials: sum.trials + trials }));
 }
 
-function shareOf({ hits, trials }: Trials): number {
+function fractionOf({ hits, trials }: Trials): number {
   return hits / trials;
 }
 
-/** Returns the 95 % interval of the change. If both shares are 0, or both are 1, that counts as no change even with few trials. */
-function intervalOfShares(before: Trials, after: Trials): readonly [number, number] {
-  const areSame = [before, after].every(({ hits }) => hits === 0) || [before, after].every(({ hits, trials }) => hits === trials);
-  return areSame ? [0, 0] : newcombe(before, after);
+/** Returns the 95 % interval of the change. If both fractions are 0, or both are 1, that counts as no change even with few trials. */
+function intervalOfFractions(before: Trials, after: Trials): readonly [number, number] {
+  const areBothZero = before.hits === 0 && after.hits === 0;
+  const areBothOne = before.hits === before.trials && after.hits === after.trials;
+  return areBothZero || areBothOne ? [0, 0] : newcombe(before, after);
 }
 
-/**
- * Returns a change of `fraction` (0.1 for 10 %) in the unit of the figure: 10 % of the latency in a, but ten percentage points of a share.
- */
+/** Converts a relative limit to the unit of the metric. 0.1 is 10 % of the latency in a, but ten percentage points of a fraction. */
 export function absoluteChange(fraction: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
   return unit === 'share' ? fraction : fraction * (a ?? 0);
 }
 
 /** A change counts only if the whole interval lies beyond the smallest change that matters. */
-function verdictOf(figure: string, [low, high]: Interval, minChange: number): Change['verdict'] {
+function judgeInterval(figure: string, [low, high]: Interval, minChange: number): Change['verdict'] {
   const isMoreBetter = termNamed(ROW_METRICS, figure)?.better === 'more';
   if (low > minChange) return isMoreBetter ? 'better' : 'worse';
   if (high < -minChange) return isMoreBetter ? 'worse' : 'better';

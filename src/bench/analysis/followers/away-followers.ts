@@ -1,27 +1,30 @@
-/** Marks the greatest lag of a follower that was down, paused or cut off, so that it is not taken for the lag of the followers that work. */
+/**
+ * A follower that was down, paused or cut off has a large lag, which says nothing about the followers that work. So its greatest lag gets
+ * the field `away`, from the *marks* of the run (the events on its timeline, such as a kill).
+ */
 import type { Ms } from '../../../lib/units.ts';
 import type { BenchResult, Mark, Row, RunResult } from '../schemas/result-schema.ts';
 import type { PeakLag } from './lag.ts';
 
 /** A part of the run with one leader. */
-interface Period {
+interface LeaderPeriod {
   readonly fromMs: Ms;
   readonly toMs: Ms;
   readonly leader: string;
 }
 
 /** Adds `away` if a fault kept the follower from the leader at some time of the period. */
-export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: Period): PeakLag {
+export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
   const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
-  const ownKinds = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
-  if (ownKinds.includes('kill')) return { ...peak, away: 'down' };
-  if (ownKinds.includes('pause')) return { ...peak, away: 'paused' };
+  const kindsAtFollower = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
+  if (kindsAtFollower.includes('kill')) return { ...peak, away: 'down' };
+  if (kindsAtFollower.includes('pause')) return { ...peak, away: 'paused' };
   return faults.some((fault) => separates(fault, peak.node, leader)) ? { ...peak, away: 'cut off' } : peak;
 }
 
-/** Marks the lags of all rows. Those of phases are marked in timeline.ts. */
+/** Adds `away` to the lags of all rows. timeline.ts does that for the phases. */
 export function addAwayFollowers(result: RunResult): RunResult {
-  const markRow = (row: Row, { cluster }: BenchResult): Row => {
+  const addAwayToRow = (row: Row, { cluster }: BenchResult): Row => {
     if (row.lag === undefined) return row;
     const period = { fromMs: row.began_ms, toMs: row.ended_ms, leader: row.leaders?.at(-1) ?? cluster.leader };
     // A follower of a running cluster may have been down before the run.
@@ -32,13 +35,15 @@ export function addAwayFollowers(result: RunResult): RunResult {
     });
     return { ...row, lag };
   };
-  return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => markRow(row, sweep)) })) };
+  return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => addAwayToRow(row, sweep)) })) };
 }
 
 function separates({ kind, nodes, groups = [] }: Mark, node: string, leader: string): boolean {
   if (kind !== 'partition') return false;
   if (groups.length < 2) return nodes.includes(node) !== nodes.includes(leader);
   // Nodes in no group keep their connections.
-  const [own, leaders] = [node, leader].map((id) => groups.find((group) => group.split(',').includes(id)));
-  return own !== undefined && leaders !== undefined && own !== leaders;
+  const groupOf = (id: string): string | undefined => groups.find((group) => group.split(',').includes(id));
+  const nodeGroup = groupOf(node);
+  const leaderGroup = groupOf(leader);
+  return nodeGroup !== undefined && leaderGroup !== undefined && nodeGroup !== leaderGroup;
 }

@@ -1,8 +1,7 @@
 /**
- * The lag of the followers during a load (proven-lag.ts): the age of the oldest write that each one lacks. A time without
- * an observation is a gap, and never 0. Rows, phases and the timeline all read these samples.
+ * The samples of the replication lag during a load, and their peaks. The lag of a follower is the age of the oldest write that it lacks.
+ * proven-lag.ts computes the samples; rows, phases and charts read them. A time without an observation is a *gap*, and never a lag of 0.
  */
-
 import { z } from 'zod';
 import type { Document } from '../../../lib/document.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
@@ -40,15 +39,18 @@ const INTERVALS = 200;
 /** Returns the greatest lag of each follower, in the order of the nodes. */
 export function peakLags(samples: readonly LagSample[]): PeakLag[] {
   const byNode = [...Map.groupBy(samples, ({ node }) => node)].sort(([a], [b]) => compareNodeIds(a, b));
-  return byNode.map(([node, own]) => ({
-    node,
-    max_ms: knownByLag(own).at(-1)?.lagMs ?? null,
-    has_gaps: own.some(({ lagMs, isBound }) => lagMs === null || isBound),
-    ...(own[0]?.pollMs !== undefined && { poll_ms: own[0].pollMs }),
-  }));
+  return byNode.map(([node, ofNode]) => {
+    const peak = {
+      node,
+      max_ms: knownByLag(ofNode).at(-1)?.lagMs ?? null,
+      has_gaps: ofNode.some(({ lagMs, isBound }) => lagMs === null || isBound),
+    };
+    const pollMs = ofNode[0]?.pollMs;
+    return pollMs === undefined ? peak : { ...peak, poll_ms: pollMs };
+  });
 }
 
-/** Returns the greatest of them, which has gaps if any follower has; undefined if no lag was observed. */
+/** Returns the greatest peak, which has gaps if any follower has; undefined if no lag was observed. */
 export function greatestLag(peaks: readonly PeakLag[] = []): (PeakLag & { readonly max_ms: Ms }) | undefined {
   const [greatest] = peaks.toSorted((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   if (greatest?.max_ms == null) return undefined;

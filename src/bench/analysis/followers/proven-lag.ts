@@ -1,8 +1,10 @@
 /**
  * Computes the lag of the followers in each phase of a load. All times count from the beginning of the load.
  *
- * Each kind of evidence proves that a follower lacked a write for some time: a poll, a stale read, and the leader's trace. The lag of a
- * phase is the greatest that these times reach in it. It is exact if the evidence is complete (`isComplete`), and else a lower bound.
+ * Polls of the leader can miss a peak, so stale reads and the leader's trace count as evidence, too. Each proves that a follower lacked a
+ * write for some time. For example, a write was acknowledged at 1,000 ms, and a read that was sent at 1,300 ms missed it: the lag was at
+ * least 300 ms. The lag of a phase is the greatest that is proven in it. It is exact if the evidence is complete (`isComplete`), and
+ * otherwise a lower bound.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -57,11 +59,11 @@ const RESPONSE_MS: Ms = 100;
 /** Returns the polls, and a further sample wherever they missed the peak of a follower in a phase. */
 export function provenLag({ polls, pollMs, missedByReads, traced, writes, startsMs }: LagEvidence): LagSample[] {
   const missedByNode = Map.groupBy([...missedByReads, ...traced.writes.flatMap(missedUntilConfirmed)], ({ node }) => node);
-  const samples = [...Map.groupBy(polls, ({ node }) => node)].flatMap(([node, ownPolls]) => {
-    const ownMissed = missedByNode.get(node) ?? [];
-    const polled = withUnreached(ownPolls, ownMissed, writes);
-    const missed = [...ownMissed, ...polled.flatMap(missedBeforePoll)];
-    const lastPollMs = ownPolls.at(-1)?.atMs ?? 0;
+  const samples = [...Map.groupBy(polls, ({ node }) => node)].flatMap(([node, pollsOfNode]) => {
+    const missedByThisNode = missedByNode.get(node) ?? [];
+    const polled = fillUnreachedPolls(pollsOfNode, missedByThisNode, writes);
+    const missed = [...missedByThisNode, ...polled.flatMap(missedBeforePoll)];
+    const lastPollMs = pollsOfNode.at(-1)?.atMs ?? 0;
     const peaks = startsMs.flatMap((startMs, phase) => {
       const endMs = Math.min(lastPollMs, Math.ceil(startsMs[phase + 1] ?? Number.POSITIVE_INFINITY) - 1);
       const peak = peakBetween(Math.ceil(startMs), endMs, missed);
@@ -100,27 +102,35 @@ function missedBeforePoll({ node, atMs, lagMs, isBound }: LagSample): MissedWrit
 
 type Peak = Pick<LagSample, 'atMs' | 'isBound'> & { readonly lagMs: Ms };
 
+/** Returns the greatest lag that the missed writes prove between two times. */
 function peakBetween(startMs: Ms, endMs: Ms, missed: readonly MissedWrite[]): Peak {
   let peak: Peak = { atMs: startMs, lagMs: 0 };
   for (const { writtenMs, fromMs, toMs, isBound } of missed) {
     const atMs = Math.min(toMs, endMs);
     const lagMs = Math.round(atMs - writtenMs);
-    if (atMs >= Math.max(fromMs, startMs) && lagMs > peak.lagMs) peak = { atMs: Math.round(atMs), lagMs, ...(isBound && { isBound }) };
+    const isInPeriod = atMs >= Math.max(fromMs, startMs);
+    if (isInPeriod && lagMs > peak.lagMs) {
+      peak = { atMs: Math.round(atMs), lagMs };
+      if (isBound) peak = { ...peak, isBound };
+    }
   }
   return peak;
 }
 
-/** Until a leader has reached a follower, the follower lacks all writes of that leader, and those that its reads miss meanwhile. */
-function withUnreached(polls: readonly LagPoll[], missed: readonly MissedWrite[], writes: readonly AcknowledgedWrite[]): LagSample[] {
-  return [...Map.groupBy(polls, ({ unreachedIn }) => unreachedIn)].flatMap(([epoch, own]): LagSample[] => {
-    if (epoch === undefined) return own.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
-    const firstMs = own[0]?.atMs ?? 0;
-    const lastMs = own.at(-1)?.atMs ?? 0;
+/**
+ * Gives a lag to the polls of a new leader that has not reached the follower yet, and so reports none. The follower lacks all writes of
+ * that leader, and those that its reads miss meanwhile. The age of the oldest of them is a lower bound of the lag.
+ */
+function fillUnreachedPolls(polls: readonly LagPoll[], missed: readonly MissedWrite[], writes: readonly AcknowledgedWrite[]): LagSample[] {
+  return [...Map.groupBy(polls, ({ unreachedIn }) => unreachedIn)].flatMap(([epoch, pollsOfEpoch]): LagSample[] => {
+    if (epoch === undefined) return pollsOfEpoch.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
+    const firstMs = pollsOfEpoch[0]?.atMs ?? 0;
+    const lastMs = pollsOfEpoch.at(-1)?.atMs ?? 0;
     const ofLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
     const meanwhile = missed.filter(({ toMs }) => firstMs <= toMs && toMs <= lastMs);
     const times = [...ofLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
     const oldestMs = times.reduce((oldest, ms) => Math.min(oldest, ms), Number.POSITIVE_INFINITY);
-    return own.map(({ node, atMs }) => {
+    return pollsOfEpoch.map(({ node, atMs }) => {
       if (atMs <= oldestMs) return { node, atMs, lagMs: null };
       return { node, atMs, lagMs: Math.round(atMs - oldestMs), isBound: true };
     });

@@ -26,20 +26,21 @@ export function reorderingOf(samples: readonly Sample[], trace: readonly WriteTr
   const total = { messages: 0, out_of_order: 0, values: 0, wrong_values: 0 };
   const keys = [...Map.groupBy(writes, ({ sample }) => sample.key).values()];
   for (const follower of Object.keys(trace[0]?.followers ?? {})) {
-    const byKey = keys.map((ofKey) => ofKey.flatMap(({ sample, write }) => messageOf(sample, write, follower) ?? []));
-    if (byKey.reduce((sum, { length }) => sum + length, 0) < writes.length) continue;
+    const byKey = keys.map((ofKey) => ofKey.flatMap(({ sample, write }) => toMessage(sample, write, follower) ?? []));
+    const messageCount = byKey.reduce((sum, { length }) => sum + length, 0);
+    if (messageCount < writes.length) continue;
     for (const messages of byKey) {
-      const isLate = lateness(messages.sort(byArrival));
+      const isOvertaken = flagOvertaken(messages.sort(byArrival));
       total.messages += messages.length;
-      total.out_of_order += isLate.filter(Boolean).length;
+      total.out_of_order += isOvertaken.filter(Boolean).length;
       total.values += 1;
-      total.wrong_values += Number(isLate.at(-1));
+      total.wrong_values += Number(isOvertaken.at(-1));
     }
   }
   return total.messages === 0 ? undefined : total;
 }
 
-function messageOf(sample: Sample, write: WriteTrace | undefined, follower: string): Message | null {
+function toMessage(sample: Sample, write: WriteTrace | undefined, follower: string): Message | null {
   const { sentMs = null, ackedMs = null } = write?.followers[follower] ?? {};
   if (write?.admittedAtMs === undefined || sentMs === null || ackedMs === null) return null;
   return { sequence: sequenceOf(sample), sentAt: write.admittedAtMs + sentMs, ackedAt: write.admittedAtMs + ackedMs };
@@ -51,7 +52,7 @@ function byArrival(a: Message, b: Message): number {
 }
 
 /** Returns for each message of one key whether a newer one arrived before it. */
-function lateness(messages: readonly Message[]): boolean[] {
+function flagOvertaken(messages: readonly Message[]): boolean[] {
   let newest = Number.NEGATIVE_INFINITY;
   return messages.map(({ sequence }) => {
     newest = Math.max(newest, sequence);

@@ -1,6 +1,6 @@
 /**
- * Computes the share of stale reads: reads at a follower that did not see a write although the write had been acknowledged before. Beside
- * it stands the share that the simulated delays predict.
+ * For the step `stale-reads`: computes the fraction of the reads at a follower that missed a write which had been acknowledged before, and
+ * the fraction that the simulated delays predict.
  *
  * The prediction for one read: with quorum k a write is acknowledged after the k-th smallest of its delays. A follower still lacks it at
  * time t after that if its own delay is longer than the k-th smallest plus t. The delays are those that were drawn for the very writes
@@ -39,29 +39,30 @@ export function stalePoints(
   const times = [...new Set(step.afterMs)].sort((a, b) => a - b);
   return times.map((afterMs) => {
     const sent = reads.filter((read) => read.afterMs === afterMs);
-    const made = sent.filter((read) => read.isStale !== null);
-    const stale = made.filter((read) => read.isStale).length;
-    const predicted = isBeyondModel ? [] : made.flatMap((read) => predict(read, writes.get(read.version)));
+    const answered = sent.filter((read) => read.isStale !== null);
+    const stale = answered.filter((read) => read.isStale).length;
+    const predicted = isBeyondModel ? [] : answered.flatMap((read) => predictStale(read, writes.get(read.version)));
     return {
       row: `${step.step} after=${afterMs}ms`,
       after_ms: afterMs,
-      sent_ms: made.length === 0 ? afterMs : mean(made.map((read) => read.sentMs)),
-      reads: made.length,
-      reads_failed: sent.length - made.length,
+      sent_ms: answered.length === 0 ? afterMs : mean(answered.map((read) => read.sentMs)),
+      reads: answered.length,
+      reads_failed: sent.length - answered.length,
       stale,
-      share: made.length === 0 ? null : stale / made.length,
-      ci95: made.length === 0 ? null : wilson({ hits: stale, trials: made.length }),
+      share: answered.length === 0 ? null : stale / answered.length,
+      ci95: answered.length === 0 ? null : wilson({ hits: stale, trials: answered.length }),
       model: predicted.length === 0 ? null : mean(predicted),
     };
   });
 }
 
-function predict({ follower, sentMs }: StaleRead, write: WriteTrace | undefined): number[] {
-  const own = write?.followers[follower];
-  if (write === undefined || own === undefined) return [];
+/** Returns `[1]` if the delays predict a stale read, `[0]` for a fresh one, and `[]` if the trace does not allow a prediction. */
+function predictStale({ follower, sentMs }: StaleRead, write: WriteTrace | undefined): number[] {
+  const atFollower = write?.followers[follower];
+  if (write === undefined || atFollower === undefined) return [];
   // A follower that never acknowledged was down: a delay was drawn for it, but no write could wait for it.
   const delays = Object.values(write.followers).flatMap(({ delayMs, ackedMs }) => (ackedMs === null ? [] : [delayMs]));
   delays.sort((a, b) => a - b);
   const floorMs = write.need === 0 ? 0 : delays[write.need - 1];
-  return floorMs === undefined ? [] : [own.delayMs > floorMs + sentMs ? 1 : 0];
+  return floorMs === undefined ? [] : [atFollower.delayMs > floorMs + sentMs ? 1 : 0];
 }

@@ -30,12 +30,15 @@ type Read = Pick<Sample, 'key' | 'version' | 'startMs' | 'endMs'>;
 export type Freshness = { readonly kind: 'fresh' | 'unjudged' } | { readonly kind: 'stale'; readonly sinceMs: Ms };
 
 export class ReadJudge {
-  /** For each key, a chain for each kind and time of loss. In a chain, both the versions and their acknowledgements ascend. */
+  /**
+   * The writes of each key, as lists (*chains*) that can be searched by bisection: in a chain, both the versions and the times of their
+   * acknowledgements ascend. The writes of a chain have the same `loss`, so a key without losses has one chain.
+   */
   readonly #chains = new Map<string, AcknowledgedWrite[][]>();
 
   constructor(writes: readonly AcknowledgedWrite[]) {
-    for (const [key, own] of Map.groupBy(writes, (write) => write.key)) {
-      const byLoss = Map.groupBy(own, ({ loss }) => JSON.stringify(loss));
+    for (const [key, writesOfKey] of Map.groupBy(writes, (write) => write.key)) {
+      const byLoss = Map.groupBy(writesOfKey, ({ loss }) => JSON.stringify(loss));
       this.#chains.set(key, [...byLoss.values()].map(ascendingChain));
     }
   }
@@ -44,8 +47,8 @@ export class ReadJudge {
   judge(read: Read): Freshness {
     const newer = (this.#chains.get(read.key) ?? []).flatMap((chain) => firstNewer(chain, read) ?? []);
     const missed = newer.filter(({ acknowledgedMs }) => acknowledgedMs <= read.startMs);
-    const existing = missed.filter(({ loss }) => loss === undefined || read.endMs < loss.fromMs);
-    if (existing.length > 0) return { kind: 'stale', sinceMs: Math.min(...existing.map(({ acknowledgedMs }) => acknowledgedMs)) };
+    const notYetLost = missed.filter(({ loss }) => loss === undefined || read.endMs < loss.fromMs);
+    if (notYetLost.length > 0) return { kind: 'stale', sinceMs: Math.min(...notYetLost.map(({ acknowledgedMs }) => acknowledgedMs)) };
     return { kind: missed.every(({ loss }) => loss?.isCertain) ? 'fresh' : 'unjudged' };
   }
 }
@@ -83,7 +86,7 @@ export function staleBound(unjudged = 0): Bound | null {
   return { side: 'lower', within: unjudged, doubt: 'whether more reads were stale: some missed a write that may be lost' };
 }
 
-/** Returns true if most reads of a row found no value. They count as fresh, so its stale share says little. */
+/** Returns true if most reads of a row found no value. They count as fresh, so its fraction of stale reads says little. */
 export function foundFewValues({ reads }: Pick<RowValues, 'reads'>): boolean {
   return reads !== null && (reads.without_value ?? 0) > reads.successes / 2;
 }

@@ -30,7 +30,7 @@ export interface TraceParity {
 }
 
 /** A write with absolute times on the leader's clock. */
-interface TimedWrite {
+interface TracedKeyWrite {
   readonly key: string;
   readonly version: string;
   readonly acknowledgedAt: Ms;
@@ -47,34 +47,37 @@ export function parityFromTrace(samples: readonly Sample[], trace: readonly Writ
     .filter(({ ok }) => ok)
     .sort((a, b) => sequenceOf(a) - sequenceOf(b));
   const traced = new Map(trace.map((write) => [write.version, write]));
-  const timed = (sample: Sample): TimedWrite | null => timedWrite(sample.key, traced.get(sample.version ?? ''));
-  const lastResponse = acknowledged.reduce<Sample | null>((last, each) => (last === null || each.endMs > last.endMs ? each : last), null);
+  const timed = (sample: Sample): TracedKeyWrite | null => timedWrite(sample.key, traced.get(sample.version ?? ''));
+  let lastResponse: Sample | null = null;
+  for (const sample of acknowledged) {
+    if (lastResponse === null || sample.endMs > lastResponse.endMs) lastResponse = sample;
+  }
   if (lastResponse === null || timed(lastResponse) === null) return null;
 
-  const histories: TimedWrite[][] = [];
+  const writesPerKey: TracedKeyWrite[][] = [];
   for (const ofKey of Map.groupBy(acknowledged, ({ key }) => key).values()) {
     const writes = ofKey.map(timed);
     if (writes.at(-1) === null) return null;
-    histories.push(writes.filter((write) => write !== null));
+    writesPerKey.push(writes.filter((write) => write !== null));
   }
-  const lastAckAt = histories.flat().reduce((last, { acknowledgedAt }) => Math.max(last, acknowledgedAt), Number.NEGATIVE_INFINITY);
-  const newest = histories.map((writes) => writes.at(-1) as TimedWrite);
+  const lastAckAt = writesPerKey.flat().reduce((last, { acknowledgedAt }) => Math.max(last, acknowledgedAt), Number.NEGATIVE_INFINITY);
+  const newest = writesPerKey.map((writes) => writes.at(-1) as TracedKeyWrite);
   const followers = [...(newest[0]?.storedAt.keys() ?? [])];
-  const catchUpOf = (id: string): Ms => {
+  const catchUpMs = (id: string): Ms => {
     const inSyncAt = newest.reduce((last, { storedAt }) => Math.max(last, storedAt.get(id) ?? last), lastAckAt);
     return inSyncAt - lastAckAt <= ROUNDING_MS ? 0 : inSyncAt - lastAckAt;
   };
-  const caughtUpAfterMs = new Map(followers.map((id) => [id, catchUpOf(id)]));
+  const caughtUpAfterMs = new Map(followers.map((id) => [id, catchUpMs(id)]));
   const inSyncAfterMs = Math.max(0, ...caughtUpAfterMs.values());
   return {
-    keys: histories.length,
-    lacked: new Map(followers.map((id) => [id, histories.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? [])])),
+    keys: writesPerKey.length,
+    lacked: new Map(followers.map((id) => [id, writesPerKey.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? [])])),
     inSyncAfterMs: Number.isFinite(inSyncAfterMs) ? inSyncAfterMs : null,
     caughtUpAfterMs,
   };
 }
 
-function timedWrite(key: string, write: WriteTrace | undefined): TimedWrite | null {
+function timedWrite(key: string, write: WriteTrace | undefined): TracedKeyWrite | null {
   if (write?.admittedAtMs === undefined || write.acknowledgedMs == null) return null;
   const { version, admittedAtMs, acknowledgedMs, followers } = write;
   const storedAt = Object.entries(followers).map(
@@ -84,8 +87,8 @@ function timedWrite(key: string, write: WriteTrace | undefined): TimedWrite | nu
 }
 
 /** Returns null if the follower had the last of `writes`, which are those of one key in the order of their versions. */
-function lackedKey(writes: readonly TimedWrite[], follower: string, at: Ms): LackedKey | null {
-  const newest = writes.at(-1) as TimedWrite;
+function lackedKey(writes: readonly TracedKeyWrite[], follower: string, at: Ms): LackedKey | null {
+  const newest = writes.at(-1) as TracedKeyWrite;
   const stored = writes.findLast(({ storedAt }) => (storedAt.get(follower) ?? Number.POSITIVE_INFINITY) <= at + ROUNDING_MS);
   return stored === newest ? null : { key: newest.key, version: newest.version, followerVersion: stored?.version ?? null };
 }

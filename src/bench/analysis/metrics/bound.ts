@@ -1,4 +1,7 @@
-/** A measured value is exact, a bound, or unknown. The entry of its metric says which (metrics/metric.ts). */
+/**
+ * A measured value is exact, unknown, or only a *bound* of the true value. For example, an outage that had lasted 900 ms when its load
+ * ended is shown as `≥900`. The entry of each metric says when its value is a bound (metric.ts).
+ */
 import type { Doubt } from '../verdict/finding.ts';
 
 export interface Bound extends Doubt {
@@ -10,7 +13,7 @@ export interface Bound extends Doubt {
 
 export const BOUND_MARKS = { lower: '≥', upper: '≤' } as const;
 
-/** Puts the mark of a bound before a formatted value. */
+/** Puts ≥ or ≤ before a formatted value. */
 export function withBound(text: string, bound: Pick<Bound, 'side'> | null): string {
   return bound === null ? text : BOUND_MARKS[bound.side] + text;
 }

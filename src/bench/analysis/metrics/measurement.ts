@@ -1,6 +1,6 @@
 /**
- * A line is what a figure is read from: a row, a phase of a load, the reads of a `stale-reads` step at one time, or the account of a run.
- * A member that is absent was not measured.
+ * A *measurement* is what the value of a metric is read from: a row, a phase of a load, the reads of a `stale-reads` step at one time, or
+ * the total of the lost writes of a run. Reports treat all of them alike. A field that is absent was not measured.
  */
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import type { Conditions } from '../conditions.ts';
@@ -10,30 +10,30 @@ import { withBatchInterval } from '../rows/method-limits.ts';
 import type { LossCount, Phase, RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 
-type Counts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
+type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 
-export interface Measurement extends Counts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
+export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
   readonly isMeanUnreliable?: boolean;
   /** The longest time without an acknowledged write, or the one that had not ended. */
   readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
-  /** True if the outages of its load account for its failed writes. */
+  /** True if the outages of its load explain its failed writes. */
   readonly isInLoadWithOutage?: boolean;
   readonly lost?: LossCount | undefined;
-  /** For the figures that only a whole row has, such as its rate. */
+  /** For the metrics that only a whole row has, such as its rate. */
   readonly wholeRow?: RowValues | undefined;
-  /** Those with which its load began. */
+  /** The conditions with which its load began. */
   readonly conditions?: Conditions;
   /** True if its reads went to followers, so that fresh reads are a result, too. */
   readonly readsAtFollowers?: boolean;
 }
 
-/** The value of a figure in one line. */
+/** The value of a metric in one measurement. */
 export interface MetricValue<Of extends Measurement = Measurement> {
   readonly measurement: Of;
   readonly value: number;
   /** Null if the value is exact. */
   readonly bound: Bound | null;
-  /** The requests behind a share. */
+  /** The requests behind a fraction. */
   readonly counts?: Trials;
   readonly isUnreliable?: boolean | undefined;
 }
@@ -56,6 +56,6 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
   };
 }
 
-export function readCounts(reads: RowValues['reads']): Omit<Counts, 'writes' | 'failed'> {
+export function readCounts(reads: RowValues['reads']): Omit<RequestCounts, 'writes' | 'failed'> {
   return { reads: reads?.requests ?? 0, reads_failed: reads?.fails ?? 0, reads_stale: reads?.stale, reads_unjudged: reads?.unjudged };
 }

@@ -22,13 +22,16 @@ export interface Metric<Data = never> extends Term {
   readonly needsOneLeader?: true;
   /** By default, less is better. */
   readonly better?: 'more' | 'neither';
-  /** Returns null if the value is exact. Every output takes its mark from here. A threshold is judged by `value` alone. */
+  /** Returns null if the value is exact. Every output takes its ≥ or ≤ from here. A threshold is judged by `value` alone. */
   readonly bound?: (data: Data) => Bound | null;
   /** The requests of which the value covers only the successful ones. A met threshold must not hide their failures. */
   readonly omitsFailed?: 'writes' | 'reads';
   /** The slowest requests fail first, so with a threshold on a latency, verdict/decide.ts accepts fewer failures. */
   readonly isLatency?: true;
-  /** The finding that a met threshold on it accepts. The first metric that covers a finding is its count. */
+  /**
+   * The kind of finding that no longer fails the run if a threshold on this metric is met: `failed<5` covers `failed_writes`. The first
+   * metric that covers a kind is its count.
+   */
   readonly covers?: FindingKind;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
   readonly whyPartial?: (scope: Scope) => string | null;
@@ -42,13 +45,14 @@ export interface Metric<Data = never> extends Term {
 
 /** What a threshold was judged on. */
 export interface Scope {
-  /** Its own rows, and all rows of their load. Both are empty unless it is about a load. */
+  /** The rows of the threshold, and all rows of their load. Both are empty unless the threshold is about a load. */
   readonly rows: readonly Row[];
   readonly rowsOfLoad: readonly Row[];
   /** The comparisons of the replicas in its step. */
   readonly comparisons: readonly ParityColumn[];
 }
 
+/** Returns the function with which a threshold gets the values of these metrics. */
 export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lookup {
   return cached((name, argument) => {
     const metric = termNamed(metrics, name);
@@ -65,11 +69,14 @@ export function boundOfLeft<Data>(
   return left.type === 'Identifier' ? termNamed(metrics, left.name)?.bound?.(data)?.side : undefined;
 }
 
-/** Returns the doubts about a met threshold: one for each bound whose true value might miss it. */
+/**
+ * Returns the bounds whose true value might miss a threshold that their measured value meets. For example, `lost<5` is met by 3 lost
+ * writes, but is in doubt if more may be lost.
+ */
 export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): Bound[] {
   const measured = lookupOf(metrics, data);
-  return [...new Set(termsIn(threshold.text, metrics))].flatMap(({ names, bound: boundIn }) => {
-    const bound = boundIn?.(data) ?? null;
+  return [...new Set(termsIn(threshold.text, metrics))].flatMap(({ names, bound: findBound }) => {
+    const bound = findBound?.(data) ?? null;
     if (bound === null) return [];
     const atWorst: Lookup = (name, argument) => {
       const value = measured(name, argument);
@@ -97,8 +104,8 @@ export function isMetWhenFaster<Data>(threshold: Threshold, metrics: readonly Me
       const whenSlow = termNamed(metrics, name)?.whenSlow;
       if (typeof value !== 'number' || whenSlow === undefined) return value;
       const best = ideal(name, argument);
-      const room = whenSlow === 'higher' ? value - (best ?? 0) : (best ?? Infinity) - value;
-      const gain = Math.min(slowdown, Math.max(0, room));
+      const distanceToIdeal = whenSlow === 'higher' ? value - (best ?? 0) : (best ?? Infinity) - value;
+      const gain = Math.min(slowdown, Math.max(0, distanceToIdeal));
       return whenSlow === 'higher' ? value - gain : value + gain;
     };
     return judge(threshold, faster).isMet;

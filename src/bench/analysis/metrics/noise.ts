@@ -1,32 +1,38 @@
 /**
- * Decides whether a value of a figure exceeds another by more than noise: between two runs in `compare`, and between the lines of one run.
- * `z` is the number of standard errors that count as chance.
+ * Decides whether one value of a metric exceeds another by more than noise: between two runs in `compare`, and between the rows or phases
+ * of one run. `z` is the number of standard errors that count as chance.
  */
 import { normalQuantile } from '../../../lib/normal.ts';
 import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
 import { BATCHES } from '../../stats/statistics.ts';
 import type { Measurement, MetricValue } from './measurement.ts';
 
-/** Means and rates that differ by less than this share count as equal. */
+/** Means and rates that differ by less than this fraction count as equal. */
 export const NEARLY_EQUAL = 0.1;
 
 /** The greatest lags of two equal runs differ by the scheduling of their processes. Less than both of these is noise. */
 const MIN_LAG_RATIO = 1.5;
 const MIN_LAG_CHANGE_MS = 50;
-/** The overhead differs between loads even on an idle machine, which one load cannot show. This allows for a factor of two. */
+/**
+ * The overhead of a write (its latency minus the simulated delay) differs between loads even on an idle machine, which one load cannot
+ * show. So this fraction of it counts as noise: 4 ms in one load may be 2 ms in the next.
+ */
 export const VARYING_FRACTION = 0.5;
 /** A read takes a few ms, all of which are overhead. A smaller change comes from the scheduling of the processes. */
 const MIN_READ_CHANGE_MS = 2;
 /** Less than 5 %, because the intervals of a few requests are too narrow, and because stale reads come in bursts. */
 const FALSE_DIFFERENCES = 0.02;
 
-/** Returns the `z` for comparing each of these lines with every other one. Each further pair is another chance of a false difference. */
-export function zAmong(lines: number): number {
-  const pairs = Math.max(1, (lines * (lines - 1)) / 2);
+/**
+ * Returns the `z` for comparing each of so many measurements with every other one. Each further pair is another chance of a false
+ * difference.
+ */
+export function zAmong(measurements: number): number {
+  const pairs = Math.max(1, (measurements * (measurements - 1)) / 2);
   return normalQuantile(1 - FALSE_DIFFERENCES / pairs / 2);
 }
 
-/** Takes half a request off a count. Without this correction, one failure among three requests would exceed a share of 2 %. */
+/** Takes half a request off a count. Without this correction, one failure among three requests would exceed a fraction of 2 %. */
 export function withContinuityCorrection(high: MetricValue): MetricValue {
   const { counts } = high;
   return counts === undefined ? high : { ...high, counts: { ...counts, hits: Math.max(0, counts.hits - 0.5) } };
@@ -50,9 +56,9 @@ export function isHigherReadLatency(high: MetricValue, low: MetricValue): boolea
 
 /** Clients that wait for their responses are as uncertain in their rate as in their mean latency. */
 export function isHigherRate(high: MetricValue, low: MetricValue, z: number): boolean {
-  const chanceOf = ({ measurement: line, value }: MetricValue): number => {
-    const share = chanceMs(line, z) / (line.mean_ms ?? 1);
-    return isClosedLoop(line) && Number.isFinite(share) ? share * value : 0;
+  const chanceOf = ({ measurement, value }: MetricValue): number => {
+    const relativeError = chanceMs(measurement, z) / (measurement.mean_ms ?? 1);
+    return isClosedLoop(measurement) && Number.isFinite(relativeError) ? relativeError * value : 0;
   };
   return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, Math.hypot(chanceOf(high), chanceOf(low)));
 }
@@ -71,11 +77,11 @@ export function isClosedLoop({ conditions }: Measurement): boolean {
 function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
   if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
   const freedom = Math.max(1, Math.min(writes - failed, BATCHES) - 1);
-  return ((interval[1] - meanMs) * studentOf(z, freedom)) / studentOf(Z95, freedom);
+  return ((interval[1] - meanMs) * studentQuantile(z, freedom)) / studentQuantile(Z95, freedom);
 }
 
 /** Returns about the quantile of Student's t that equals this normal one: the first term of Fisher's expansion. */
-function studentOf(z: number, freedom: number): number {
+function studentQuantile(z: number, freedom: number): number {
   return z + (z ** 3 + z) / (4 * freedom);
 }
 

@@ -1,6 +1,8 @@
 /**
- * The figures: those metrics that tables, the headline, the plots and the observations of `compare` show. Each has one entry here, and
- * row-metrics.ts lists the same entries among the other metrics.
+ * The metrics that tables, the headline, the plots and the observations of `compare` show. Each has one entry here, and row-metrics.ts
+ * lists the same entries among the other metrics.
+ *
+ * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
  */
 import { count } from '../../../lib/text.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
@@ -13,8 +15,8 @@ import { type Measurement, type MetricValue, toMeasurement } from './measurement
 import { isClosedLoop, isHigherFraction, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 
-type Lines = readonly Measurement[];
-type Value = Omit<MetricValue, 'measurement'> | null;
+type Measurements = readonly Measurement[];
+type ReadValue = Omit<MetricValue, 'measurement'> | null;
 
 export interface ReportedMetric extends RowMetric {
   readonly unit: 'count' | 'share' | 'ms' | 'writes/s' | 'requests/s';
@@ -23,20 +25,20 @@ export interface ReportedMetric extends RowMetric {
   readonly subject: string;
   readonly title: string;
   readonly axis: string;
-  /** Words the requests behind a share. */
+  /** Words the requests behind a fraction. */
   readonly countText?: (counts: Trials) => string;
   /** Its name in the observations of `compare`; absent if it has none there. */
   readonly observedAs?: string;
-  /** True if any value above 0 harms the clients. */
+  /** True if any value above 0 is a failure for the clients, as for lost writes or an outage. */
   readonly isHarm?: true;
-  /** Returns null if the line did not measure it. */
-  readonly read: (line: Measurement) => Value;
+  /** Returns null if it was not measured. */
+  readonly read: (measurement: Measurement) => ReadValue;
   /** Gets a higher and a lower value, and the number of standard errors that count as chance. It ignores their bounds. */
   readonly isBeyondNoise: (high: MetricValue, low: MetricValue, z: number) => boolean;
-  /** Returns true if it would only mirror another figure or a setting. */
-  readonly isMirror?: (lines: Lines) => boolean;
-  /** Returns true if the set-up asks about it, so that equal values are a result, too. */
-  readonly isAsked?: (lines: Lines) => boolean;
+  /** Returns true if the metric adds nothing to another metric or a setting: under a fixed rate, the throughput is that rate. */
+  readonly isMirror?: (measurements: Measurements) => boolean;
+  /** Returns true if the run was set up to measure it, so that equal values are a result, too. */
+  readonly isAsked?: (measurements: Measurements) => boolean;
 }
 
 const MORE_LOST: Bound = {
@@ -49,10 +51,10 @@ const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted af
 const LONG_LAG_MS = 500;
 const LONG_LAG_RATIO = 10;
 
-const HARMFUL_SHARE = { unit: 'share', isHarm: true, isBeyondNoise: isHigherFraction } as const;
+const FAILURE_FRACTION = { unit: 'share', isHarm: true, isBeyondNoise: isHigherFraction } as const;
 const RATE = { noun: 'throughput', subject: 'the throughput', title: 'Throughput', isBeyondNoise: isHigherRate, isAsked: () => true };
 
-/** In the order of a headline, which begins with the gravest harm. */
+/** In the order of a headline, which begins with the gravest failure. */
 const ENTRIES = {
   lost: {
     names: ['lost'],
@@ -80,7 +82,7 @@ const ENTRIES = {
     meaning: 'fraction of the writes that failed',
     source: 'counts',
     ...FAILURES,
-    ...HARMFUL_SHARE,
+    ...FAILURE_FRACTION,
     value: (evidence) => failedWrites(toMeasurement(evidence.row))?.value ?? null,
     noun: 'failed writes',
     subject: 'the percentage of failed writes',
@@ -88,7 +90,7 @@ const ENTRIES = {
     axis: 'writes that failed, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
     read: failedWrites,
-    isMirror: (lines) => lines.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
+    isMirror: (measurements) => measurements.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
   },
   outage: {
     names: ['gap'],
@@ -114,7 +116,7 @@ const ENTRIES = {
     meaning: 'fraction of the reads that failed',
     source: 'commits',
     ...READ_FAILURES,
-    ...HARMFUL_SHARE,
+    ...FAILURE_FRACTION,
     value: (evidence) => failedReads(toMeasurement(evidence.row))?.value ?? 0,
     noun: 'failed reads',
     subject: 'the percentage of failed reads',
@@ -129,7 +131,7 @@ const ENTRIES = {
     headings: ['stale reads'],
     meaning: 'fraction of the successful reads that were stale',
     ...STALE_READS,
-    ...HARMFUL_SHARE,
+    ...FAILURE_FRACTION,
     value: (evidence) => staleReads(toMeasurement(evidence.row))?.value ?? null,
     bound: (evidence) => staleReads(toMeasurement(evidence.row))?.bound ?? null,
     noun: 'stale reads',
@@ -157,7 +159,7 @@ const ENTRIES = {
     axis: 'acknowledged writes per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
     // With a fixed number of clients it follows from the latency, and with a fixed rate from this rate.
-    isMirror: (lines) => !isPaceVaried(lines) || areOnlyReads(lines),
+    isMirror: (measurements) => !isPaceVaried(measurements) || areOnlyReads(measurements),
   },
   // Only reports have it.
   requests: {
@@ -168,7 +170,7 @@ const ENTRIES = {
     unit: 'requests/s',
     axis: 'successful writes and reads per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(requestsPerSecond(row), row.is_ramp_down)),
-    isMirror: (lines) => !areReadsCounted(lines),
+    isMirror: (measurements) => !areReadsCounted(measurements),
   },
   latency: {
     names: ['mean', 'avg'],
@@ -185,7 +187,7 @@ const ENTRIES = {
     subject: 'the mean latency',
     title: 'Mean latency of a write',
     axis: 'mean latency of a write, ms',
-    read: (line) => exact(line.mean_ms, line.isMeanUnreliable),
+    read: (measurement) => exact(measurement.mean_ms, measurement.isMeanUnreliable),
     isBeyondNoise: isHigherLatency,
     isAsked: () => true,
   },
@@ -210,7 +212,7 @@ const ENTRIES = {
     observedAs: 'lag_max',
     read: ({ lag }) => (lag?.max_ms == null ? null : { value: lag.max_ms, bound: lagBound(lag) }),
     isBeyondNoise: isHigherLag,
-    isAsked: (lines) => readAtFollowers(lines) || lines.some(hasLongLag),
+    isAsked: (measurements) => readAtFollowers(measurements) || measurements.some(hasLongLag),
   },
   readLatency: {
     names: ['reads_mean'],
@@ -227,7 +229,7 @@ const ENTRIES = {
     axis: 'mean latency of a read, ms',
     read: ({ wholeRow, writes, isMeanUnreliable }) => exact(wholeRow?.reads?.avg_latency_ms, writes === 0 && isMeanUnreliable),
     isBeyondNoise: isHigherReadLatency,
-    isAsked: (lines) => areOnlyReads(lines) || varies(lines, 'read_share') || varies(lines, 'read_from'),
+    isAsked: (measurements) => areOnlyReads(measurements) || varies(measurements, 'read_share') || varies(measurements, 'read_from'),
   },
 } satisfies Record<string, ReportedMetric>;
 
@@ -235,36 +237,38 @@ export type ReportedMetricName = keyof typeof ENTRIES;
 export const REPORTED_METRICS: Readonly<Record<ReportedMetricName, ReportedMetric>> = ENTRIES;
 export const REPORTED_METRIC_NAMES = Object.keys(ENTRIES) as readonly ReportedMetricName[];
 
-/** Returns the readings of the lines that have one, in their order. */
-export function readMetricValues<Of extends Measurement>({ read }: ReportedMetric, lines: readonly Of[]): MetricValue<Of>[] {
-  return lines.flatMap((line) => {
-    const value = read(line);
-    return value === null ? [] : { ...value, measurement: line };
+/** Returns the values of the measurements that have one, in their order. */
+export function readMetricValues<Of extends Measurement>({ read }: ReportedMetric, measurements: readonly Of[]): MetricValue<Of>[] {
+  return measurements.flatMap((measurement) => {
+    const value = read(measurement);
+    return value === null ? [] : { ...value, measurement: measurement };
   });
 }
 
-function exact(value: number | null | undefined, isUnreliable: boolean | undefined): Value {
+function exact(value: number | null | undefined, isUnreliable: boolean | undefined): ReadValue {
   return value == null ? null : { value, bound: null, isUnreliable };
 }
 
-function shareOf(hits: number, trials: number): Value {
+function fractionOf(hits: number, trials: number): ReadValue {
   return trials === 0 ? null : { value: hits / trials, bound: null, counts: { hits, trials } };
 }
 
-function failedWrites({ failed, writes }: Measurement): Value {
-  return shareOf(failed, writes);
+function failedWrites({ failed, writes }: Measurement): ReadValue {
+  return fractionOf(failed, writes);
 }
 
-function failedReads({ reads_failed: failed, reads }: Measurement): Value {
-  return shareOf(failed, reads);
+function failedReads({ reads_failed: failed, reads }: Measurement): ReadValue {
+  return fractionOf(failed, reads);
 }
 
 /** Of the successful reads. Each read that could not be judged may be stale, too. */
-function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged = 0 }: Measurement): Value {
+function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged = 0 }: Measurement): ReadValue {
   const successes = reads - failed;
-  const share = stale === undefined ? null : shareOf(stale, successes);
+  if (stale === undefined) return null;
+  const fraction = fractionOf(stale, successes);
   const bound = staleBound(unjudged);
-  return share === null || bound === null ? share : { ...share, bound: { ...bound, within: unjudged / successes } };
+  if (fraction === null || bound === null) return fraction;
+  return { ...fraction, bound: { ...bound, within: unjudged / successes } };
 }
 
 /** By Little's law, the rate of a closed loop grows as its latency shrinks. */
@@ -277,24 +281,24 @@ function hasLongLag({ lag, mean_ms: meanMs }: Measurement): boolean {
   return meanMs != null && (lag?.max_ms ?? 0) >= Math.max(LONG_LAG_MS, LONG_LAG_RATIO * meanMs);
 }
 
-function readAtFollowers(lines: Lines): boolean {
-  return lines.some(({ readsAtFollowers }) => readsAtFollowers);
+function readAtFollowers(measurements: Measurements): boolean {
+  return measurements.some(({ readsAtFollowers }) => readsAtFollowers);
 }
 
-function areOnlyReads(lines: Lines): boolean {
-  return lines.every(({ writes }) => writes === 0);
+function areOnlyReads(measurements: Measurements): boolean {
+  return measurements.every(({ writes }) => writes === 0);
 }
 
-function isPaceVaried(lines: Lines): boolean {
-  return varies(lines, 'concurrency') || varies(lines, 'rate');
+function isPaceVaried(measurements: Measurements): boolean {
+  return varies(measurements, 'concurrency') || varies(measurements, 'rate');
 }
 
 /** Returns true if the writes alone would not show the throughput: there are none, or the same clients exchange them for reads. */
-function areReadsCounted(lines: Lines): boolean {
-  if (areOnlyReads(lines)) return isPaceVaried(lines);
-  return varies(lines, 'read_share') && lines.every(isClosedLoop) && !isPaceVaried(lines);
+function areReadsCounted(measurements: Measurements): boolean {
+  if (areOnlyReads(measurements)) return isPaceVaried(measurements);
+  return varies(measurements, 'read_share') && measurements.every(isClosedLoop) && !isPaceVaried(measurements);
 }
 
-function varies(lines: Lines, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {
-  return new Set(lines.map(({ conditions }) => conditions?.[name])).size > 1;
+function varies(measurements: Measurements, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {
+  return new Set(measurements.map(({ conditions }) => conditions?.[name])).size > 1;
 }

@@ -1,4 +1,4 @@
-/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the members that several entries share. */
+/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share. */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -22,7 +22,7 @@ export interface RowEvidence {
   readonly offeredRate?: number | null;
 }
 
-/** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a share of the requests. */
+/** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a fraction of the requests. */
 export interface RowMetric extends Metric<RowEvidence> {
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
   readonly column?: string;

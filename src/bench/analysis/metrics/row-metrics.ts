@@ -1,9 +1,10 @@
 /**
- * The metrics of a row of a load, in the order of their columns. metric.ts explains the members of an entry. The entries of the metrics
+ * The metrics of a row of a load, in the order of their columns. metric.ts explains the fields of an entry. The entries of the metrics
  * that reports show are in reported-metrics.ts.
  *
- * To add a metric, compute it in summarize-row.ts, store it in an optional member of the row in sweep-schema.ts, and append an entry.
- * Its `column` puts it into summary.csv, and its `compared…` member into `compare`. `npm run test:update test/docs/readme` adds it to the manual.
+ * To add a metric, compute it in summarize-row.ts, store it in an optional field of the row in sweep-schema.ts, and append an entry.
+ * Its `column` puts it into summary.csv, and its `compared…` field into `compare`. `npm run test:update test/docs/readme` adds it to the
+ * manual.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
@@ -143,7 +144,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'replication_mean_ms',
     ...REPLICATION_TIME,
     value: ({ row }) => row.replication_ms?.mean ?? null,
-    ideal: ({ trace = [] }) => summarise(trace.flatMap(delaysOf))?.mean ?? null,
+    ideal: ({ trace = [] }) => summarise(trace.flatMap(drawnDelays))?.mean ?? null,
   },
   {
     names: ['replication_p95'],
@@ -152,7 +153,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'replication_p95_ms',
     ...REPLICATION_TIME,
     value: ({ row }) => row.replication_ms?.p95 ?? null,
-    ideal: ({ trace = [] }) => percentileOf(trace.flatMap(delaysOf), 95),
+    ideal: ({ trace = [] }) => percentileOf(trace.flatMap(drawnDelays), 95),
   },
   {
     names: ['unacked'],
@@ -274,20 +275,20 @@ function lowestOf(values: readonly number[]): number | null {
   return Float64Array.from(values).sort()[0] ?? null;
 }
 
-function delaysOf({ followers }: WriteTrace): number[] {
+function drawnDelays({ followers }: WriteTrace): number[] {
   return Object.values(followers).map(({ delayMs }) => delayMs);
 }
 
 /** The floor of a write with quorum k is the k-th smallest of its delays. */
 function floorsOf({ trace = [] }: RowEvidence): number[] {
-  return trace.map((write) => delaysOf(write).sort((a, b) => a - b)[write.need - 1] ?? 0);
+  return trace.map((write) => drawnDelays(write).sort((a, b) => a - b)[write.need - 1] ?? 0);
 }
 
 /** Dropped requests have no samples, so they are divided into writes and reads like those that were sent. */
 function failedOrDropped(requests: readonly Sample[], row?: RowValues): Trials {
   const writes = measured(requests, 'put');
-  const writeShare = writes.length / Math.max(1, writes.length + measured(requests, 'get').length);
-  const due = writes.length + Math.ceil((row?.dropped ?? 0) * writeShare);
+  const writeFraction = writes.length / Math.max(1, writes.length + measured(requests, 'get').length);
+  const due = writes.length + Math.ceil((row?.dropped ?? 0) * writeFraction);
   return { hits: due - writes.filter(({ ok }) => ok).length, trials: due };
 }
 

@@ -1,4 +1,4 @@
-/** The metrics of the steps `stale-reads`, `parity` and `wait`, and of a whole scenario. metric.ts explains the members of an entry. */
+/** The metrics of the steps `stale-reads`, `parity` and `wait`, and of a whole scenario. metric.ts explains the fields of an entry. */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
@@ -80,18 +80,19 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
 ];
 
+/** The statuses of a follower, from the best to the worst. */
 export const STATUSES = ['match', 'lag', 'unknown', 'unreachable', 'mismatch'] as const;
 
 type ParityMetric = Metric<readonly ParityRow[]>;
 
 export const PARITY_METRICS: readonly ParityMetric[] = [
-  { ...total('match', 'number of followers that are in sync'), better: 'more' },
-  difference('lag', 'number of followers that lack only writes which may still arrive'),
-  difference('mismatch', 'number of followers with wrong data'),
-  total('unreachable', 'number of followers that did not respond'),
-  total('unknown', 'number of followers whose state could not be established'),
-  difference('missing', 'number of keys that followers lack'),
-  difference('stale', 'number of keys of which followers have an older value'),
+  { ...countMetric('match', 'number of followers that are in sync'), better: 'more' },
+  differenceMetric('lag', 'number of followers that lack only writes which may still arrive'),
+  differenceMetric('mismatch', 'number of followers with wrong data'),
+  countMetric('unreachable', 'number of followers that did not respond'),
+  countMetric('unknown', 'number of followers whose state could not be established'),
+  differenceMetric('missing', 'number of keys that followers lack'),
+  differenceMetric('stale', 'number of keys of which followers have an older value'),
   {
     names: ['parity'],
     meaning: 'the worst status of all followers',
@@ -101,13 +102,13 @@ export const PARITY_METRICS: readonly ParityMetric[] = [
   },
 ];
 
-function total(name: keyof ParityTotals, meaning: string): ParityMetric {
+function countMetric(name: keyof ParityTotals, meaning: string): ParityMetric {
   return { names: [name], meaning, isMeasured: (rows) => rows.length > 0, value: (rows) => parityTotals(rows)[name] ?? 0 };
 }
 
 /** A difference is known only for the replicas that were compared. */
-function difference(name: keyof ParityTotals, meaning: string): ParityMetric {
-  return { ...total(name, meaning), isMeasured: (rows) => rows.some(isCompared), whyPartial: uncomparedAt('looked') };
+function differenceMetric(name: keyof ParityTotals, meaning: string): ParityMetric {
+  return { ...countMetric(name, meaning), isMeasured: (rows) => rows.some(isCompared), whyPartial: uncomparedAt('looked') };
 }
 
 export function worstStatus(rows: readonly ParityRow[]): TermValue {
@@ -136,18 +137,22 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
   {
     names: ['lag_records'],
     meaning: 'replication lag in writes: how many writes the slowest follower is behind',
-    value: (seen) => seen.lag_records,
+    value: (reported) => reported.lag_records,
   },
-  { names: ['lag_ms'], meaning: 'replication lag in ms: the age of the oldest write that a follower lacks', value: (seen) => seen.lag_ms },
-  { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (seen) => seen.up },
+  {
+    names: ['lag_ms'],
+    meaning: 'replication lag in ms: the age of the oldest write that a follower lacks',
+    value: (reported) => reported.lag_ms,
+  },
+  { names: ['up'], meaning: 'number of followers that respond to the leader', better: 'more', value: (reported) => reported.up },
   {
     names: ['streaming'],
     meaning: 'number of followers that receive each new write at once',
     better: 'more',
-    value: (seen) => seen.streaming,
+    value: (reported) => reported.streaming,
   },
-  { names: ['waiting_writes'], meaning: 'number of writes that wait for their quorum', value: (seen) => seen.waiting_writes },
-  { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (seen) => seen.leader },
+  { names: ['waiting_writes'], meaning: 'number of writes that wait for their quorum', value: (reported) => reported.waiting_writes },
+  { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (reported) => reported.leader },
 ];
 
 const MORE_LOST_IN_TOTAL: Bound = { side: 'lower', doubt: 'whether more writes were lost' };

@@ -11,7 +11,7 @@ const TIME = new RegExp(String.raw`${NUMBER} ?(ms|s)\b`, 'g');
 const PERCENTILE = /\bp(\d{1,3}(?:\.\d{1,9})?)\b/g;
 const PERCENTAGE = new RegExp(String.raw`^ *(\w+) *([<>]=?|[=!]=) *${NUMBER} *% *$`);
 
-/** Rewrites `p95`, `200ms`, `1.5s` and `failed<1%`. The result has times in ms, shares as fractions, and no units. */
+/** Rewrites `p95`, `200ms`, `1.5s` and `failed<1%`. The result has times in ms, fractions instead of percentages, and no units. */
 export function withoutUnits(text: string, vocabulary: Vocabulary): string {
   return text
     .replace(TIME, (_, number: string, unit: string) => (unit === 'ms' ? number : `${toMs(Number(number), SECOND_MS)}`))
@@ -52,17 +52,18 @@ export function percentageError(typed: string, vocabulary: Vocabulary): string {
  * @param typed the threshold as the user wrote it
  */
 export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: Vocabulary): string[] {
-  const shares = new Set<string>();
+  const fractionNames = new Set<string>();
   const ranks = new Set<number>();
   const anyValue: Lookup = (name, rank) => {
     const term = termNamed(vocabulary, name);
     if (rank !== null) ranks.add(rank);
-    if (term?.unit === 'share') shares.add(name);
+    if (term?.unit === 'share') fractionNames.add(name);
     return term?.words ? null : { atLeast: 0, atMost: term?.unit === 'share' ? 1 : Infinity };
   };
+  // Judging the whole range of each metric also collects the names and ranks above.
   const isAlwaysMet = judge(threshold, anyValue).isMet && !/>= *0$/.test(threshold.text);
   const ofPercentiles = [...ranks].filter((rank) => rank < 1).map((rank) => percentileWarning(typed, rank));
-  return isAlwaysMet ? [alwaysMetWarning(typed.trim(), [...shares]), ...ofPercentiles] : ofPercentiles;
+  return isAlwaysMet ? [alwaysMetWarning(typed.trim(), [...fractionNames]), ...ofPercentiles] : ofPercentiles;
 }
 
 function alwaysMetWarning(typed: string, [share]: readonly string[]): string {

@@ -3,19 +3,19 @@
  * `rate>=10`), with arithmetic on both sides: `abs(mean-model)<50`. A word stands alone: `parity==match`. All of these are
  * JavaScript expressions; other forms are refused.
  *
- * A figure that does not exist meets no threshold, not even one with `!=`. A figure with only a lower bound meets those that hold
+ * A metric without a value meets no threshold, not even one with `!=`. A metric with only a lower bound meets those that hold
  * for every larger value: `gap>1000`, but never `gap<3000`.
  * Source: https://grafana.com/docs/k6/latest/using-k6/thresholds/
  */
 import { parseExpression } from 'vega-expression';
 import { fail, ok, type Result } from '../../../lib/result.ts';
 
-type Comparison = Extract<ReturnType<typeof parseExpression>, { readonly type: 'BinaryExpression' }>;
-type Expression = Comparison['left'];
+type ComparisonNode = Extract<ReturnType<typeof parseExpression>, { readonly type: 'BinaryExpression' }>;
+type Expression = ComparisonNode['left'];
 
 export interface Threshold {
   readonly text: string;
-  readonly comparison: Comparison;
+  readonly comparison: ComparisonNode;
 }
 
 /** Something that a threshold can name. */
@@ -54,7 +54,7 @@ export interface UncertainWord {
 
 export type TermValue = number | string | AtLeast | UncertainWord | null;
 
-/** Returns the value of a figure by its name and argument, or null if it does not exist. */
+/** Returns the value of a metric by its name and argument, or null if it does not exist. */
 export type Lookup = (name: string, argument: number | null) => TermValue;
 
 export interface ThresholdJudgement {
@@ -66,7 +66,7 @@ export interface ThresholdJudgement {
 /** The least and the greatest number that something may be. They are the same for all that is known exactly. */
 type Range = readonly [least: number, most: number];
 
-/** True if it holds for whatever the two may be. */
+/** Each returns true if the comparison holds for all numbers in the two ranges. */
 const COMPARISONS: Readonly<Record<string, (a: Range, b: Range) => boolean>> = {
   '<': (a, b) => a[1] < b[0],
   '<=': (a, b) => a[1] <= b[0],
@@ -79,11 +79,11 @@ const OPPOSITES: Readonly<Record<string, string>> = { '<': '>=', '<=': '>', '>':
 const ARITHMETIC: Readonly<Record<string, (a: Range, b: Range) => Range>> = {
   '+': (a, b) => [a[0] + b[0], a[1] + b[1]],
   '-': (a, b) => [a[0] - b[1], a[1] - b[0]],
-  // No number times infinity: nothing of something without an end is nothing.
-  '*': (a, b) => hullOf(a, b, (x, y) => ((x === 0 && !Number.isNaN(y)) || (y === 0 && !Number.isNaN(x)) ? 0 : x * y)),
-  '/': (a, b) => (b[0] <= 0 && b[1] >= 0 ? NOTHING : hullOf(a, b, (x, y) => x / y)),
+  // 0 times Infinity is NaN in JavaScript. Here Infinity stands for an unknown number, so the product is 0.
+  '*': (a, b) => rangeOfResults(a, b, (x, y) => ((x === 0 && !Number.isNaN(y)) || (y === 0 && !Number.isNaN(x)) ? 0 : x * y)),
+  '/': (a, b) => (b[0] <= 0 && b[1] >= 0 ? NO_VALUE : rangeOfResults(a, b, (x, y) => x / y)),
 };
-const NOTHING: Range = [Number.NaN, Number.NaN];
+const NO_VALUE: Range = [Number.NaN, Number.NaN];
 /** The longest text, in characters, so that no nesting can exhaust the stack. */
 export const MAX_THRESHOLD_LENGTH = 500;
 
@@ -91,13 +91,13 @@ export const MAX_THRESHOLD_LENGTH = 500;
 export function parseThreshold(text: string, vocabulary: Vocabulary): Result<Threshold> {
   if (text.length > MAX_THRESHOLD_LENGTH)
     return fail(`expected a threshold of at most ${MAX_THRESHOLD_LENGTH} characters, got ${text.length}`);
-  const comparison = comparisonIn(text);
-  const expected = comparison === null ? 'a threshold like p(95)<900 or parity==match' : mistakeIn(comparison, vocabulary);
+  const comparison = parseComparison(text);
+  const expected = comparison === null ? 'a threshold like p(95)<900 or parity==match' : findMistake(comparison, vocabulary);
   if (comparison !== null && expected === null) return ok({ text: text.trim(), comparison });
   return fail(`expected ${expected}, got ${JSON.stringify(text)}`);
 }
 
-function comparisonIn(text: string): Comparison | null {
+function parseComparison(text: string): ComparisonNode | null {
   try {
     const parsed = parseExpression(text);
     return parsed.type === 'BinaryExpression' && Object.hasOwn(COMPARISONS, parsed.operator) ? parsed : null;
@@ -107,38 +107,38 @@ function comparisonIn(text: string): Comparison | null {
 }
 
 /** Returns what was expected instead; null if there is no mistake. */
-function mistakeIn({ left, operator, right }: Comparison, vocabulary: Vocabulary): string | null {
+function findMistake({ left, operator, right }: ComparisonNode, vocabulary: Vocabulary): string | null {
   const allowed = termNamed(vocabulary, nameOf(left))?.words;
-  if (allowed === undefined) return mistakeOf(left, vocabulary) ?? mistakeOf(right, vocabulary);
+  if (allowed === undefined) return findMistakeInOperand(left, vocabulary) ?? findMistakeInOperand(right, vocabulary);
   const isRight = (operator === '==' || operator === '!=') && allowed.includes(nameOf(right));
   return isRight ? null : `${nameOf(left)} == or != one of ${allowed.join(', ')}`;
 }
 
-/** Does the same for one side of a comparison of numbers. */
-function mistakeOf(expression: Expression, vocabulary: Vocabulary): string | null {
-  const figure = `a metric among ${describeVocabulary(vocabulary)}`;
+/** Returns what was expected instead of one side of a comparison of numbers; null if there is no mistake. */
+function findMistakeInOperand(expression: Expression, vocabulary: Vocabulary): string | null {
+  const aMetric = `a metric among ${describeVocabulary(vocabulary)}`;
   switch (expression.type) {
     case 'Literal':
-      return typeof expression.value === 'number' ? null : figure;
+      return typeof expression.value === 'number' ? null : aMetric;
     case 'Identifier': {
       const term = termNamed(vocabulary, expression.name);
       if (term?.words) return `${expression.name} alone on the left, because it is a word`;
-      return term === undefined || term.hasArgument ? figure : null;
+      return term === undefined || term.hasArgument ? aMetric : null;
     }
     case 'UnaryExpression':
-      return expression.operator === '-' ? mistakeOf(expression.argument, vocabulary) : figure;
+      return expression.operator === '-' ? findMistakeInOperand(expression.argument, vocabulary) : aMetric;
     case 'BinaryExpression':
       if (!Object.hasOwn(ARITHMETIC, expression.operator)) return 'one comparison of sums and products';
-      return mistakeOf(expression.left, vocabulary) ?? mistakeOf(expression.right, vocabulary);
+      return findMistakeInOperand(expression.left, vocabulary) ?? findMistakeInOperand(expression.right, vocabulary);
     case 'CallExpression': {
-      const { name, argument } = callOf(expression);
-      if (name === 'abs' && argument !== undefined) return mistakeOf(argument, vocabulary);
-      if (!termNamed(vocabulary, name)?.hasArgument) return figure;
+      const { name, argument } = splitCall(expression);
+      if (name === 'abs' && argument !== undefined) return findMistakeInOperand(argument, vocabulary);
+      if (!termNamed(vocabulary, name)?.hasArgument) return aMetric;
       const value = argument?.type === 'Literal' ? Number(argument.value) : 0;
       return value > 0 && value <= 100 ? null : `${name}(…) of a number above 0 and up to 100`;
     }
     default:
-      return figure;
+      return aMetric;
   }
 }
 
@@ -147,13 +147,13 @@ function nameOf(expression: Expression): string {
 }
 
 /** Returns name and argument of a call like `p(95)`. */
-function callOf({ callee, arguments: given }: Extract<Expression, { readonly type: 'CallExpression' }>) {
+function splitCall({ callee, arguments: given }: Extract<Expression, { readonly type: 'CallExpression' }>) {
   const [argument] = given.length === 1 ? given : [];
   return { name: callee.type === 'Identifier' ? callee.name : '', argument: argument?.type === 'SpreadElement' ? undefined : argument };
 }
 
 export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
-  const found = left.type === 'Identifier' ? wordOf(lookup(left.name, null)) : null;
+  const found = left.type === 'Identifier' ? asWord(lookup(left.name, null)) : null;
   if (found !== null) {
     const named = nameOf(right);
     const isTrue = (named === found.word) === (operator === '==');
@@ -162,7 +162,7 @@ export function judge({ comparison: { left, operator, right } }: Threshold, look
   const got = evaluate(left, lookup);
   const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
-  return { got: textOf(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+  return { got: describeRange(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
 }
 
 /**
@@ -178,14 +178,14 @@ export function isUndecided(threshold: Threshold, lookup: Lookup): boolean {
   return !isCertain(operator) && !isCertain(OPPOSITES[operator] ?? operator);
 }
 
-function wordOf(value: TermValue): UncertainWord | null {
+function asWord(value: TermValue): UncertainWord | null {
   if (typeof value === 'string') return { word: value, mayHide: [] };
   return typeof value === 'object' && value !== null && 'word' in value ? value : null;
 }
 
 /** Returns the terms that a threshold names. In `verdict==ok`, `ok` is a value and not a term. */
 export function termsIn<Entry extends Term>(text: string, vocabulary: readonly Entry[]): Entry[] {
-  const comparison = comparisonIn(text);
+  const comparison = parseComparison(text);
   if (comparison === null) return [];
   const left = termNamed(vocabulary, nameOf(comparison.left));
   return left?.words ? [left] : namesIn(comparison).flatMap((name) => termNamed(vocabulary, name) ?? []);
@@ -200,7 +200,7 @@ export function namesIn(expression: Expression): string[] {
     case 'BinaryExpression':
       return [...namesIn(expression.left), ...namesIn(expression.right)];
     case 'CallExpression': {
-      const { name, argument } = callOf(expression);
+      const { name, argument } = splitCall(expression);
       return name === 'abs' && argument !== undefined ? namesIn(argument) : [name];
     }
     default:
@@ -218,12 +218,12 @@ function isKnown([least, most]: Range): boolean {
   return !Number.isNaN(least) && !Number.isNaN(most) && (Number.isFinite(least) || Number.isFinite(most));
 }
 
-function textOf([least, most]: Range): number | string {
+function describeRange([least, most]: Range): number | string {
   if (least === most) return least;
   return Number.isFinite(least) ? `>${Math.floor(least)}` : `<${Math.ceil(most)}`;
 }
 
-/** Returns NOTHING if a figure does not exist, or if something is divided by zero. */
+/** Returns NO_VALUE if a metric has no value, or if something is divided by zero. */
 function evaluate(expression: Expression, lookup: Lookup): Range {
   switch (expression.type) {
     case 'Literal':
@@ -235,30 +235,30 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
       return [0 - most, 0 - least];
     }
     case 'BinaryExpression':
-      return ARITHMETIC[expression.operator]?.(evaluate(expression.left, lookup), evaluate(expression.right, lookup)) ?? NOTHING;
+      return ARITHMETIC[expression.operator]?.(evaluate(expression.left, lookup), evaluate(expression.right, lookup)) ?? NO_VALUE;
     case 'CallExpression': {
-      const { name, argument } = callOf(expression);
-      const value = argument === undefined ? NOTHING : evaluate(argument, lookup);
+      const { name, argument } = splitCall(expression);
+      const value = argument === undefined ? NO_VALUE : evaluate(argument, lookup);
       return name === 'abs' ? distanceFromZero(value) : rangeOf(lookup(name, value[0]));
     }
     default:
-      return NOTHING;
+      return NO_VALUE;
   }
 }
 
 function rangeOf(value: TermValue): Range {
   if (typeof value === 'object' && value !== null && 'atLeast' in value) return [value.atLeast, value.atMost ?? Infinity];
-  return typeof value === 'number' ? [value, value] : NOTHING;
+  return typeof value === 'number' ? [value, value] : NO_VALUE;
 }
 
 function distanceFromZero([least, most]: Range): Range {
-  if (Number.isNaN(least)) return NOTHING;
+  if (Number.isNaN(least)) return NO_VALUE;
   const ends = [Math.abs(least), Math.abs(most)];
   return [least <= 0 && most >= 0 ? 0 : Math.min(...ends), Math.max(...ends)];
 }
 
 /** Returns the range of all results of an operation that grows or falls with each of its operands. */
-function hullOf(a: Range, b: Range, operation: (x: number, y: number) => number): Range {
+function rangeOfResults(a: Range, b: Range, operation: (x: number, y: number) => number): Range {
   const ends = a.flatMap((x) => b.map((y) => operation(x, y)));
   return [Math.min(...ends), Math.max(...ends)];
 }

@@ -74,7 +74,7 @@ interface Tolerance {
 
 const IDLE_TOLERANCE: Tolerance = { misfit: 0.25, overhead: 0.3 };
 const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, overhead: 0.7 };
-/** The share of that overhead that is added to the misfit, so that a strategy that needs less of it is preferred. */
+/** The fraction of the subtracted overhead that is added to the misfit, so that a strategy that needs less of it is preferred. */
 const OVERHEAD_WEIGHT = 0.5;
 /** By how much the misfit of all other strategies must be larger. */
 const MIN_MISFIT_MARGIN = 0.1;
@@ -87,7 +87,7 @@ const MIN_SINGLE_WRITES = 5;
 export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
   // Without single writes nothing would contradict a curve that a busy machine has produced.
-  const mayBeDisturbed = acknowledgedOf(single).length > 0 && means.some(({ isBusy }) => isBusy);
+  const mayBeDisturbed = acknowledgedWrites(single).length > 0 && means.some(({ isBusy }) => isBusy);
   const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
   return best !== null && isConsistent(best, evidence) ? best : null;
 }
@@ -112,7 +112,7 @@ export interface Queueing {
 /** Returns null unless single writes were clearly faster than those of the load. */
 export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
   const { single, means } = evidence;
-  const latencies = acknowledgedOf(single).map(({ latency_ms: ms }) => ms);
+  const latencies = acknowledgedWrites(single).map(({ latency_ms: ms }) => ms);
   const row = means.find(({ quorum }) => quorum === single?.quorum);
   const [, upperBoundMs] = meanInterval95(latencies) ?? [];
   if (row === undefined || upperBoundMs === undefined) return null;
@@ -124,7 +124,7 @@ export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
 
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
 export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
-  const holders = acknowledgedOf(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
+  const holders = acknowledgedWrites(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
   return holders.length < MIN_SINGLE_WRITES ? [] : holders;
 }
 
@@ -134,7 +134,7 @@ export function constantHoldersOf(single: SingleWrites | null): string[] {
   return (holders[0] ?? []).filter((node) => holders.every((nodes) => nodes.includes(node)));
 }
 
-function acknowledgedOf(single: SingleWrites | null): SingleWrites['writes'] {
+function acknowledgedWrites(single: SingleWrites | null): SingleWrites['writes'] {
   const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
   return acknowledged.length < MIN_SINGLE_WRITES ? [] : acknowledged;
 }
@@ -162,24 +162,33 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
 
 /** A busy machine can slow down a single load by any amount. Returns the strategy that fits the other rows, if there is exactly one. */
 function fitWithoutOneRow(evidence: FanOutEvidence): FanOut | null {
-  const found = evidence.means.flatMap((row) => {
-    const fanOut = row.isBusy ? bestFit({ ...evidence, means: evidence.means.filter((other) => other !== row) }, IDLE_TOLERANCE) : null;
-    return fanOut !== null && row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum) ? [fanOut] : [];
-  });
+  const found: FanOut[] = [];
+  for (const row of evidence.means.filter(({ isBusy }) => isBusy)) {
+    const otherRows = evidence.means.filter((other) => other !== row);
+    const fanOut = bestFit({ ...evidence, means: otherRows }, IDLE_TOLERANCE);
+    if (fanOut !== null && row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum)) found.push(fanOut);
+  }
   const [first = null] = found;
   return found.every(({ way: strategy, isQueued }) => strategy === first?.way && isQueued === first.isQueued) ? first : null;
 }
 
-/**
- * Returns false if the single writes contradict a strategy. Followers are read after the acknowledgement, so more of them may have a write.
- */
-function isConsistent({ way: strategy, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
+/** Returns false if the single writes contradict a strategy. */
+function isConsistent(fanOut: FanOut, evidence: FanOutEvidence): boolean {
+  return fitsQueueing(fanOut, evidence) && fitsHolders(fanOut.way, evidence);
+}
+
+/** A leader that handles one write at a time is faster for single writes than under load, and any other leader is not. */
+function fitsQueueing({ way: strategy, isQueued }: FanOut, evidence: FanOutEvidence): boolean {
   const { single, delays } = evidence;
   const queueing = detectQueueing(evidence);
-  const wouldShowQueue = single !== null && acknowledgedOf(single).length > 0 && predictedWaitMs(strategy, delays, single.quorum) > 0;
-  if (isQueued && wouldShowQueue && queueing === null) return false;
   // On a busy machine, a load is slower than single writes whatever the leader does.
-  if (!isQueued && queueing?.isBusy === false) return false;
+  if (!isQueued) return queueing === null || queueing.isBusy;
+  const wouldShowQueue = single !== null && acknowledgedWrites(single).length > 0 && predictedWaitMs(strategy, delays, single.quorum) > 0;
+  return !wouldShowQueue || queueing !== null;
+}
+
+/** The *holders* of a single write are the followers that had it. They are read after the acknowledgement, so there may be more by then. */
+function fitsHolders(strategy: FanOutStrategy, { single, delays }: FanOutEvidence): boolean {
   const holders = holdersOf(single);
   // These curves are close to that of a slow leader that waits for its quorum.
   if (single === null || holders.length === 0) return strategy !== 'one first' && strategy !== 'same followers';

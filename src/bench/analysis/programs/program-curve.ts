@@ -50,7 +50,7 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): Row[] {
   return sweep.results.map((row) => {
     if (!curve.rows.includes(row)) return row;
     const curveMs = curve.fanOut && predictedLatencyMs(curve.fanOut, curve, row.quorum);
-    const isFarAbove = curveMs !== null && sideOf(row, curveMs, curve) === 'above';
+    const isFarAbove = curveMs !== null && sideOfCurve(row, curveMs, curve) === 'above';
     const caveats: Caveat[] = isFarAbove && hadBusyMachine(row) ? [{ code: 'above_curve' }] : [];
     return { ...row, ...reliabilityOf(caveats) };
   });
@@ -59,10 +59,10 @@ export function judgedByCurve(lab: LabFindings, sweep: BenchResult): Row[] {
 /** Returns the rows that are far above, or far below, the model of a correct leader. */
 export function farFromModel(curve: LabCurve, side: 'above' | 'below'): Row[] {
   if (curve.delays.length === 0) return [];
-  return curve.rows.filter((row) => sideOf(row, expectedKth(curve.delays, row.quorum), curve) === side);
+  return curve.rows.filter((row) => sideOfCurve(row, expectedKth(curve.delays, row.quorum), curve) === side);
 }
 
-function sideOf(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
+function sideOfCurve(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
   const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
   const farMs = FAR * Math.max(curveMs, meanDelayOf(evidence));

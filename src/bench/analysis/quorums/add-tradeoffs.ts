@@ -7,20 +7,20 @@ import { existingAdvice, type Placement } from './advice.ts';
 import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
 
-type Samples = ReadonlyMap<string, readonly Sample[]>;
+type SamplesByRow = ReadonlyMap<string, readonly Sample[]>;
 
-/** Returns the result with an answer in each sweep of the quorum. One that a run has already is kept, because its requests may be gone. */
-export function addTradeoffs(result: RunResult, samples: Samples): RunResult {
+/** Returns the result with an answer in each sweep of the quorum. A stored answer is kept, because its requests may be gone. */
+export function addTradeoffs(result: RunResult, samples: SamplesByRow): RunResult {
   // The rules of the user's own program are not known, so there is no advice for it.
   if (result.lab !== undefined) return result;
   return { ...result, sweeps: result.sweeps.map((sweep) => addSweepTradeoffs(sweep, samples, result.database)) };
 }
 
-export function addSweepTradeoffs(sweep: BenchResult, samples: Samples, database?: DatabaseResult): BenchResult {
+export function addSweepTradeoffs(sweep: BenchResult, samples: SamplesByRow, database?: DatabaseResult): BenchResult {
   if (sweep.answer !== undefined || sweep.sweep.parameter !== 'quorum') return sweep;
   const ids = followerIds(sweep.cluster);
   const costs = sweep.results.map((row) => ({
-    ...costOf(row, samples.get(row.row) ?? []),
+    ...measuredCost(row, samples.get(row.row) ?? []),
     waitsFor: observedSlowFollower(row, ids),
   }));
   const { store, followers } = sweep.cluster;
@@ -43,7 +43,7 @@ function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult):
   return { ...answer, quorums };
 }
 
-function costOf({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, samples: readonly Sample[]): MeasuredCost {
+function measuredCost({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, samples: readonly Sample[]): MeasuredCost {
   const writes = inOrderOfDraws(measured(samples, 'put'));
   return {
     quorum,

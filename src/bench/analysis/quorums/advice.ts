@@ -1,4 +1,7 @@
-/** Gives the rules of a database (databases/advice) what a run or a forecast has found: the topology and the latencies. */
+/**
+ * Advises which setting a database should have, such as `synchronous_standby_names`. The rules of each database are in databases/advice.
+ * This file gives them their input from a run or a forecast: the topology, and a function that returns the latency of a setting.
+ */
 import { advise, type Costs } from '../../../databases/advice/advise.ts';
 import { hasSameList } from '../../../databases/advice/compare.ts';
 import { awaitedCount, type Latency, measuredLevelOf } from '../../../databases/advice/evaluate.ts';
@@ -33,25 +36,29 @@ export function adviceOf(descriptor: MeasuredDescriptor, answer: Pick<QuorumTrad
   const { quorums } = answer;
   const costs: Costs = {
     quorums: quorums.filter(({ ms }) => ms != null).map(({ quorum }) => quorum),
-    latency: latencyOf(quorums, placement),
+    latency: simulatedLatency(quorums, placement),
     isAlike: (quorum, lower) => quorums.some((each) => each.quorum === quorum && isAsFastAs(each, lower)),
   };
   return advise(descriptor, topologyOf(placement), costs);
 }
 
 export function topologyOf({ nodes, leader }: Placement): Topology {
-  const placed = (zone: string | undefined): { readonly zone?: string } => (zone === undefined ? {} : { zone });
+  const zoneField = (zone: string | undefined): { readonly zone?: string } => (zone === undefined ? {} : { zone });
   return {
     source: 'given',
-    primary: { ...placed(nodes.find(({ id }) => id === leader)?.zone), is_persistent: true },
-    replicas: nodes.filter(({ id }) => id !== leader).map(({ id, zone }) => ({ id, name: id, ...placed(zone), condition: 'streaming' })),
+    primary: { ...zoneField(nodes.find(({ id }) => id === leader)?.zone), is_persistent: true },
+    replicas: nodes.filter(({ id }) => id !== leader).map(({ id, zone }) => ({ id, name: id, ...zoneField(zone), condition: 'streaming' })),
   };
 }
 
-/** The rows wait for the fastest of all followers. Any other latency is the cost of a write itself plus the delays that it waits for. */
-function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: Placement): Latency {
+/**
+ * Returns the latency of a setting on a cluster of kvctl. A row waits for the fastest k of all followers, so it has the latency of such a
+ * setting. A setting that names only some replicas is estimated: if the lowest row took 52 ms, of which 50 ms are delays, and the replicas
+ * of the setting are expected to take 200 ms, the estimate is 202 ms.
+ */
+function simulatedLatency(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: Placement): Latency {
   const followers = nodes.map(({ id }) => id).filter((id) => id !== leader);
-  const waitFor = (quorum: number, ids: readonly string[]): number | null => {
+  const expectedWaitMs = (quorum: number, ids: readonly string[]): number | null => {
     if (quorum === 0) return 0;
     const delays = delaysOf(recordedDelays(delay), ids);
     return delays.length < ids.length || quorum > delays.length ? null : expectedKth(delays, quorum);
@@ -60,8 +67,8 @@ function latencyOf(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: P
     const row = rows.find((each) => each.quorum === quorum);
     if (row !== undefined && (quorum === 0 || ids.length === followers.length)) return { ms: row.ms ?? null, is_estimated: false };
     const lowest = rows.find(({ ms }) => ms != null);
-    const lowestWaitMs = lowest === undefined ? null : waitFor(lowest.quorum, followers);
-    const waitMs = waitFor(quorum, ids);
+    const lowestWaitMs = lowest === undefined ? null : expectedWaitMs(lowest.quorum, followers);
+    const waitMs = expectedWaitMs(quorum, ids);
     if (lowest?.ms == null || lowestWaitMs === null || waitMs === null) return { ms: null, is_estimated: true };
     return { ms: Math.max(0, lowest.ms - lowestWaitMs) + waitMs, is_estimated: true };
   };
@@ -75,7 +82,10 @@ export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Ad
   return descriptor === null ? undefined : advise(descriptor, database.topology ?? NOT_RECORDED, costs);
 }
 
-/** A setting with the present list of replicas has the latency of real commits, or none. Any other setting has an estimate. */
+/**
+ * Returns the latency of a setting on an existing database. If the setting names the replicas that the server waits for at present, that
+ * is the latency of real commits, or unknown. Any other setting has an estimate.
+ */
 export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
   const { topology, commit_levels: levels, estimates, replicas } = database;
   const present = topology?.present;

@@ -1,6 +1,6 @@
 /**
- * Computes what each write quorum would have cost, from writes that waited for no follower and the time that each replica took to
- * store them.
+ * For an existing database: computes what each write quorum would have cost, from writes that waited for no follower and the
+ * time that each replica took to store them.
  *
  * A commit that waits for k replicas returns when the primary and the k-th replica have stored it. So its latency is that of the
  * write without a quorum plus the k-th smallest of these times.
@@ -37,15 +37,15 @@ export function waitFor(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | n
  * Returns the write as a client would have seen it at quorum k. `lags` are the times of the replicas in addition to the write's
  * own. The write failed if fewer than k replicas got it.
  */
-export function atQuorum<T extends Answered>(write: T, lags: ObservedWrite['lags'], k: number): T {
+export function atQuorum<T extends WriteResponseTimes>(write: T, lags: ObservedWrite['lags'], k: number): T {
   if (!write.ok) return write;
   const waitMs = waitFor({ lags }, k);
   if (waitMs === null) return { ...write, ok: false, status: 0, error: 'quorum_not_met', version: null };
-  const alone = write.endMs - write.startMs;
-  return { ...write, endMs: write.endMs + waitMs, acks: k, storeMs: alone, quorumMs: alone + waitMs, floorMs: waitMs };
+  const primaryMs = write.endMs - write.startMs;
+  return { ...write, endMs: write.endMs + waitMs, acks: k, storeMs: primaryMs, quorumMs: primaryMs + waitMs, floorMs: waitMs };
 }
 
-type Answered = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
+type WriteResponseTimes = Omit<Sample, 'quorum' | 'index' | 'phase' | 'op' | 'key' | 'intendedMs'>;
 
 /** Returns the writes as one client would have seen them at quorum k, each sent when the one before was acknowledged. */
 export function forecast(writes: readonly ObservedWrite[], k: number): readonly Sample[] {
@@ -64,7 +64,7 @@ export function storedAndAckedAt(write: Omit<ObservedWrite, 'sample'>, k: number
   return ackMs === null ? null : Math.max(ackMs, waitFor({ lags: write.lags }, k) ?? 0);
 }
 
-/** Returns, for each replica by its id, the share of the writes that it had stored when quorum k acknowledged them. */
+/** Returns, for each replica by its id, the fraction of the writes that it had stored when quorum k acknowledged them. */
 export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
   const acknowledged = writes.flatMap(({ sample, lags, levelLags }) => {
     const waitMs = sample.ok ? storedAndAckedAt({ lags, levelLags }, k) : null;
@@ -75,6 +75,7 @@ export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap
   return new Map(acknowledged.length === 0 ? [] : ids.map((id) => [id, countOf(id) / acknowledged.length]));
 }
 
+/** Converts the successful writes to the form of a leader's trace, with the lag of each replica as its delay. */
 export function traceFromLag(writes: readonly ObservedWrite[]): readonly WriteTrace[] {
   return writes.flatMap(({ sample, ...lags }) => {
     if (!sample.ok || sample.version === null) return [];

@@ -1,14 +1,16 @@
+/** A scenario can change the write quorum during a load. The *marks* of the run (the events on its timeline) say when it did. */
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Mark } from '../schemas/result-schema.ts';
 
 /** Returns the requests of a load that began at `beganMs`, each with the quorum that the last action before it had set. */
 export function withQuorumsInForce(samples: readonly Sample[], beganMs: Ms, marks: readonly Mark[]): readonly Sample[] {
-  // Earlier marks are outdated, because the setting of a row has no mark.
+  // Marks from before the load do not count, because a row sets its own quorum without a mark.
   const changes = marks.filter(({ quorum, at_ms: atMs }) => quorum !== undefined && atMs >= beganMs);
   if (changes.length === 0) return samples;
   return samples.map((sample) => {
-    const quorum = sample.phase === 'load' ? changes.findLast(({ at_ms: atMs }) => atMs <= beganMs + sample.startMs)?.quorum : undefined;
+    if (sample.phase !== 'load') return sample;
+    const quorum = changes.findLast(({ at_ms: atMs }) => atMs <= beganMs + sample.startMs)?.quorum;
     return quorum === undefined ? sample : { ...sample, quorum };
   });
 }

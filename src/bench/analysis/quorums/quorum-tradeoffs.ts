@@ -41,7 +41,7 @@ export interface ForecastCost extends Pick<MeasuredCost, 'quorum' | 'waitsFor'> 
 }
 
 export interface TradeoffsInput {
-  /** Where the figures come from; a report says it. */
+  /** Where the latencies come from; a report says it. */
   readonly source: QuorumTradeoffs['source'];
   /** All followers, those that are away, too. */
   readonly followers: number;
@@ -55,7 +55,7 @@ export interface TradeoffsInput {
 
 /**
  * The confidence interval uses batch means, because consecutive writes are correlated (see serialInterval95). It has fewer and longer
- * batches than that of a mean, because a false significance does more harm than a wide interval.
+ * batches than that of a mean, because a false significance is worse than a wide interval.
  */
 const BATCHES = 5;
 /** With fewer pairs, a batch would be shorter than a series of slow writes, so no interval is computed. */
@@ -93,18 +93,18 @@ export function computeTradeoffs({
       more: latencyIncrease(sorted[i - 1], cost),
       // The number of followers that can be down while writes still succeed.
       may_be_away: toleratedOutages(cost.quorum, followers),
-      // The share of the latest acknowledged writes that an unsafe promotion of a random follower loses.
+      // The fraction of the latest acknowledged writes that an unsafe promotion of a random follower loses.
       lost_alone: followers === 0 ? 1 : expectedLoss(cost.quorum, followers),
       // The number of followers that must respond for a failover without loss.
       takeover_needs: cost.quorum === 0 ? null : promotionOf(cost.quorum, followers, isElected).lossless_promotion_needs,
       // `withRecommendation` replaces the setting of PostgreSQL by one that fits the placement.
       settings: databaseSettings(cost.quorum, followers),
     }));
-  const withoutQuorumMember = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
+  const withoutQuorumField = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const leaderZone = leaderZoneOf(placement.nodes, placement.leader);
-  const zoneMember = leaderZone === null ? {} : { leader_zone: leaderZone };
+  const zoneField = leaderZone === null ? {} : { leader_zone: leaderZone };
   return withRecommendation(
-    { source, store, followers, ...zoneMember, elects_by_majority: isElected, ...withoutQuorumMember, quorums },
+    { source, store, followers, ...zoneField, elects_by_majority: isElected, ...withoutQuorumField, quorums },
     placement,
   );
 }
@@ -127,18 +127,18 @@ export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placem
   // kvctl's stores have no database descriptor.
   if (descriptor === null) return { ...tradeoffs, quorums, recommended: recommend(tradeoffs)?.chosen.quorum ?? null };
   const advice = adviceOf(descriptor, tradeoffs, placement);
-  return { ...tradeoffs, quorums: withAdviceFigures(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
+  return { ...tradeoffs, quorums: applyAdvice(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
 }
 
 /**
- * Replaces the figures of each quorum by those that the advice has for the corresponding database setting. If the latency of this setting
+ * Replaces the values of each quorum by those that the advice has for the corresponding database setting. If the latency of this setting
  * or of the previous one is an estimate, the measured increase no longer applies, and is computed again from the two latencies.
  */
-function withAdviceFigures(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
+function applyAdvice(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
   return quorums.map((row, index) => {
     const candidate = candidateAt(advice, row.quorum);
     if (candidate === undefined) return row;
-    const figures = {
+    const advised = {
       ms: candidate.ms,
       copies: candidate.copies,
       survives: candidate.safe_failover_after,
@@ -147,13 +147,13 @@ function withAdviceFigures(quorums: QuorumTradeoffs['quorums'], advice: Advice):
     const previous = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
     // The increases of an existing database stay those of its rows, which come from the same writes.
     if (advice.topology.source === 'observed' || (!candidate.is_estimated && previous?.is_estimated !== true))
-      return { ...row, ...figures };
-    if (previous?.ms == null || candidate.ms === null) return { ...row, ...figures, waits_for: null, more: null };
+      return { ...row, ...advised };
+    if (previous?.ms == null || candidate.ms === null) return { ...row, ...advised, waits_for: null, more: null };
     const more = latencyIncrease(
       { quorum: previous.setting.quorum, forecastMs: previous.ms },
       { quorum: row.quorum, forecastMs: candidate.ms },
     );
-    return { ...row, ...figures, waits_for: null, more };
+    return { ...row, ...advised, waits_for: null, more };
   });
 }
 
@@ -205,14 +205,14 @@ function coveringInterval(fromDelays: Interval, measured: Interval): Interval {
   return [Math.min(fromDelays[0], measured[0]), Math.max(fromDelays[1], measured[1])];
 }
 
-interface Difference {
+interface PairedDifference {
   readonly pairs: number;
   readonly ms: number;
   readonly ci95: Interval | null;
 }
 
 /** Compares write i of `a` with write i of `b`, for every i that both have; null if there is none. */
-function pairedDifference(a: readonly (number | null)[], b: readonly (number | null)[]): Difference | null {
+function pairedDifference(a: readonly (number | null)[], b: readonly (number | null)[]): PairedDifference | null {
   const differences = b.flatMap((value, i) => {
     const other = a[i] ?? null;
     return value === null || other === null ? [] : [value - other];

@@ -1,6 +1,7 @@
 /**
- * A command of the user, or a variable that kvctl has assumed, only requests a quorum. The measurement confirms it if writes take clearly
- * longer at the highest quorum than at the lowest.
+ * kvctl sets the quorum of a user's program with the user's `--quorum-cmd`, or with an environment variable whose name it has guessed.
+ * Neither proves that the quorum is in force. The measurement confirms it if writes take clearly longer at the highest quorum than at the
+ * lowest. Otherwise each row gets a *caveat*, a reason why its mean is unreliable.
  */
 import { reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
@@ -27,12 +28,12 @@ export function showsNoEffect(lab: QuorumSource, rows: readonly Row[]): boolean 
   return highest.ci95_ms[0] <= MIN_RISE * lowest.ci95_ms[1];
 }
 
-/** Returns the rows, marked if their quorums show no effect. A later row can remove the mark from earlier ones. */
+/** Returns the rows, with a caveat if their quorums show no effect. A later row can remove the caveat from earlier ones. */
 export function judgedByEffect(lab: QuorumSource, rows: readonly Row[]): Row[] {
-  const marks = showsNoEffect(lab, rows) ? [{ code: 'quorum_unconfirmed' } as const] : [];
+  const unconfirmed = showsNoEffect(lab, rows) ? [{ code: 'quorum_unconfirmed' } as const] : [];
   return rows.map((row) => {
     if (row.successes === 0) return row;
     const others = row.caveats.filter(({ code }) => code !== 'quorum_unconfirmed');
-    return { ...row, ...reliabilityOf([...marks, ...others]) };
+    return { ...row, ...reliabilityOf([...unconfirmed, ...others]) };
   });
 }

@@ -8,32 +8,35 @@ import type { BenchCluster, Row } from '../schemas/result-schema.ts';
 const FAR_BEHIND = 1.5;
 
 /**
- * Returns the follower that a quorum waits for in addition to those of the next lower one. Null unless its delay is far from all
- * others, because then it is another one for each write.
+ * Returns the follower that a quorum waits for in addition to those of the next lower one. With delays of 10, 20 and 200 ms, quorum 3
+ * waits for the third follower. Returns null if its delay is close to that of another follower, because the two then take turns.
  * @param ids the followers
  */
 export function slowFollower(quorum: number, delay: DelayPlan, ids: readonly string[]): string | null {
   const means = delaysOf(delay, ids).map(meanOf);
   if (means.length !== ids.length) return null;
   const order = ids.map((id, i) => ({ id, ms: means[i] as number })).sort((a, b) => a.ms - b.ms);
-  const [before, own, after] = [order[quorum - 2], order[quorum - 1], order[quorum]];
-  const isRemote = (near: { ms: number } | undefined, far: { ms: number } | undefined) =>
-    near === undefined || far === undefined || far.ms > FAR_BEHIND * near.ms;
-  return own !== undefined && isRemote(before, own) && isRemote(own, after) ? own.id : null;
+  const awaited = order[quorum - 1];
+  if (awaited === undefined) return null;
+  const faster = order[quorum - 2];
+  const slower = order[quorum];
+  const isFarFromFaster = faster === undefined || awaited.ms > FAR_BEHIND * faster.ms;
+  const isFarFromSlower = slower === undefined || slower.ms > FAR_BEHIND * awaited.ms;
+  return isFarFromFaster && isFarFromSlower ? awaited.id : null;
 }
 
-/** A quorum counts as waiting for one follower if that follower completed it for at least this share of the writes. */
+/** A quorum counts as waiting for one follower if that follower completed it for at least this fraction of the writes. */
 const USUALLY = 0.9;
 
 /** Returns the follower whose acknowledgement usually completed the quorum; null if it was not usually the same one. */
 export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): string | null {
-  const times = new Map<string, number>();
+  const completions = new Map<string, number>();
   for (const { followers } of trace) {
     const acks = Object.entries(followers).flatMap(([id, { ackedMs }]) => (ackedMs === null ? [] : [{ id, ackedMs }]));
     const last = acks.sort((a, b) => a.ackedMs - b.ackedMs)[quorum - 1];
-    if (last !== undefined) times.set(last.id, (times.get(last.id) ?? 0) + 1);
+    if (last !== undefined) completions.set(last.id, (completions.get(last.id) ?? 0) + 1);
   }
-  return [...times].find(([, completed]) => completed >= USUALLY * trace.length)?.[0] ?? null;
+  return [...completions].find(([, completed]) => completed >= USUALLY * trace.length)?.[0] ?? null;
 }
 
 /** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */

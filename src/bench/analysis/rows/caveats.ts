@@ -1,6 +1,6 @@
 /**
- * Why the mean of a row is not reliable, as codes with data. Decisions read only the codes. The sentences are made here once, stored in
- * `reasons` in the same order, and only shown.
+ * A *caveat* is a reason why the mean of a row is not reliable, as a code with data. Decisions read only the codes. The sentence of each
+ * caveat is made here once, and stored in `reasons` of the row, in the same order.
  */
 import { z } from 'zod';
 import type { Document } from '../../../lib/document.ts';
@@ -46,7 +46,7 @@ export interface Reliability {
   readonly caveats: readonly Caveat[];
 }
 
-/** Returns the members of a row that has these caveats. */
+/** Returns the fields of a row that has these caveats. */
 export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
   return { verdict: caveats.length === 0 ? 'ok' : 'inconclusive', reasons: caveats.map(describeCaveat), caveats };
 }
@@ -76,18 +76,24 @@ const OVERLOADS = {
 const QUEUED = 'the clients saturate the processors, so the latency includes their queue: use fewer clients, or longer delays';
 
 /**
- * Returns a function that gives the sentences to show for one of these rows. A row names only its first kind of overload, and only the
- * first kind of all rows comes with advice.
+ * Returns a function that gives the sentences to show for one of these rows. One overload often causes others, so the user gets advice
+ * only for the first kind (in the order of `OVERLOADS`) that any row has. A row without that kind names its own first kind, without
+ * advice.
  */
 export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
   const codes = ['throttled', ...Object.keys(OVERLOADS)] as readonly ('throttled' | keyof typeof OVERLOADS)[];
-  const firstOf = (some: readonly Reliability[]) =>
-    codes.find((code) => some.some(({ caveats }) => caveats.some((each) => each.code === code)));
-  const advised = firstOf(rows);
+  const firstOverload = (among: readonly Reliability[]) => {
+    const found = new Set(among.flatMap(({ caveats }) => caveats.map(({ code }) => code)));
+    return codes.find((code) => found.has(code));
+  };
+  const advised = firstOverload(rows);
   return (row) => {
-    const own = firstOf([row]);
-    const shown = reasonsWhere(row, ({ code }) => code === advised || !codes.some((each) => each === code));
-    return own === undefined || own === advised || own === 'throttled' ? shown : [...shown, OVERLOADS[own][0]];
+    const isOverload = (code: Caveat['code']): boolean => codes.some((overload) => overload === code);
+    const shown = reasonsWhere(row, ({ code }) => code === advised || !isOverload(code));
+    const overload = firstOverload([row]);
+    if (overload === undefined || overload === advised || overload === 'throttled') return shown;
+    const [problem] = OVERLOADS[overload];
+    return [...shown, problem];
   };
 }
 

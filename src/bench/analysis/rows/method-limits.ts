@@ -1,4 +1,7 @@
-/** Detects figures of a row that are outside the range of their method. They get a note, and never change a verdict. */
+/**
+ * Detects when the usual way to compute the rate of a row, or the interval of its mean, does not hold. The report then adds a note, and
+ * the verdict stays the same.
+ */
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { areCorrelated } from '../../stats/correlated.ts';
@@ -30,14 +33,17 @@ export function isMostlyRampDown(samples: readonly Sample[]): boolean {
 
 /**
  * If slow writes follow each other, the `usual` 95 % interval of the mean is too narrow. The row then shows none, and keeps it in
- * `batch_ci95_ms`. Returns these two members, or null if the usual interval holds.
+ * `batch_ci95_ms`. Returns these two fields, or null if the usual interval holds.
  */
 export function correlatedInterval(latencies: readonly number[], usual: Interval | null): Pick<Row, 'ci95_ms' | 'batch_ci95_ms'> | null {
   if (usual === null || usual[1] < NEGLIGIBLE_RATIO * usual[0]) return null;
   return areCorrelated(latencies) ? { ci95_ms: null, batch_ci95_ms: usual } : null;
 }
 
-/** Puts a withdrawn interval back, to compare the rows of one run. Without any, no row with a growing queue would count as slower. */
+/**
+ * Undoes `correlatedInterval`, to compare the rows of one run. A row with a growing queue has correlated latencies, and without an
+ * interval it would never count as slower than another row.
+ */
 export function withBatchInterval<Row extends Pick<Row, 'ci95_ms' | 'batch_ci95_ms'>>(row: Row): Row {
   return { ...row, ci95_ms: row.batch_ci95_ms ?? row.ci95_ms };
 }

@@ -1,5 +1,7 @@
-/** Gives the conditions of a row their values. Equal conditions get equal texts, whatever their source is. */
-
+/**
+ * Records the conditions of a row (../conditions.ts) as texts, from its workload, its cluster and its faults. Reports compare these texts,
+ * so equal conditions must get equal texts, whatever their source is.
+ */
 import { type Action, describeAction, type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import { describeFaults, lossInForce, type SettingsInForce } from '../../../cluster/model/settings-in-force.ts';
 import { formatDelaysByNode, recordedDelays } from '../../../lib/delay-plan.ts';

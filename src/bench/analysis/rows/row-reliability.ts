@@ -1,6 +1,6 @@
 /**
- * Decides which figures of a benchmark can be trusted. A mean that cannot makes its row `inconclusive`, with the reasons; a percentile of
- * too few values is marked in its cell; and neighbouring quorums whose means cannot be distinguished are listed.
+ * Decides which values of a benchmark can be trusted. An unreliable mean makes its row `inconclusive`, with *caveats* that say why. A
+ * percentile of too few values is marked in its cell, and neighbouring quorums whose means cannot be distinguished are listed.
  */
 import { percentileRank } from '../../../lib/quantile.ts';
 import type { Phase, ReadResult, Row } from '../schemas/result-schema.ts';
@@ -11,13 +11,13 @@ import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
  * than a sixth of the mean latency comes from the machine.
  */
 const MIN_WAIT_PER_COST = 5;
-/** Largest share of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
+/** Largest fraction of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
 const MAX_BUSY = 0.8;
-/** From this share of the machine on, other programs are named as what makes requests slow. */
+/** From this fraction of the machine on, other programs are named as what makes requests slow. */
 export const MANY_OTHERS = 0.2;
-/** A busy machine delays the load generator by some ms, or some hundred; longer standstills have another cause. */
-const STANDSTILL_MS = 1_000;
-/** Largest share of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
+/** A busy machine delays the load generator by some ms, or some hundred; a longer pause means that kvctl was suspended. */
+const SUSPENSION_MS = 1_000;
+/** Largest fraction of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
 export const MAX_FAILED_SHARE = 0.01;
 
 type JudgedRow = Pick<
@@ -42,32 +42,45 @@ type JudgedRow = Pick<
 
 /** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
 export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
-  const isStill = (row.still_ms ?? 0) > STANDSTILL_MS;
-  // That every write fails is a clear result, unless kvctl stood still. Whether it should be so is a question of the scenario (run-verdict.ts).
-  if (row.requests > 0 && row.successes === 0) return reliabilityOf(isStill ? [...changes, { code: 'generator_stalled' }] : changes);
-  const { quorum, requests, successes, fails, dropped, model_ms, overhead_ms, row_locks_ms = 0, generator_busy, leader_busy } = row;
+  const wasSuspended = (row.still_ms ?? 0) > SUSPENSION_MS;
+  const caveats = [...changes];
+  // That every write fails is a clear result, unless kvctl was suspended. run-verdict.ts decides whether the scenario expects it.
+  if (row.requests > 0 && row.successes === 0) {
+    if (wasSuspended) caveats.push({ code: 'generator_stalled' });
+    return reliabilityOf(caveats);
+  }
+  if (row.requests === 0 && !row.plansOnlyReads) caveats.push({ code: 'no_writes' });
+  if (row.successes > 0 && row.fails > MAX_FAILED_SHARE * row.requests) caveats.push({ code: 'failed_writes' });
+  if (row.dropped > 0) caveats.push({ code: 'dropped_requests' });
+  return reliabilityOf([...caveats, ...overloadCaveats(row, wasSuspended, slowDisk)]);
+}
+
+/** A suspension, or other programs, slow everything. They explain the other symptoms, so only they and a slow disk are named then. */
+function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat | null): Caveat[] {
+  const isSlow = hasHighOverhead(row);
+  const isGeneratorBusy = row.generator_busy > MAX_BUSY;
+  const isLeaderBusy = (row.leader_busy ?? 0) > MAX_BUSY;
+  const isMachineBusy = (row.others_busy ?? 0) > MANY_OTHERS;
+  const ofDisk = isSlow && slowDisk !== null ? [slowDisk] : [];
+  if (wasSuspended) return [{ code: 'generator_stalled' }, ...ofDisk];
+  if (isMachineBusy) return isSlow || isGeneratorBusy || isLeaderBusy ? [{ code: 'machine_busy' }, ...ofDisk] : [];
+
+  const caveats = [...ofDisk];
+  if (isSlow && slowDisk === null) {
+    // A single client also keeps the leader busy, but does not wait for another client.
+    const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
+    caveats.push(isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' });
+  }
+  if (isGeneratorBusy) caveats.push({ code: 'generator_busy' });
+  if (isLeaderBusy) caveats.push({ code: 'leader_busy' });
+  return caveats;
+}
+
+/** For example, an overhead of 3 ms is too high if the delays predict a wait of less than 15 ms. */
+function hasHighOverhead({ quorum, model_ms: modelMs, overhead_ms: overhead, row_locks_ms: locksMs = 0 }: JudgedRow): boolean {
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
-  const costMs = overhead_ms === null || quorum === 0 ? 0 : overhead_ms.mean - row_locks_ms;
-  const isSlow = model_ms !== null && model_ms < MIN_WAIT_PER_COST * costMs;
-  const isGeneratorBusy = generator_busy > MAX_BUSY;
-  const isLeaderBusy = (leader_busy ?? 0) > MAX_BUSY;
-  // A single client also keeps the leader busy, but does not wait for another client.
-  const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
-  const shortDelays: Caveat = isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' };
-  // What slows everything explains the rest, and is what can be changed.
-  const isDisturbed = (row.others_busy ?? 0) > MANY_OTHERS;
-  const isOwn = !isStill && !isDisturbed;
-  const caveats: readonly (readonly [isFound: boolean, Caveat])[] = [
-    [requests === 0 && !row.plansOnlyReads, { code: 'no_writes' }],
-    [successes > 0 && fails > MAX_FAILED_SHARE * requests, { code: 'failed_writes' }],
-    [dropped > 0, { code: 'dropped_requests' }],
-    [isStill, { code: 'generator_stalled' }],
-    [!isStill && isDisturbed && (isSlow || isGeneratorBusy || isLeaderBusy), { code: 'machine_busy' }],
-    [isSlow && (isOwn || slowDisk !== null), slowDisk ?? shortDelays],
-    [isOwn && isGeneratorBusy, { code: 'generator_busy' }],
-    [isOwn && isLeaderBusy, { code: 'leader_busy' }],
-  ];
-  return reliabilityOf([...changes, ...caveats.flatMap(([isFound, caveat]) => (isFound ? [caveat] : []))]);
+  const costMs = overhead === null || quorum === 0 ? 0 : overhead.mean - locksMs;
+  return modelMs !== null && modelMs < MIN_WAIT_PER_COST * costMs;
 }
 
 /** Marks the mean of a phase by the same ratio as that of a row. `overheadMs` is the mean overhead of a write of its load. */
@@ -77,7 +90,7 @@ export function judgePhase(phase: Phase, overheadMs: number): Phase {
   return waitMs < MIN_WAIT_PER_COST * overheadMs ? { ...phase, is_unreliable: true } : phase;
 }
 
-/** The percentiles of the latencies of writes and of reads, by their members in a row. */
+/** The percentiles of the latencies of writes and of reads, by their fields in a row. */
 export const LATENCY_PERCENTILES = {
   median_latency_ms: 50,
   p95_latency_ms: 95,
@@ -85,11 +98,11 @@ export const LATENCY_PERCENTILES = {
   p999_latency_ms: 99.9,
 } as const satisfies Readonly<Record<Exclude<keyof ReadResult & `${string}_latency_ms`, 'avg_latency_ms'>, number>>;
 
-type PercentileMember = keyof typeof LATENCY_PERCENTILES;
+type PercentileField = keyof typeof LATENCY_PERCENTILES;
 
 /** The percentiles of a row that has none. */
-export const NO_PERCENTILES = Object.fromEntries(Object.keys(LATENCY_PERCENTILES).map((member) => [member, null])) as Readonly<
-  Record<PercentileMember, null>
+export const NO_PERCENTILES = Object.fromEntries(Object.keys(LATENCY_PERCENTILES).map((field) => [field, null])) as Readonly<
+  Record<PercentileField, null>
 >;
 
 /** Returns true if less than one of the `n` values is expected above this percentile, so that it is practically the maximum. */

@@ -1,4 +1,4 @@
-/** Figures that follow from the stored members of a row. */
+/** Values and properties that follow from the stored fields of a row. */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { toleratedOutages } from '../../../lib/majority.ts';
 import type { Row, RowValues } from '../schemas/result-schema.ts';
@@ -27,7 +27,7 @@ export function hasOnlyFailures({ requests, successes }: RowValues): boolean {
   return requests > 0 && successes === 0;
 }
 
-/** Returns the writes per second; null if they are not known. The member of the row is always a number. */
+/** Returns the writes per second; null if they are not known. `writes_per_s` itself is 0 then. */
 export function throughputIn(row: RowValues): number | null {
   return isUntimed(row) ? null : row.writes_per_s;
 }

@@ -1,4 +1,7 @@
-/** How far the delays that a row drew are from the model. */
+/**
+ * The simulated delays are random, so their mean in one row (`floor_ms`) differs from the mean that their distributions predict
+ * (`model_ms`). This file computes how unusual that difference is, so that a report can attribute it to chance.
+ */
 import { listDelays, recordedDelays } from '../../../lib/delay-plan.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import { mean } from '../../stats/statistics.ts';

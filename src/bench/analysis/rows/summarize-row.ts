@@ -1,11 +1,11 @@
 /**
- * Computes one row of a benchmark's table from the requests of one quorum and the leader's trace of them.
+ * Computes a row of a benchmark's table from the requests of its load, and from the leader's *trace*, which records for each write the
+ * simulated delay and the acknowledgement of each follower. Every testbed calls `summarizeRow` after a load.
  *
- * The floor of a write with quorum k is the k-th smallest of the delays that were drawn for it: no system could have acknowledged it
- * sooner.
- * Its overhead is the latency minus the floor: what the software and the machine took.
+ * The *floor* of a write with quorum k is the k-th smallest of its delays: no system could have acknowledged it sooner. Its *overhead* is
+ * the latency minus the floor. With delays of 20, 50 and 90 ms and quorum 2, a write that took 53 ms has a floor of 50 ms and an overhead
+ * of 3 ms. The *model* is the mean floor that the distributions of the delays predict.
  */
-
 import type { ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { replicationTimes, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
@@ -37,7 +37,7 @@ interface RowInput {
   readonly beganMs: Ms;
   /** All requests, including those of the warm-up, which are not counted. */
   readonly samples: readonly Sample[];
-  /** The planned share of reads. With 1, the load plans no write. */
+  /** The planned fraction of reads. With 1, the load plans no write. */
   readonly readShare?: number;
   /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
   readonly trace: readonly WriteTrace[];
@@ -57,18 +57,20 @@ interface RowInput {
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
+  /** The number of followers that responded to kvctl, but were partitioned from the leader. */
   readonly cutOff?: RowValues['cut_off'];
   readonly parityMethod?: RowValues['parity_method'];
   /** Time from the last answer until all replicas were equal; null if that took too long. */
   readonly settleMs: Ms | null;
+  /** The same for the reachable followers, if others were unreachable. */
   readonly reachableSettleMs?: number | undefined;
-  /** Share of the time in which the event loop of the load generator was busy, 0 to 1. */
+  /** Fraction of the time in which the event loop of the load generator was busy, 0 to 1. */
   readonly generatorBusy: number;
   /** The same for the leader; null if it could not be asked. */
   readonly leaderBusy: number | null;
-  /** Share of this machine's processors that other programs took; null if it is not known. */
+  /** Fraction of this machine's processors that other programs took; null if it is not known. */
   readonly othersBusy: number | null;
-  /** See `judgeRow`. */
+  /** Set if the disk is known to be slow. This caveat then explains a high overhead. */
   readonly slowDisk?: Caveat | null;
   /** The longest time in which the load generator did not run at all. */
   readonly longestStallMs: Ms;
@@ -78,95 +80,161 @@ interface RowInput {
   readonly offeredMs: Ms | null;
   /** Number of writes in flight on a database that locks rows; absent without locks, and where that number changes. */
   readonly lockedInFlight?: number;
-  /** The leaders during the load, in order, and the number of acknowledged writes that were lost; absent if that was not checked. */
+  /** The leaders during the load, in order; absent if it had neither actions nor a new leader. */
   readonly leaders?: readonly string[] | undefined;
   readonly hasNewLeader?: boolean;
+  /** The acknowledged writes that were lost; absent or empty if they were not counted. */
   readonly losses?: Pick<RowValues, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
 
-export function summarizeRow(run: RowInput): RowValues {
-  const writes = measured(run.samples, 'put');
+/** The order of the fields is that of `summary.json`. An optional field is absent, and not undefined. */
+export function summarizeRow(input: RowInput): RowValues {
+  const writes = measured(input.samples, 'put');
   const acknowledged = writes.filter((sample) => sample.ok).sort((a, b) => a.startMs - b.startMs);
+  const failures = writes.filter((sample) => !sample.ok);
   const latencies = acknowledged.map(latencyOf);
   const latency = summarise(latencies);
-  const isRampDown = run.isSteady && run.offeredMs === null && acknowledged.length === writes.length && isMostlyRampDown(run.samples);
-  const floors = floorsOf(run, acknowledged);
-  const hasOverhead = run.isSteady && !run.isBeyondModel;
-  const overhead = hasOverhead ? summarise(floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs)) : null;
-  const measuredTrace = withoutWarmUp(run.trace, run.samples);
+
+  const floors = knownFloors(input, acknowledged);
+  const hasOverhead = input.isSteady && !input.isBeyondModel;
+  const overhead = hasOverhead ? summarise(floors.map(overheadMs)) : null;
+
+  const measuredTrace = withoutWarmUp(input.trace, input.samples);
   // The trace is that of the last leader, so it lacks the writes before a change.
-  const replication = replicationTimes(run.hasNewLeader ? [] : measuredTrace);
-  const replicated = summarise(replication.ackedMs);
-  const gap = longestGap(writes, run.actionsMs);
-  const reordering = run.hasOwnTrace ? reorderingOf(run.samples, run.trace) : undefined;
-  const failures = writes.filter((sample) => !sample.ok);
-  const failuresByCode = Map.groupBy(failures, ({ error }) => error ?? 'unknown');
-  const messages = [...failuresByCode].flatMap(([code, failed]) => {
-    const message = failed.find(({ serverMessage }) => serverMessage !== undefined)?.serverMessage;
-    return message === undefined ? [] : [[code, message] as const];
-  });
-  const cutOff = run.cutOff ? { cut_off: run.cutOff } : {};
-  const figures = {
-    quorum: run.quorum,
+  const replication = replicationTimes(input.hasNewLeader ? [] : measuredTrace);
+  const replicationSummary = summarise(replication.ackedMs);
+
+  const judgedFields = {
+    quorum: input.quorum,
     ...requestCounts(writes),
-    dropped: run.dropped,
-    model_ms: modelLatencyMs(run),
+    dropped: input.dropped,
+    model_ms: modelLatencyMs(input),
     overhead_ms: overhead === null ? null : { mean: overhead.mean, p99: overhead.p99 },
-    ...estimateRowLockWait(run, writes, floors),
-    generator_busy: run.generatorBusy,
-    leader_busy: run.leaderBusy,
-    others_busy: run.othersBusy,
-    still_ms: run.longestStallMs,
-    errors: Object.fromEntries([...failuresByCode].map(([code, failed]) => [code, failed.length])),
-    ...(messages.length > 0 && { server_messages: Object.fromEntries(messages) }),
+    ...estimateRowLockWait(input, writes, floors),
+    generator_busy: input.generatorBusy,
+    leader_busy: input.leaderBusy,
+    others_busy: input.othersBusy,
+    still_ms: input.longestStallMs,
   };
-  const inFlight = run.offeredMs === null ? latencies.reduce((sum, ms) => sum + ms, 0) / run.elapsedMs : null;
-  const reliability = judgeRow({ ...figures, inFlight, plansOnlyReads: run.readShare === 1 }, run.changes, run.slowDisk);
-  // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
-  const isOrdinary = run.isSteady && reliability.verdict === 'ok';
-  const correlated = isOrdinary ? correlatedInterval(latencies, latency?.ci95 ?? null) : null;
+  const inFlight = meanWritesInFlight(input, latencies);
+  const reliability = judgeRow({ ...judgedFields, inFlight, plansOnlyReads: input.readShare === 1 }, input.changes, input.slowDisk);
+
   return {
-    row: run.row,
-    delay: run.delay,
-    began_ms: run.beganMs,
-    ended_ms: run.beganMs + run.elapsedMs,
-    ...figures,
+    row: input.row,
+    delay: input.delay,
+    began_ms: input.beganMs,
+    ended_ms: input.beganMs + input.elapsedMs,
+    ...judgedFields,
+    ...errorFields(failures),
     ...reliability,
     ...latencyFields(latency),
-    ci95_ms: latency?.ci95 ?? null,
-    ...correlated,
-    ...(isRampDown && { is_ramp_down: true }),
+    ...intervalFields(input, latencies, latency, reliability.verdict),
+    ...rampDownField(input, failures),
     max_latency_ms: latency?.max ?? null,
-    writes_per_s: throughputOf(run, acknowledged),
-    gap: gap === null ? null : { ...gap, at_ms: run.beganMs + gap.at_ms },
-    ...(run.leaders === undefined ? {} : { leaders: run.leaders }),
-    ...run.losses,
+    writes_per_s: writesPerSecond(input, acknowledged),
+    gap: longestOutage(input, writes),
+    ...leadershipFields(input),
     floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
-    replication_ms:
-      replicated === null ? null : { mean: replicated.mean, median: replicated.median, p95: replicated.p95, p99: replicated.p99 },
-    ...(run.trace.length === 0 ? {} : { waited_for: awaitedFollower(measuredTrace, run.quorum) }),
-    ...(reordering && { reordering }),
-    parity_at_last_ack: run.parityAtLastAck,
-    ...(run.parityMethod === undefined ? {} : { parity_method: run.parityMethod }),
-    ...cutOff,
-    // The number of followers that may be down while writes still succeed.
-    may_be_away: toleratedOutagesIn({ quorum: run.quorum, parity_at_last_ack: run.parityAtLastAck, ...cutOff }),
-    settle_ms: run.settleMs,
-    ...(run.reachableSettleMs !== undefined && { reachable_settle_ms: run.reachableSettleMs }),
-    // The names of the percentiles that rest on too few samples to be reliable.
-    thin: [
-      ...thinFields(LATENCY_PERCENTILES, latency?.n),
-      ...thinFields({ 'overhead_ms.p99': 99 }, overhead?.n),
-      ...thinFields({ 'replication_ms.median': 50, 'replication_ms.p95': 95, 'replication_ms.p99': 99 }, replicated?.n),
-    ],
+    replication_ms: replicationField(replicationSummary),
+    ...traceFields(input, measuredTrace),
+    ...parityFields(input),
+    thin: thinPercentiles(latency, overhead, replicationSummary),
     unreplicated: failures.filter(({ isUnreplicated }) => isUnreplicated).length,
     replication_samples: replication.ackedMs.length,
     replication_unacked: replication.unacked,
-    ...summarizeReads(run.samples),
-    ...(run.lag && { lag: peakLags(run.lag) }),
+    ...readFields(input.samples),
+    ...lagField(input),
   };
+}
+
+/** Returns null for an open loop, which has no clients that wait for each other. */
+function meanWritesInFlight({ offeredMs, elapsedMs }: RowInput, latencies: readonly Ms[]): number | null {
+  if (offeredMs !== null) return null;
+  return latencies.reduce((sum, ms) => sum + ms, 0) / elapsedMs;
+}
+
+/** Counts the failed writes by the code of their error, and keeps the first message of the server for each code. */
+function errorFields(failures: readonly Sample[]): Pick<RowValues, 'errors' | 'server_messages'> {
+  const counts = new Map<string, number>();
+  const messages = new Map<string, string>();
+  for (const [code, failed] of Map.groupBy(failures, ({ error }) => error ?? 'unknown')) {
+    counts.set(code, failed.length);
+    const message = failed.find(({ serverMessage }) => serverMessage !== undefined)?.serverMessage;
+    if (message !== undefined) messages.set(code, message);
+  }
+  const errors = Object.fromEntries(counts);
+  return messages.size === 0 ? { errors } : { errors, server_messages: Object.fromEntries(messages) };
+}
+
+/** Returns the 95 % interval of the mean, which is withheld if slow writes follow each other (method-limits.ts). */
+function intervalFields(
+  { isSteady }: RowInput,
+  latencies: readonly Ms[],
+  latency: LatencySummary | null,
+  verdict: RowValues['verdict'],
+): Pick<RowValues, 'ci95_ms' | 'batch_ci95_ms'> {
+  const interval = latency?.ci95 ?? null;
+  // A fault during the load makes slow writes follow each other by design, and an unreliable mean already has its note.
+  if (!isSteady || verdict !== 'ok') return { ci95_ms: interval };
+  return correlatedInterval(latencies, interval) ?? { ci95_ms: interval };
+}
+
+/** Flags an undisturbed closed loop that spent most of its time waiting for its last responses, so that its rate is too low. */
+function rampDownField({ isSteady, offeredMs, samples }: RowInput, failures: readonly Sample[]): Pick<RowValues, 'is_ramp_down'> {
+  const isUndisturbedClosedLoop = isSteady && offeredMs === null && failures.length === 0;
+  return isUndisturbedClosedLoop && isMostlyRampDown(samples) ? { is_ramp_down: true } : {};
+}
+
+/** Returns the longest time without a successful write, on the clock of the run. */
+function longestOutage({ beganMs, actionsMs }: RowInput, writes: readonly Sample[]): NonNullable<RowValues['gap']> | null {
+  const gap = longestGap(writes, actionsMs);
+  return gap === null ? null : { ...gap, at_ms: beganMs + gap.at_ms };
+}
+
+function leadershipFields({ leaders, losses = {} }: RowInput): Pick<RowValues, 'leaders' | 'lost' | 'lost_unprotected'> {
+  return leaders === undefined ? losses : { leaders, ...losses };
+}
+
+function replicationField(summary: LatencySummary | null): RowValues['replication_ms'] {
+  if (summary === null) return null;
+  return { mean: summary.mean, median: summary.median, p95: summary.p95, p99: summary.p99 };
+}
+
+/** Returns which follower the writes waited for, and how often their messages overtook each other. */
+function traceFields(input: RowInput, measuredTrace: readonly WriteTrace[]): Pick<RowValues, 'waited_for' | 'reordering'> {
+  if (input.trace.length === 0) return {};
+  const fields = { waited_for: awaitedFollower(measuredTrace, input.quorum) };
+  const reordering = input.hasOwnTrace ? reorderingOf(input.samples, input.trace) : undefined;
+  return reordering === undefined ? fields : { ...fields, reordering };
+}
+
+type ParityFields = Pick<
+  RowValues,
+  'parity_at_last_ack' | 'parity_method' | 'cut_off' | 'may_be_away' | 'settle_ms' | 'reachable_settle_ms'
+>;
+
+/** Returns the state of the followers at the last acknowledgement, and how long they took to catch up. */
+function parityFields({ quorum, parityAtLastAck, parityMethod, cutOff, settleMs, reachableSettleMs }: RowInput): ParityFields {
+  let atLastAck: Omit<ParityFields, 'settle_ms'> = { parity_at_last_ack: parityAtLastAck };
+  if (parityMethod !== undefined) atLastAck = { ...atLastAck, parity_method: parityMethod };
+  if (cutOff) atLastAck = { ...atLastAck, cut_off: cutOff };
+  const fields = { ...atLastAck, may_be_away: toleratedOutagesIn({ quorum, ...atLastAck }), settle_ms: settleMs };
+  return reachableSettleMs === undefined ? fields : { ...fields, reachable_settle_ms: reachableSettleMs };
+}
+
+/** Returns the names of the percentiles that rest on too few samples to be reliable. */
+function thinPercentiles(latency: LatencySummary | null, overhead: LatencySummary | null, replication: LatencySummary | null): string[] {
+  return [
+    ...thinFields(LATENCY_PERCENTILES, latency?.n),
+    ...thinFields({ 'overhead_ms.p99': 99 }, overhead?.n),
+    ...thinFields({ 'replication_ms.median': 50, 'replication_ms.p95': 95, 'replication_ms.p99': 99 }, replication?.n),
+  ];
+}
+
+function lagField({ lag }: RowInput): Pick<RowValues, 'lag'> {
+  return lag === undefined ? {} : { lag: peakLags(lag) };
 }
 
 /**
@@ -174,39 +242,41 @@ export function summarizeRow(run: RowInput): RowValues {
  * of a short load too low: the time ends with the last request or, if the cluster fell behind, when the last write would have been answered
  * without its simulated delay.
  */
-function throughputOf({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly Sample[]): number {
-  const servedMs = () => acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
-  const periodMs = offeredMs === null ? elapsedMs : Math.max(offeredMs, servedMs());
+function writesPerSecond({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly Sample[]): number {
+  const lastResponseWithoutDelayMs = () => acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
+  const periodMs = offeredMs === null ? elapsedMs : Math.max(offeredMs, lastResponseWithoutDelayMs());
   return periodMs > 0 ? (acknowledged.length / periodMs) * 1000 : 0;
 }
 
-function summarizeReads(samples: readonly Sample[]): Pick<RowValues, 'reads' | 'reads_by_node'> {
+function readFields(samples: readonly Sample[]): Pick<RowValues, 'reads' | 'reads_by_node'> {
   const reads = measured(samples, 'get');
   if (reads.length === 0) return { reads: null };
-  const groups = [...Map.groupBy(reads, ({ node }) => node)];
-  const byNode = groups.flatMap(([node, own]) => (node === undefined ? [] : { node, ...readFigures(own) }));
+  const byNode: (ReadResult & { node: string })[] = [];
+  for (const [node, readsAtNode] of Map.groupBy(reads, (read) => read.node)) {
+    if (node !== undefined) byNode.push({ node, ...summarizeReads(readsAtNode) });
+  }
   byNode.sort((a, b) => compareNodeIds(a.node, b.node));
-  return { reads: readFigures(reads), ...(byNode.length > 0 && { reads_by_node: byNode }) };
+  const total = summarizeReads(reads);
+  return byNode.length === 0 ? { reads: total } : { reads: total, reads_by_node: byNode };
 }
 
-function readFigures(reads: readonly Sample[]): ReadResult {
+function summarizeReads(reads: readonly Sample[]): ReadResult {
   const latency = summarise(reads.filter((sample) => sample.ok).map(latencyOf));
   const stale = countStale(reads);
   const spanMs = reads.reduce((last, { intendedMs }) => Math.max(last, intendedMs), 0);
   const unjudged = countUnjudged(reads);
   const withoutValue = reads.filter(({ version, isStale, isUnjudged }) => version === null && isStale === false && !isUnjudged).length;
-  return {
-    ...requestCounts(reads),
-    ...latencyFields(latency),
-    ...(stale !== undefined && { stale, span_ms: spanMs, without_value: withoutValue }),
-    ...(unjudged > 0 && { unjudged }),
-  };
+  let result: ReadResult = { ...requestCounts(reads), ...latencyFields(latency) };
+  if (stale !== undefined) result = { ...result, stale, span_ms: spanMs, without_value: withoutValue };
+  if (unjudged > 0) result = { ...result, unjudged };
+  return result;
 }
 
 function requestCounts(samples: readonly Sample[]): Pick<RowValues, 'requests' | 'successes' | 'fails' | 'suspended_fails'> {
   const successes = samples.filter((sample) => sample.ok).length;
   const suspended = samples.filter((sample) => sample.wasSuspended).length;
-  return { requests: samples.length, successes, fails: samples.length - successes, ...(suspended > 0 && { suspended_fails: suspended }) };
+  const counts = { requests: samples.length, successes, fails: samples.length - successes };
+  return suspended === 0 ? counts : { ...counts, suspended_fails: suspended };
 }
 
 function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATENCY_PERCENTILES | 'avg_latency_ms', number | null> {
@@ -223,12 +293,16 @@ function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATE
  * Estimates how long writes waited for row locks. A write without contention takes the simulated delays plus the database's overhead,
  * for which the 10th percentile of all overheads is used.
  */
-function estimateRowLockWait(run: RowInput, writes: readonly Sample[], floors: readonly Floor[]): Pick<RowValues, 'row_locks_ms'> {
-  const modelMs = modelLatencyMs(run);
-  if (run.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
-  const overheads = floors.map(({ sample, floorMs }) => latencyOf(sample) - floorMs).sort((a, b) => a - b);
+function estimateRowLockWait(
+  input: RowInput,
+  writes: readonly Sample[],
+  floors: readonly WriteWithFloor[],
+): Pick<RowValues, 'row_locks_ms'> {
+  const modelMs = modelLatencyMs(input);
+  if (input.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
+  const overheads = floors.map(overheadMs).sort((a, b) => a - b);
   const keys = writes.toSorted((a, b) => a.startMs - b.startMs).map(({ key }) => key);
-  return { row_locks_ms: lockWait({ keys, inFlight: run.lockedInFlight, writeMs: modelMs + percentile(overheads, 10) }) };
+  return { row_locks_ms: lockWait({ keys, inFlight: input.lockedInFlight, writeMs: modelMs + percentile(overheads, 10) }) };
 }
 
 /** Returns the mean latency that the delays predict; null if the model does not apply. */
@@ -236,13 +310,21 @@ function modelLatencyMs({ quorum, distributions, isBeyondModel, isSteady }: RowI
   return isBeyondModel || !isSteady || quorum > distributions.length ? null : expectedKth(distributions, quorum);
 }
 
-interface Floor {
+interface WriteWithFloor {
   readonly sample: Sample;
   readonly floorMs: Ms;
 }
 
-function floorsOf(run: RowInput, acknowledged: readonly Sample[]): Floor[] {
-  return withFloors(acknowledged, run).flatMap((sample) => (sample.floorMs === null ? [] : [{ sample, floorMs: sample.floorMs }]));
+function knownFloors(input: RowInput, acknowledged: readonly Sample[]): WriteWithFloor[] {
+  const floors: WriteWithFloor[] = [];
+  for (const sample of withFloors(acknowledged, input)) {
+    if (sample.floorMs !== null) floors.push({ sample, floorMs: sample.floorMs });
+  }
+  return floors;
+}
+
+function overheadMs({ sample, floorMs }: WriteWithFloor): Ms {
+  return latencyOf(sample) - floorMs;
 }
 
 /**

@@ -37,9 +37,9 @@ export const staleReadsSchema = z.object({
       stale: count,
       /** 0 to 1; null without reads. */
       share: numberOrNull,
-      /** 95 % interval of the share (Wilson). */
+      /** 95 % interval of the fraction (Wilson). */
       ci95: interval.nullable(),
-      /** The share that the delays drawn for these very writes predict, at the times when the reads were sent. */
+      /** The fraction that the delays drawn for these very writes predict, at the times when the reads were sent. */
       model: numberOrNull,
     }),
   ),
@@ -52,11 +52,11 @@ const losses = z.object({
   share: numberOrNull,
   ci95: interval.nullable(),
   expected: number,
-  /** Whether the interval contains the expected share; null without trials. By chance, this is false in one row of twenty. */
+  /** Whether the interval contains the expected fraction; null without trials. By chance, this is false in one row of twenty. */
   is_expected: z.boolean().nullable(),
 });
 
-/** What a write quorum buys: the shares of acknowledged writes that were lost with their leader, per quorum. */
+/** What a write quorum buys: the fractions of acknowledged writes that were lost with their leader, per quorum. */
 export const durabilitySchema = z.object({
   /** The number of trials for each quorum and kind of promotion. */
   trials: count,
@@ -113,7 +113,7 @@ export const chaosSchema = z.object({
       took_effect: z.boolean(),
       /** What was seen of its effect, or why there was none. */
       effect: z.string(),
-      /** Present if it had no effect, and kvctl stood still during it or during a fault that prevented it. */
+      /** Present if it had no effect, and kvctl was suspended during it or during a fault that prevented it. */
       still_ms: number.optional(),
     }),
   ),
@@ -146,7 +146,7 @@ export const databaseSchema = z.object({
       /** Medians of the time until PostgreSQL's standby had received a write, and replayed it. */
       received_ms: number.optional(),
       replayed_ms: number.optional(),
-      /** The share of the writes that this replica had stored when each quorum acknowledged them, from 0 to 1. */
+      /** The fraction of the writes that this replica had stored when each quorum acknowledged them, from 0 to 1. */
       held: z.array(z.object({ quorum: count, share: number })).optional(),
     }),
   ),
@@ -187,7 +187,7 @@ export const databaseSchema = z.object({
 /** The number of keys whose writes were acknowledged, and of those for which something was found. */
 const keysFound = z.object({ keys: count, found: count });
 
-/** The user's own program, as a benchmark found it. Optional members are absent in runs of older versions. */
+/** The user's own program, as a benchmark found it. Optional fields are absent in runs of older versions. */
 export const labSchema = z.object({
   /** The directory of a submission, or the address of a leader that was already running. */
   name: z.string(),

@@ -2,7 +2,7 @@
  * The document of a run: `summary.json` in its folder, from which every report is made. All kinds of runs have the same document,
  * and each fills the parts that it measured.
  *
- * The types follow from these schemas, which also check folders that are read again. A figure that does not exist is null, never
+ * The types follow from these schemas, which also check folders that are read again. A value that does not exist is null, never
  * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
  * p of n values is the ceil(p n / 100)-th smallest.
  */
@@ -17,7 +17,7 @@ import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
 import { timelineSchema } from './timeline-schema.ts';
 
 const number = z.number();
-const maybe = z.number().nullable();
+const numberOrNull = z.number().nullable();
 
 /** The `detail` of a step that Ctrl-C ended. */
 export const INTERRUPTED = 'interrupted';
@@ -40,7 +40,7 @@ export const runSchema = z.object({
    * - `interrupted`: by the user
    * - `failed`: an error ended the run, or writes of a benchmark failed
    * - `threshold`: an expectation is not met
-   * - `inconclusive`: a figure or an answer is not reliable
+   * - `inconclusive`: a value or an answer is not reliable
    */
   verdict: z.enum(['ok', 'violation', 'interrupted', 'failed', 'threshold', 'inconclusive']),
   reason: z.string(),
@@ -50,7 +50,9 @@ export const runSchema = z.object({
   /** The settings of a running cluster before the run changed any. Absent in runs of older versions. */
   cluster_settings: z.optional(settingsInForceSchema),
   seed: number,
-  /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs. */
+  /**
+   * Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs.
+   */
   initial_warmup_writes: number.optional(),
   /** Present if an earlier run of the series has warmed up the cluster. The writes above then only fill the keys. */
   is_warm: z.literal(true).optional(),
@@ -80,8 +82,8 @@ export const runSchema = z.object({
       title: z.string(),
       /** `failed`: it did not come to its end, or found something else than it expected; `detail` says what. `skipped`: it never began. */
       status: z.enum(['done', 'failed', 'skipped']),
-      began_ms: maybe,
-      ended_ms: maybe,
+      began_ms: numberOrNull,
+      ended_ms: numberOrNull,
       detail: z.string(),
       /**
        * Present if a `get` missed the newest acknowledged write of its key. The leader has that write (`stale`, or `deleted` for a delete),
@@ -90,7 +92,7 @@ export const runSchema = z.object({
       contradiction: z.enum(['stale', 'deleted', 'lost', 'lost_delete', 'stale_or_lost']).optional(),
     }),
   ),
-  /** The account of the writes of all steps of a scenario. Absent if it is unknown: the run ended early, or is of an older version. */
+  /** The total of the lost writes of all steps of a scenario. Absent if it is unknown: the run ended early, or is of an older version. */
   lost_writes: z
     .object({
       acknowledged: z.int().min(0),
@@ -103,6 +105,7 @@ export const runSchema = z.object({
       is_undisturbed: z.literal(true).optional(),
     })
     .optional(),
+  /** The events on the timeline of the run: its actions, and failovers. */
   marks: z.array(
     z.object({
       /** `quorum`, `network`, `kill`, `pause`, `resume`, `restart`, `partition`, `heal`, … */
@@ -123,7 +126,7 @@ export const runSchema = z.object({
       /** When it had taken effect. */
       at_ms: number,
       /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */
-      until_ms: maybe,
+      until_ms: numberOrNull,
     }),
   ),
   /** Every comparison of the replicas, with a row per node that does not lead. */
@@ -142,7 +145,7 @@ export const runSchema = z.object({
       step: z.string(),
       /** As it was written: `p(95)<900`. */
       threshold: z.string(),
-      /** The figure or word that was compared; null: there was none, and the expectation is not met. */
+      /** The number or word that was compared; null: there was none, and the expectation is not met. */
       got: z.union([number, z.string(), z.null()]),
       /** Present if `got` is only a bound of the true value. */
       bound: z.enum(['lower', 'upper']).optional(),

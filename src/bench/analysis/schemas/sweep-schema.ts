@@ -102,8 +102,8 @@ const row = requests.extend({
   /** How many of them had quorum 0, or came before a forced promotion; absent if none. */
   lost_unprotected: count.optional(),
   /**
-   * The part of the load in the account of its scenario, on every store: its writes that it has lost itself, those that later steps have
-   * lost, and the writes of earlier rows of its sweep that it has destroyed. Only the last row of a load has it.
+   * The part of the load in the lost writes of its scenario, on every store: its writes that it has lost itself, those that later steps
+   * have lost, and the writes of earlier rows of its sweep that it has destroyed. Only the last row of a load has it.
    */
   lost_writes: z.object({ own: lossCount, later: lossCount, of_earlier_rows: lossCount }).optional(),
   /**
@@ -163,12 +163,12 @@ const row = requests.extend({
   reasons: z.array(z.string()),
   /** The same as codes with data, in the same order. */
   caveats: z.array(caveatSchema).default([]),
-  /** Members (`p99_latency_ms`, `replication_ms.p95`) that rest on so few values that they are hardly more than the maximum. */
+  /** Fields (`p99_latency_ms`, `replication_ms.p95`) that rest on so few values that they are hardly more than the maximum. */
   thin: z.array(z.string()),
-  /** Share of the time that the event loop of the load generator, and of the leader, was busy; null if the leader could not be asked. */
+  /** Fraction of the time that the event loop of the load generator, and of the leader, was busy; null if the leader could not be asked. */
   generator_busy: number,
   leader_busy: numberOrNull,
-  /** Share of this machine's processors that other programs took meanwhile; null if it is not known. */
+  /** Fraction of this machine's processors that other programs took meanwhile; null if it is not known. */
   others_busy: numberOrNull.optional(),
   /** The longest stall of the load generator's process, in ms. */
   still_ms: number.optional(),
@@ -219,7 +219,7 @@ export const tradeoffsSchema = z.object({
   recommended: count.nullable().optional(),
   /** The same as a sentence, with its condition. */
   recommendation: z.string().optional(),
-  /** The evaluated settings of a database. Each of `quorums` then has the figures of the best one with that quorum. */
+  /** The evaluated settings of a database. Each of `quorums` then has the values of the best one with that quorum. */
   advice: adviceSchema.optional(),
   /** Ascending. */
   quorums: z.array(
@@ -257,7 +257,7 @@ export const tradeoffsSchema = z.object({
         .nullable(),
       /** The number of followers that may be down while writes still succeed. */
       may_be_away: count,
-      /** Share of the last acknowledged writes that is lost if the leader dies and a random follower leads with its own data; 0 to 1. */
+      /** Fraction of the last acknowledged writes that is lost if the leader dies and a random follower leads with its own data; 0 to 1. */
       lost_alone: number,
       /** The number of followers that must respond for a failover that loses no acknowledged write; null: all of them are not enough. */
       takeover_needs: count.nullable(),

@@ -9,7 +9,7 @@ const events = z.array(z.object({ kind: z.string(), text: z.string() }));
 /** The time between two actions or changes of leader. A request belongs to the phase in which it was due. */
 const phase = z.object({
   from_ms: z.number(),
-  /** The simultaneous marks that begin it; none for the first phase. */
+  /** The simultaneous events that begin it; none for the first phase. */
   events,
   /** When all of them had taken effect. A restart or a promotion can take seconds. */
   done_ms: z.number(),

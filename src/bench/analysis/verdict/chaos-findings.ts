@@ -1,4 +1,4 @@
-/** The findings in the history and the faults of `chaos`. */
+/** The findings of a `chaos` run, which speak against its success: a wrong or undecided history, and faults that did not happen. */
 import type { Judgement } from '../../../history/judgement.ts';
 import { formatMs } from '../../../lib/units.ts';
 import type { ChaosResult } from '../schemas/result-schema.ts';

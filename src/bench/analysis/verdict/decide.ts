@@ -1,3 +1,9 @@
+/**
+ * Decides the verdict of a run from its *findings*: what speaks against its success, such as failed writes (finding.ts).
+ *
+ * A rule can *accept* a finding. For example, 3 failed writes are accepted if the scenario expects `failed<5`. `CONSEQUENCES` lists the
+ * rules for each kind of finding, and `RULES` defines them. The worst finding that no rule accepts gives the verdict.
+ */
 import type { Metric } from '../metrics/metric.ts';
 import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
@@ -74,6 +80,7 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {
+    // Failures that continue those of an earlier row are also accepted by the thresholds of that row.
     const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
     const rule = CONSEQUENCES[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
@@ -118,8 +125,9 @@ function isCovered(finding: Finding, { thresholds }: Policy): boolean {
 
 /** Returns the failed and the lost writes that a threshold covers, in the rows in which they began. */
 function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
-  const own = all.filter(({ continues }) => continues === undefined);
-  return own.filter((each) => (each.kind === 'failed_writes' || each.kind === 'lost_writes') && isCovered(each, policy));
+  const originals = all.filter(({ continues }) => continues === undefined);
+  const ofWrites = originals.filter(({ kind }) => kind === 'failed_writes' || kind === 'lost_writes');
+  return ofWrites.filter((finding) => isCovered(finding, policy));
 }
 
 /** The fault that makes a row's writes fail, or loses them, also makes its other requests fail. */
@@ -127,12 +135,15 @@ function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: read
   return expectedFailures(policy, all).some((each) => overlaps(each, finding));
 }
 
-/** The result of a load that expects failures is these failures. Its means matter only to a threshold on latency. */
+/** A load that expects failures is run to show them, so an unreliable mean is accepted, unless a threshold limits the latency. */
 function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
   return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, 'writes', policy);
 }
 
-/** Under planned actions, a row's thresholds say what matters. Latencies leave out the failed requests, and so would look too good. */
+/**
+ * A load with planned faults is expected to have failed requests, so they are accepted if the row has any threshold. The exception is a
+ * threshold on latency: a latency leaves out the failed requests, and so would look too good.
+ */
 function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
   if (limitsLatency(finding.step, 'writes', policy)) return false;

@@ -28,7 +28,9 @@ export const FINDING_KINDS = [
   'unchecked',
 ] as const;
 
-/** What an `unchecked` finding about the `lost` of a load leaves open. The count of all steps may settle it later (writes/account.ts). */
+/**
+ * What an `unchecked` finding about the `lost` of a load leaves open. The count of all steps may settle it later (writes/loss-total.ts).
+ */
 const LOSS_DOUBT_CODES = ['overwritten_loss', 'leader_not_read', 'later_loss'] as const;
 
 export const findingSchema = z.object({
@@ -57,7 +59,7 @@ export type FindingKind = Finding['kind'];
 export type Acceptance = NonNullable<Finding['accepted_by']>;
 export type Place = Pick<Finding, 'step' | 'row'>;
 
-/** The subject of a threshold on the account of a scenario. No step can have this name. */
+/** The subject of a threshold on all steps of a scenario, such as `lost_total==0`. No step can have this name. */
 export const WHOLE_RUN = 'all';
 
 export function wholeStep(step: string): Place {

@@ -1,4 +1,7 @@
-/** The findings of a load. Failed requests and unreliable means belong to a row, and the other findings to the whole load. */
+/**
+ * The findings of a load: what speaks against its success (finding.ts). Failed requests and unreliable means belong to a row, and the
+ * other findings to the whole load.
+ */
 import { count } from '../../../lib/text.ts';
 import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
@@ -6,7 +9,7 @@ import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
 import type { Row } from '../schemas/result-schema.ts';
 import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
 
-/** These caveats are findings of their own kind. */
+/** A caveat usually gives the finding `unreliable_mean`. These have another kind of finding, and must not be reported twice. */
 const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: Load): Finding[] {
@@ -22,7 +25,7 @@ function failedWrites({ rows }: Load): Finding[] {
   const findings: Finding[] = [];
   let failingSince: string | null = null;
   for (const row of rows) {
-    const [finding] = failedRequests(placeOf(row), 'write', row.fails, row.requests);
+    const [finding] = failedRequests(placeOfRow(row), 'write', row.fails, row.requests);
     if (finding === undefined) failingSince = null;
     else if (failingSince !== null && row.fails === row.fails_before_change) findings.push({ ...finding, continues: failingSince });
     else {
@@ -34,20 +37,20 @@ function failedWrites({ rows }: Load): Finding[] {
 }
 
 function failedReads(row: Row): Finding[] {
-  return row.reads === null ? [] : failedRequests(placeOf(row), 'read', row.reads.fails, row.reads.requests);
+  return row.reads === null ? [] : failedRequests(placeOfRow(row), 'read', row.reads.fails, row.reads.requests);
 }
 
 function unjudgedReads(row: Row): Finding[] {
   const bound = staleBound(row.reads?.unjudged);
-  return bound === null ? [] : [findingAt(placeOf(row), 'unchecked', bound.doubt)];
+  return bound === null ? [] : [findingAt(placeOfRow(row), 'unchecked', bound.doubt)];
 }
 
 function unreliableMean(row: Row): Finding[] {
   const [reason] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
-  return reason === undefined ? [] : [findingAt(placeOf(row), 'unreliable_mean', reason)];
+  return reason === undefined ? [] : [findingAt(placeOfRow(row), 'unreliable_mean', reason)];
 }
 
-function placeOf({ load, row }: Row): Place {
+function placeOfRow({ load, row }: Row): Place {
   return { step: load.name, row };
 }
 

@@ -1,4 +1,7 @@
-/** Concludes a run: collects the findings in its data, has verdict/decide.ts judge them, and words the reason. */
+/**
+ * Concludes a run after its last step: collects its *findings* (what speaks against its success), has decide.ts judge them, and words the
+ * reason for the verdict.
+ */
 import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Run, withLoads } from '../loads.ts';
 import { withBound } from '../metrics/bound.ts';
@@ -30,13 +33,14 @@ export interface Accepted {
 
 export type Conclusion = Required<Pick<RunResult, 'verdict' | 'reason' | 'findings'>>;
 export type Unconcluded = Omit<RunResult, keyof Conclusion>;
-type Measured = Run<Unconcluded>;
+type UnconcludedRun = Run<Unconcluded>;
 
 /** @param recorded the findings of the steps that the other data of the run do not show */
 export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
   const run = withLoads(result);
   const ofLoads = run.loads.flatMap(loadFindings);
-  const isRepeated = ({ row, text }: Finding): boolean => ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
+  const repeatsLoadFinding = ({ row, text }: Finding): boolean =>
+    ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
   const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
   const found = [
     ...endingFindings(ending),
@@ -47,7 +51,7 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
     ...ofLoads,
     ...ofThresholds,
     ...uncomparedFindings(run, ofThresholds),
-    ...recorded.filter((finding) => finding.kind !== 'unchecked' || !isRepeated(finding)),
+    ...recorded.filter((finding) => finding.kind !== 'unchecked' || !repeatsLoadFinding(finding)),
   ];
   const policy = policyOf(run, accepted);
   const decision = decide(found, policy);
@@ -67,7 +71,7 @@ export function withLateInterrupt(run: RunResult): RunResult {
   return isWorst ? { ...run, verdict: 'interrupted', reason: interrupt.text, findings } : { ...run, findings };
 }
 
-function policyOf(run: Measured, accepted: Accepted): Policy {
+function policyOf(run: UnconcludedRun, accepted: Accepted): Policy {
   return {
     // Only `bench` accepts no failures.
     isScenario: accepted.failures,
@@ -79,7 +83,7 @@ function policyOf(run: Measured, accepted: Accepted): Policy {
 }
 
 /** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */
-export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: Measured): JudgedThreshold {
+export function resolveThreshold({ step: subject, threshold, is_met: isMet }: ExpectationResult, run: UnconcludedRun): JudgedThreshold {
   if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, LOSS_TOTAL_METRICS), isMet };
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
   if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
@@ -94,21 +98,21 @@ function endingFindings({ isInterrupted, error }: Ending): Finding[] {
   return error === null ? [] : [runFinding('error', error.message)];
 }
 
-function durabilityFindings({ durability }: Measured): Finding[] {
+function durabilityFindings({ durability }: UnconcludedRun): Finding[] {
   const rows = (durability?.results ?? []).filter(({ verdict }) => verdict !== 'ok');
   return rows.flatMap(({ verdict, reasons }) =>
     reasons.map((text) => runFinding(verdict === 'violation' ? 'wrong_data' : 'undecided', text)),
   );
 }
 
-function parityFindings({ parity }: Measured): Finding[] {
+function parityFindings({ parity }: UnconcludedRun): Finding[] {
   const mismatches = parity.flatMap(({ rows }) => rows).filter(({ status }) => status === 'mismatch');
   const nodes = [...new Set(mismatches.map(({ node }) => node))];
   return nodes.length === 0 ? [] : [runFinding('wrong_data', `${nodes.join(', ')} had other data than the leader`)];
 }
 
 /** A `parity` step without `within` passes even if a follower is down. A finding of its thresholds may have said that already. */
-function uncomparedFindings(run: Measured, ofThresholds: readonly Finding[]): Finding[] {
+function uncomparedFindings(run: UnconcludedRun, ofThresholds: readonly Finding[]): Finding[] {
   const steps = run.steps.filter(({ kind, status }) => kind === 'parity' && status === 'done');
   return steps.flatMap(({ step }) => {
     const place = wholeStep(step);
@@ -119,13 +123,13 @@ function uncomparedFindings(run: Measured, ofThresholds: readonly Finding[]): Fi
 }
 
 /** A program that starts with none of the quorums was not measured. */
-function programFindings({ loads }: Measured): Finding[] {
+function programFindings({ loads }: UnconcludedRun): Finding[] {
   const refusals = loads.map(({ lastRow }) => lastRow.not_set);
   const [first] = refusals;
   return first === undefined || refusals.includes(undefined) ? [] : [runFinding('broken_cluster', first)];
 }
 
-function thresholdFindings(expectation: ExpectationResult, run: Measured): Finding[] {
+function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun): Finding[] {
   const { metrics, isMet, ...place } = resolveThreshold(expectation, run);
   if (isMet) {
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
@@ -139,12 +143,12 @@ function thresholdFindings(expectation: ExpectationResult, run: Measured): Findi
 }
 
 /** Returns the node whose value an expectation on a single metric has got. */
-export function worstNodeOf(expectation: ExpectationResult, run: Measured): string | undefined {
+export function worstNodeOf(expectation: ExpectationResult, run: UnconcludedRun): string | undefined {
   const { metrics, ...place } = resolveThreshold(expectation, run);
   return metrics.length === 1 ? metrics[0]?.worstNode?.(scopeOf(place, run)) : undefined;
 }
 
-function scopeOf({ step, row }: Place, { loads, parity }: Measured): Scope {
+function scopeOf({ step, row }: Place, { loads, parity }: UnconcludedRun): Scope {
   const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
   const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
   return { rows, rowsOfLoad, comparisons: parity.filter((each) => each.step === step) };
@@ -157,7 +161,7 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
 }
 
 /** Like `describeGot`, with the cause of a missing value if the run shows it, and with the reason why a bound misses the threshold. */
-export function explainGot(expectation: ExpectationResult, run: Measured): string {
+export function explainGot(expectation: ExpectationResult, run: UnconcludedRun): string {
   const { metrics, step } = resolveThreshold(expectation, run);
   const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
   const isLostWithLeader = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
@@ -172,7 +176,7 @@ export function describeGot({ got, bound: side }: ExpectationResult): string {
   return withBound(`${Number(got.toPrecision(6))}`, side === undefined ? null : { side });
 }
 
-function describeSuccess(run: Measured): string {
+function describeSuccess(run: UnconcludedRun): string {
   const { durability, chaos } = run;
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
@@ -191,7 +195,7 @@ function describeSuccess(run: Measured): string {
 }
 
 /** Returns what a run without expectations has checked, as clauses. */
-function passedChecks(run: Measured): string[] {
+function passedChecks(run: UnconcludedRun): string[] {
   const kinds = new Set(run.expectations.map((each) => checkingStepOf(each, run)));
   const rows = run.loads.flatMap((load) => load.rows);
   const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);
@@ -209,7 +213,7 @@ function passedChecks(run: Measured): string[] {
 const STEPS_THAT_KEEP_SYNC = ['get', 'wait', 'parity', 'quorum', 'network', 'heal', 'resume', 'mend-disk'];
 
 /** Returns true if a `parity` step has waited until the replicas were in sync, and no later step can have changed that. */
-function endsInSync(run: Measured): boolean {
+function endsInSync(run: UnconcludedRun): boolean {
   const lastCheck = run.expectations.findLast((each) => checkingStepOf(each, run) === 'parity');
   if (lastCheck === undefined) return false;
   const laterSteps = run.steps.slice(run.steps.findIndex(({ step }) => step === lastCheck.step) + 1);

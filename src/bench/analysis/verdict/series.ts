@@ -11,19 +11,19 @@ interface SeriesRun {
 
 interface SeriesEnding {
   readonly isInterrupted: boolean;
-  /** A number that is missing among directories that are not known to be a series. */
+  /** If numbered directories are read as a series, a number that is missing among them, such as 2 for the directories 1 and 3. */
   readonly missingNumber?: number | null;
   /** The error that kept the next run from starting. */
   readonly error: Pick<KvctlError, 'message' | 'exitCode'> | null;
 }
 
-interface Outcome extends Decision {
+interface SeriesOutcome extends Decision {
   readonly reason: string;
   readonly exitCode: number;
 }
 
-export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, missingNumber = null, error }: SeriesEnding): Outcome {
-  const outcomes = runs.map(({ result: { verdict, reason, findings = [] }, exitCode }, index): Outcome => {
+export function concludeSeries(runs: readonly SeriesRun[], { isInterrupted, missingNumber = null, error }: SeriesEnding): SeriesOutcome {
+  const outcomes = runs.map(({ result: { verdict, reason, findings = [] }, exitCode }, index): SeriesOutcome => {
     return { verdict, reason: `run ${index + 1}: ${reason}`, findings, exitCode };
   });
   if (isInterrupted) {

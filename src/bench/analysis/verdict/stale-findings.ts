@@ -1,4 +1,4 @@
-/** The findings of a `stale-reads` step. */
+/** The findings of a `stale-reads` step, which speak against its success: its failed writes and reads. */
 import { list } from '../../../lib/text.ts';
 import type { StaleRead } from '../followers/stale-reads.ts';
 import type { StaleReads } from '../schemas/result-schema.ts';

@@ -1,10 +1,16 @@
-/** Tells the expectations that a scenario states from the checks that its steps make anyway, which the result stores in the same list. */
+/**
+ * `expectations` of a result has two kinds of entries: the expectations that the scenario states, and the checks that steps make anyway,
+ * such as that a `put` succeeds. This file tells them apart.
+ */
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 
-type Checked = Pick<RunResult, 'steps' | 'expectations'>;
+type StepsAndExpectations = Pick<RunResult, 'steps' | 'expectations'>;
 
 /** Returns the kind of the step whose own check this is; null for an expectation that the user has stated. */
-export function checkingStepOf({ step: name, threshold, is_met: isMet }: ExpectationResult, { steps }: Checked): string | null {
+export function checkingStepOf(
+  { step: name, threshold, is_met: isMet }: ExpectationResult,
+  { steps }: StepsAndExpectations,
+): string | null {
   const step = steps.find((each) => each.step === name);
   if (step === undefined) return null;
   // A file may state `parity==match` too, but missing that does not fail the step.
@@ -12,7 +18,7 @@ export function checkingStepOf({ step: name, threshold, is_met: isMet }: Expecta
   return isOfParity || step.kind === 'wait' || threshold === 'answer==ok' ? step.kind : null;
 }
 
-export function statedExpectations(run: Checked): ExpectationResult[] {
+export function statedExpectations(run: StepsAndExpectations): ExpectationResult[] {
   return run.expectations.filter((each) => checkingStepOf(each, run) === null);
 }
 

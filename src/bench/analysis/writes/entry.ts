@@ -13,7 +13,7 @@ export interface Write {
   readonly node: string;
   /** A safe promotion relies on the quorum of the cluster, and a `put` step may ask for a lower one. */
   readonly quorum: 'none' | 'lower' | 'full';
-  /** The account leaves out the `warmup` of a load, and the writes that fill the keys or warm up the cluster. */
+  /** The total of lost writes leaves out the `warmup` of a load, and the writes that fill the keys or warm up the cluster. */
   readonly kind: 'put' | 'delete' | 'warmup' | 'fill';
 }
 

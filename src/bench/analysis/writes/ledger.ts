@@ -1,8 +1,9 @@
 /**
  * Records each acknowledged write on one cluster, with its step and its fate (entry.ts).
  *
- * A write is `open` at first. After a change of the leader, write-audit.ts reads the rows of the new leader, and passes this *reading* to
- * `judge`. A final reading *settles* the ledger: each write becomes `lost` (loss-proof.ts), `unknown` or `kept`. A later change of the
+ * A write is `open` at first. After a change of the leader, write-audit.ts reads the rows of the new leader, and passes this *reading* (a
+ * `LeaderSnapshot`) to `judge`.
+ * A final reading *settles* the ledger: each write becomes `lost` (loss-proof.ts), `unknown` or `kept`. A later change of the
  * leader can still lose a kept write, so the next reading judges it again.
  *
  * The kept writes of a key form a stack. A leader that has a write also has those below it, so a reading looks only at the top. Its

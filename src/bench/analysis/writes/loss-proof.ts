@@ -17,7 +17,7 @@ export type Traits = Pick<StoreTraits, 'hasGateway' | 'isDurable' | 'keepsTombst
 /** What the leader has of the written keys. */
 export type LeaderRows = ReadonlyMap<string, { readonly version: Version; readonly isDeleted: boolean }>;
 
-interface Evidence {
+interface LossEvidence {
   readonly traits: Traits;
   readonly history: LeaderHistory;
   /** Null if the leader could not be read. */
@@ -36,7 +36,7 @@ type FirstSeqs = Map<number, number>;
 
 export class LossProof {
   readonly rows: LeaderRows | null;
-  readonly #evidence: Evidence;
+  readonly #evidence: LossEvidence;
   readonly #lastWriteByVersion: ReadonlyMap<string, Write>;
   readonly #firstSeqsOfRows: FirstSeqs = new Map();
   /**
@@ -47,7 +47,7 @@ export class LossProof {
   /** Caches `#firstReusedSeq`, which is the same for many writes. */
   readonly #firstReusedSeqs = new Map<string, number>();
 
-  constructor(evidence: Evidence) {
+  constructor(evidence: LossEvidence) {
     const { rows, recent, history, traits } = evidence;
     this.rows = rows;
     this.#evidence = evidence;

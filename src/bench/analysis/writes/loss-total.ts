@@ -1,4 +1,4 @@
-/** Turns the tallies of the steps into what a result says about its writes: the account, the part of each load, and the doubts. */
+/** Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts. */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
 import type { Contradiction, LoadLosses, LossTotal, Mark } from '../schemas/result-schema.ts';
@@ -71,7 +71,7 @@ export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
   return new Map(parts);
 }
 
-/** Returns the findings without the doubts of loads that the account has settled, and with its own doubt. */
+/** Returns the findings without the doubts of loads that the count of all steps has settled, and with the doubt about that count. */
 export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[] {
   const losses = lossesByStep(audit);
   const open = findings.filter(({ step, code }) => code === undefined || !losses.get(step)?.[SETTLING_PARTS[code]].is_exact);

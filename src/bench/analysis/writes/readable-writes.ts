@@ -24,7 +24,7 @@ export interface EarlierWrites {
 /** Call it before the ledger gets the writes and the marks of the load, which began at `beganMs`. */
 export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const { atMs: readMs = Number.NEGATIVE_INFINITY, proof } = ledger.lastRead ?? {};
-  const succeededMs = ledger.history.successions.at(-1)?.mark.at_ms ?? Number.NEGATIVE_INFINITY;
+  const lastSuccessionMs = ledger.history.successions.at(-1)?.mark.at_ms ?? Number.NEGATIVE_INFINITY;
   const present: Entry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
@@ -33,22 +33,24 @@ export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
       if (row === undefined) continue;
       // The leader's version may never have been acknowledged, so a read that misses it stays unjudged.
       doubtful.push({ ...readable(ledger, entry, beganMs), version: row.version, mayLeaveNoValue: row.isDeleted, loss: POSSIBLE_LOSS });
-    } else if (succeededMs > Math.max(readMs, entry.sentMs)) doubtful.push({ ...readable(ledger, entry, beganMs), loss: POSSIBLE_LOSS });
+    } else if (lastSuccessionMs > Math.max(readMs, entry.sentMs))
+      doubtful.push({ ...readable(ledger, entry, beganMs), loss: POSSIBLE_LOSS });
     else present.push(entry);
   }
   return { present, doubtful };
 }
 
-interface EndedLoad {
+interface LoadWrites {
   readonly beganMs: Ms;
   readonly earlier: EarlierWrites;
+  /** The writes of the load itself. */
   readonly own: readonly Entry[];
   /** What is known at its end; null if no read depends on that. */
   readonly proof: LossProof | null;
 }
 
 /** Returns the writes on the clock of the load, with a `loss` for each that has not certainly survived the load. */
-export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, proof }: EndedLoad): AcknowledgedWrite[] {
+export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, proof }: LoadWrites): AcknowledgedWrite[] {
   const { history } = ledger;
   const entries = [...earlier.present, ...own];
   if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => readable(ledger, entry, beganMs))];

@@ -6,10 +6,10 @@ import { traitsOf } from '../../../databases/traits.ts';
 
 /** No other program is expected to use this name. */
 const OWN_PREFIX = 'kvctl_bench_';
-const PAGE = 500;
-const AT_A_TIME = 50;
+const KEYS_PER_PAGE = 500;
+const CONCURRENT_DELETES = 50;
 
-/** Returns the beginning of the names of one run, because one on another machine may use the cluster at the same time. */
+/** Returns the beginning of the names of one run, because a run on another machine may use the cluster at the same time. */
 export function newPrefix(): string {
   return `${OWN_PREFIX}${randomBytes(3).toString('hex')}_`;
 }
@@ -30,9 +30,9 @@ async function removeKeys({ cluster, client, leader }: ClusterWithLeader, prefix
   const options = traitsOf(storeOf(cluster)).canSkipQuorum ? { quorum: 0 } : {};
   let after: string | undefined;
   do {
-    const { items, next } = await client.list(leader.url, { prefix, after, limit: PAGE });
-    for (let from = 0; from < items.length; from += AT_A_TIME) {
-      const some = items.slice(from, from + AT_A_TIME);
+    const { items, next } = await client.list(leader.url, { prefix, after, limit: KEYS_PER_PAGE });
+    for (let from = 0; from < items.length; from += CONCURRENT_DELETES) {
+      const some = items.slice(from, from + CONCURRENT_DELETES);
       await Promise.all(some.map(({ key }) => client.del(leader.url, key, options)));
     }
     after = next ?? undefined;

@@ -34,7 +34,7 @@ export interface RequestOutcome {
   readonly key: string;
   readonly atMs: number;
   readonly latencyMs: number;
-  readonly outcome: Completion['type'];
+  readonly outcome: RequestCompletion['type'];
   readonly error: string | null;
 }
 
@@ -50,16 +50,16 @@ interface ClientsOptions extends ClientLoad {
   readonly signal: AbortSignal;
 }
 
-/** Shares of all requests, from 0 to 1. The rest are reads at the leader. */
-const LOCAL_READ_SHARE = 0.1;
-const WRITE_SHARE = 0.45;
-/** Share of the reads at the leader that are linearizable: the leader asks a majority whether it still leads. */
-const LINEARIZABLE_READ_SHARE = 0.3;
+/** Fractions of all requests, from 0 to 1. The rest are reads at the leader. */
+const LOCAL_READ_FRACTION = 0.1;
+const WRITE_FRACTION = 0.45;
+/** Fraction of the reads at the leader that are linearizable: the leader asks a majority whether it still leads. */
+const LINEARIZABLE_READ_FRACTION = 0.3;
 /**
- * Share of deletes among the writes to the last key. No other key is deleted, because the checker in history/zones.ts needs each value
+ * Fraction of deletes among the writes to the last key. No other key is deleted, because the checker in history/zones.ts needs each value
  * of a key to be written only once, and every delete writes the same one.
  */
-const DELETE_SHARE = 0.25;
+const DELETE_FRACTION = 0.25;
 /** Timeout of a request. It is longer than most faults and shorter than the quorum timeout of the nodes. */
 const REQUEST_TIMEOUT_MS = 3_000;
 /**
@@ -104,7 +104,7 @@ export class Clients {
     const leader = this.#options.leader();
     for (const node of nodes) {
       for (let index = 0; index < keys; index++) {
-        const invocation: Invocation = { process: `final-${node.id}`, f: 'read', key: `key${index}` };
+        const invocation: RequestInvocation = { process: `final-${node.id}`, f: 'read', key: `key${index}` };
         await this.#record(history, invocation, () => this.#read(node, invocation.key, node.id === leader.id ? 'committed' : 'local'));
       }
     }
@@ -136,7 +136,7 @@ export class Clients {
     return !this.#isStopping && !signal.aborted;
   }
 
-  async #request(processId: number): Promise<Completion['type']> {
+  async #request(processId: number): Promise<RequestCompletion['type']> {
     const { keys, nodes, sendsLinearizableReads, history, localHistory, nowMs } = this.#options;
     const leader = this.#options.leader();
     const followers = nodes.filter(({ id }) => id !== leader.id);
@@ -145,45 +145,45 @@ export class Clients {
     const requestPrng = this.#operationPrng.fork(`${requestNumber}`);
     const draw = requestPrng.next();
     const atMs = nowMs();
-    const send = async (operation: OperationName, action: HistoryAction, call: () => Promise<Completion>, value?: string) => {
+    const send = async (operation: OperationName, action: HistoryAction, call: () => Promise<RequestCompletion>, value?: string) => {
       const file = operation === 'local read' ? localHistory : history;
       const completion = await this.#record(file, { process: processId, f: action, key, value }, call);
       const error = completion.type === 'ok' ? null : completion.error;
       this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
       return completion.type;
     };
-    if (draw < LOCAL_READ_SHARE) {
+    if (draw < LOCAL_READ_FRACTION) {
       const node = followers[requestPrng.int(followers.length)] as NodeAddress;
       return send('local read', 'read', () => this.#read(node, key, 'local'));
     }
-    if (draw >= LOCAL_READ_SHARE + WRITE_SHARE) {
-      const read = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_SHARE ? 'linearizable' : 'committed';
+    if (draw >= LOCAL_READ_FRACTION + WRITE_FRACTION) {
+      const read = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_FRACTION ? 'linearizable' : 'committed';
       return send(read === 'committed' ? 'read' : 'linearizable read', 'read', () => this.#read(leader, key, read));
     }
-    const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_SHARE;
+    const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_FRACTION;
     if (isDelete) return send('delete', 'delete', () => this.#delete(key));
     const value = `v${requestNumber}`;
     return send('write', 'write', () => this.#write(key, value), value);
   }
 
-  async #record(history: HistoryFile, invocation: Invocation, call: () => Promise<Completion>): Promise<Completion> {
+  async #record(history: HistoryFile, invocation: RequestInvocation, call: () => Promise<RequestCompletion>): Promise<RequestCompletion> {
     history.invoke(invocation);
     const completion = await call().catch(completionForError);
     history.complete(invocation, completion);
     return completion;
   }
 
-  async #write(key: string, value: string): Promise<Completion> {
+  async #write(key: string, value: string): Promise<RequestCompletion> {
     const { version, node } = await this.#client.put(this.#options.leader().url, key, JSON.stringify(value));
     return { type: 'ok', version, node };
   }
 
-  async #delete(key: string): Promise<Completion> {
+  async #delete(key: string): Promise<RequestCompletion> {
     const { version, node } = await this.#client.del(this.#options.leader().url, key);
     return { type: 'ok', version, node };
   }
 
-  async #read({ id, url }: NodeAddress, key: string, read: NonNullable<ReadOptions['read']>): Promise<Completion> {
+  async #read({ id, url }: NodeAddress, key: string, read: NonNullable<ReadOptions['read']>): Promise<RequestCompletion> {
     try {
       const { value, version, node } = await this.#client.get(url, key, { read });
       return { type: 'ok', value, version, node };
@@ -194,18 +194,18 @@ export class Clients {
   }
 }
 
-function completionForError(error: unknown): Completion {
+function completionForError(error: unknown): RequestCompletion {
   if (!(error instanceof KvctlError)) throw error;
   return { type: error.definite || isRefusedConnection(error) ? 'fail' : 'info', error: error.code };
 }
 
 /** The beginning of an operation. Its completion repeats `process`, `f` (Jepsen's name for the action) and `key`. */
-interface Invocation extends Pick<HistoryEvent, 'process' | 'f' | 'key'> {
+interface RequestInvocation extends Pick<HistoryEvent, 'process' | 'f' | 'key'> {
   /** The written value; undefined for other operations. */
   readonly value?: string | undefined;
 }
 
-type Completion =
+type RequestCompletion =
   | { readonly type: 'ok'; readonly value?: unknown; readonly version?: string; readonly node: string }
   | { readonly type: 'fail' | 'info'; readonly error: string };
 
@@ -224,11 +224,11 @@ export class HistoryFile {
     this.#clock = clock;
   }
 
-  invoke(invocation: Invocation): void {
+  invoke(invocation: RequestInvocation): void {
     this.#append(formatEvent({ index: this.#index, time: this.#clock(), type: 'invoke', ...invocation }));
   }
 
-  complete({ process, f, key }: Invocation, completion: Completion): void {
+  complete({ process, f, key }: RequestInvocation, completion: RequestCompletion): void {
     this.#append(formatEvent({ index: this.#index, time: this.#clock(), process, f, key, ...completion }));
   }
 

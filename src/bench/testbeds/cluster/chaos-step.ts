@@ -34,7 +34,8 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   const clock = startClock();
   const beganMs = context.nowMs();
   const nowMs = () => clock() / 1e6;
-  const [history, localHistory] = [new HistoryFile(files.history, clock), new HistoryFile(files.local, clock)];
+  const history = new HistoryFile(files.history, clock);
+  const localHistory = new HistoryFile(files.local, clock);
   const clients = new Clients({
     ...step.load,
     leader: () => cluster.leader,
@@ -47,12 +48,15 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   });
   const watching = new AbortController();
   if (step.hasFailover) watchTakeovers(context, history, watching.signal);
-  const nemesis = nemesisOf(context, step, history, nowMs);
-  let settling: Parity | null = null;
+  const nemesis = createNemesis(context, step, history, nowMs);
+  let parity: Parity | null = null;
   let error: unknown = null;
   try {
-    settling = await disturb(context, step, clients, nemesis);
-    if (settling !== null && !signal.aborted) await clients.readFinally(settling.settleMs === null ? [cluster.leader] : cluster.nodes);
+    parity = await runFaultsAndCompare(context, step, clients, nemesis);
+    if (parity !== null && !signal.aborted) {
+      const areInSync = parity.settleMs !== null;
+      await clients.readFinally(areInSync ? cluster.nodes : [cluster.leader]);
+    }
   } catch (thrown) {
     if (!(thrown instanceof KvctlError) && !signal.aborted) throw thrown;
     error = thrown;
@@ -62,7 +66,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     history.close();
     localHistory.close();
   }
-  await context.keep({ row: step.step, samples: clients.outcomes.flatMap(sampleOf) });
+  await context.keep({ row: step.step, samples: toSamples(clients.outcomes) });
   const faults = nemesis.faults.toSorted((a, b) => a.planned_ms - b.planned_ms);
   const judged = await judgeUnlessAborted(context, files, step.judgeTimeoutMs);
   recorder.recordChaos({
@@ -74,22 +78,22 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     keys: step.load.keys,
     rate: step.load.rate,
     began_ms: beganMs,
-    operations: OPERATIONS.map((name) => operationOf(name, clients.outcomes)),
+    operations: OPERATIONS.map((name) => countOutcomes(name, clients.outcomes)),
     faults,
     ...(step.namedKinds !== null && { named_kinds: step.namedKinds }),
     promotes_alone: step.promotesAlone,
-    settle_ms: settling?.settleMs ?? null,
+    settle_ms: parity?.settleMs ?? null,
     local_reads: judged?.local ?? null,
     judgement: judged?.judgement ?? null,
   });
   if (signal.aborted) return null;
   if (error !== null) throw error;
-  expectParity(context, step, settling);
+  expectParity(context, step, parity);
   return `${faults.filter((fault) => fault.took_effect).length} of ${count(faults.length, 'fault')} took effect`;
 }
 
-function expectParity({ recorder }: StepContext, { step }: ChaosStep, settling: Parity | null): void {
-  const late = (settling?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
+function expectParity({ recorder }: StepContext, { step }: ChaosStep, parity: Parity | null): void {
+  const late = (parity?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   recorder.recordExpectation(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
 }
 
@@ -102,7 +106,7 @@ function watchTakeovers({ control, recorder, nowMs }: StepContext, history: Hist
 }
 
 /** Returns what injects the faults of the schedule, and notes each in the history and in the report. */
-function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, nowMs: () => Ms): Nemesis {
+function createNemesis(context: StepContext, step: ChaosStep, history: HistoryFile, nowMs: () => Ms): Nemesis {
   const { cluster, control, recorder, signal } = context;
   return new Nemesis({
     cluster,
@@ -124,7 +128,7 @@ function nemesisOf(context: StepContext, step: ChaosStep, history: HistoryFile, 
  * Injects the faults while the clients work, then undoes them and compares the
  * replicas. Returns null if the run was interrupted before that.
  */
-async function disturb(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<Parity | null> {
+async function runFaultsAndCompare(context: StepContext, step: ChaosStep, clients: Clients, nemesis: Nemesis): Promise<Parity | null> {
   const { cluster, recorder, signal } = context;
   context.progress({ phase: 'acting', text: 'clients begin' });
   clients.begin();
@@ -138,17 +142,17 @@ async function disturb(context: StepContext, step: ChaosStep, clients: Clients, 
   // A failover may replace the leader meanwhile, and then the next one gets the settings.
   await retryUntilLeading(() => context.control.faults.recoverAll(), { signal });
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
-  const settling = await tryCheckParity(cluster, { withinMs: SETTLE_MS, signal });
-  recorder.recordParity(step.step, context.nowMs(), settling.rows);
-  return settling;
+  const parity = await tryCheckParity(cluster, { withinMs: SETTLE_MS, signal });
+  recorder.recordParity(step.step, context.nowMs(), parity.rows);
+  return parity;
 }
 
-interface Files {
+interface HistoryPaths {
   readonly history: string;
   readonly local: string;
 }
 
-async function judgeUnlessAborted(context: StepContext, files: Files, timeoutMs: number) {
+async function judgeUnlessAborted(context: StepContext, files: HistoryPaths, timeoutMs: number) {
   if (context.signal.aborted) return null;
   return judge(context, files, timeoutMs).catch((thrown: unknown) => {
     if (context.signal.aborted) return null;
@@ -156,7 +160,7 @@ async function judgeUnlessAborted(context: StepContext, files: Files, timeoutMs:
   });
 }
 
-async function judge(context: StepContext, files: Files, timeoutMs: number) {
+async function judge(context: StepContext, files: HistoryPaths, timeoutMs: number) {
   context.progress({ phase: 'acting', text: 'judging the history' });
   const answer = await judgeInThread({ bytes: readFileSync(files.history), only: null, timeoutMs }, context.signal);
   const lines = (file: string) => readFileSync(file, 'utf8').split('\n');
@@ -166,19 +170,23 @@ async function judge(context: StepContext, files: Files, timeoutMs: number) {
   throw new Error(`kvctl recorded an invalid history: ${messages[0]}`);
 }
 
-function operationOf(operation: OperationName, outcomes: readonly RequestOutcome[]): ChaosResult['operations'][number] {
-  const own = outcomes.filter((each) => each.operation === operation);
-  const count = (outcome: RequestOutcome['outcome']) => own.filter((each) => each.outcome === outcome).length;
-  const codes = own.flatMap(({ error }) => error ?? []);
+function countOutcomes(operation: OperationName, outcomes: readonly RequestOutcome[]): ChaosResult['operations'][number] {
+  const ofOperation = outcomes.filter((each) => each.operation === operation);
+  const count = (outcome: RequestOutcome['outcome']) => ofOperation.filter((each) => each.outcome === outcome).length;
+  const codes = ofOperation.flatMap(({ error }) => error ?? []);
   const errors = Object.fromEntries([...new Set(codes)].map((code) => [code, codes.filter((each) => each === code).length]));
   return { operation, ok: count('ok'), fail: count('fail'), info: count('info'), errors };
 }
 
-/** Converts a request for the charts. Reads at followers are left out, because faults of the leader do not affect them. */
-function sampleOf({ operation, key, atMs, latencyMs, outcome, error }: RequestOutcome, index: number): Sample[] {
-  if (operation === 'local read') return [];
-  const [op, ok] = [operation.endsWith('read') ? ('get' as const) : ('put' as const), outcome === 'ok'];
-  const time = { intendedMs: atMs, startMs: atMs, endMs: atMs + latencyMs };
-  const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
-  return [{ quorum: 0, index, phase: 'load', op, key, ...time, ok, status: 0, error, ...unknown }];
+/** Converts the requests for the charts. Reads at followers are left out, because faults of the leader do not affect them. */
+function toSamples(outcomes: readonly RequestOutcome[]): Sample[] {
+  const samples: Sample[] = [];
+  for (const [index, { operation, key, atMs, latencyMs, outcome, error }] of outcomes.entries()) {
+    if (operation === 'local read') continue;
+    const op = operation.endsWith('read') ? 'get' : 'put';
+    const time = { intendedMs: atMs, startMs: atMs, endMs: atMs + latencyMs };
+    const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
+    samples.push({ quorum: 0, index, phase: 'load', op, key, ...time, ok: outcome === 'ok', status: 0, error, ...unknown });
+  }
+  return samples;
 }

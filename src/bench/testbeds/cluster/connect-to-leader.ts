@@ -43,20 +43,20 @@ export async function connectToLeader(
   const { cluster, control, recorder } = context;
   const hasActions = step.during.length > 0;
   // A client of Redis asks for the quorum itself, so it must follow an action that changes it.
-  const changing = {
+  const currentSettings = {
     get quorum(): number {
       return hasActions ? control.settings.quorum : quorum;
     },
     delays: [],
   };
-  const initial = hasActions ? changing : { quorum, delays: [...up.values()] };
+  const initial = hasActions ? currentSettings : { quorum, delays: [...up.values()] };
   const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum: up.size < quorum }), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leadersSoFar: () => [] };
   const leaders = [cluster.leader.id];
   const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
     leaders.push(id);
     if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
-    target.moveTo(await connectorOf(cluster, changing), id);
+    target.moveTo(await connectorOf(cluster, currentSettings), id);
   };
   control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
   return { connect: target.connect, leadersSoFar: () => [...leaders] };

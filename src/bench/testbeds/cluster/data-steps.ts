@@ -22,15 +22,15 @@ import type { StepWrite } from './write-audit.ts';
 
 const POLL_MS = 20;
 /** Timeout of a read. Only a node that is paused takes that long. */
-const READ_MS = 5_000;
+const READ_TIMEOUT_MS = 5_000;
 
 /** Sends the request, a `get` repeatedly until it returns what is expected or its time is over. */
 export async function runDataStep(context: StepContext, step: DataStep): Promise<StepOutcome> {
-  const node = nodeOf(context, step.node);
-  const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_MS }) : context.cluster.client;
+  const node = resolveSingleNode(context, step.node);
+  const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_TIMEOUT_MS }) : context.cluster.client;
   const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
   const sentMs = context.nowMs();
-  const answer = await pollFor(() => ask(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
+  const answer = await pollFor(() => sendRequest(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
   if (step.kind === 'get') await noteRead(context, step, answer);
   else noteWrite(context, step, answer, { node: node.id, sentMs });
   const isMet = meets(answer, step.expect);
@@ -61,7 +61,7 @@ export function describeExpectation(expect: DataExpectation): string {
 type DataAnswer =
   { readonly ok: true; readonly valueText: string | null; readonly version: string } | { readonly ok: false; readonly code: string };
 
-async function ask(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
+async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
   const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
   try {
     if (step.kind === 'put') {
@@ -85,7 +85,7 @@ function meets(answer: DataAnswer, expect: DataExpectation): boolean {
   return answer.ok && (expect.kind === 'ok' || isSameValue(answer.valueText, expect.valueText));
 }
 
-/** Compares two JSON texts. The order of an object's members does not matter. */
+/** Compares two JSON texts. The order of an object's fields does not matter. */
 function isSameValue(got: string | null, wanted: string): boolean {
   return got !== null && isDeepStrictEqual(JSON.parse(got), JSON.parse(wanted));
 }
@@ -95,7 +95,7 @@ function describeAnswer(answer: DataAnswer): string {
   return answer.valueText ?? 'ok';
 }
 
-function nodeOf({ cluster }: StepContext, selector: string): NodeAddress {
+function resolveSingleNode({ cluster }: StepContext, selector: string): NodeAddress {
   const ids = idsOf(cluster, selector);
   const node = cluster.nodes.find(({ id }) => id === ids[0]);
   if (ids.length === 1 && node !== undefined) return node;
@@ -103,9 +103,9 @@ function nodeOf({ cluster }: StepContext, selector: string): NodeAddress {
 }
 
 /** Timeout of a status request. A leader that is paused accepts the connection but never answers. */
-const ANSWER_MS = 1_000;
-/** The figures of a leader that does not answer. */
-const NOTHING: WaitMetrics = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
+const STATUS_TIMEOUT_MS = 1_000;
+/** The metrics of a leader that does not answer. */
+const NO_LEADER_METRICS: WaitMetrics = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
 export async function runWaitStep(context: StepContext, step: WaitStep): Promise<StepOutcome> {
   const { signal, recorder } = context;
@@ -115,18 +115,18 @@ export async function runWaitStep(context: StepContext, step: WaitStep): Promise
     return { isMet: true, detail: '' };
   }
   const beganMs = performance.now();
-  const client = new KvClient({ timeoutMs: ANSWER_MS });
-  const judged = async () => judge(threshold, lookupOf(WAIT_METRICS, await look(context, client, step.nodes)));
+  const client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
+  const judged = async () => judge(threshold, lookupOf(WAIT_METRICS, await readWaitMetrics(context, client, step.nodes)));
   const { got, isMet } = await pollFor(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
   const tookMs = Math.round(performance.now() - beganMs);
   recorder.recordExpectation(step.step, threshold.text, got, isMet);
   return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
 }
 
-async function look({ cluster, control }: StepContext, client: KvClient, selector: string): Promise<WaitMetrics> {
+async function readWaitMetrics({ cluster, control }: StepContext, client: KvClient, selector: string): Promise<WaitMetrics> {
   await control.leadership.refresh();
   const status = await client.status(cluster.leader.url).catch(() => null);
-  if (status === null) return NOTHING;
+  if (status === null) return NO_LEADER_METRICS;
   return waitMetricsOf(status, idsOf(cluster, selector));
 }
 

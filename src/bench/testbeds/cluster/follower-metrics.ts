@@ -1,4 +1,7 @@
-/** Derives the staleness of each read of a load, and the lag of its followers. */
+/**
+ * Runs after a load on a cluster: judges whether each read was stale, and computes the replication lag of the followers from the polls of
+ * the leader, the stale reads and the trace of the writes.
+ */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -18,13 +21,13 @@ interface ObservedLoad {
   readonly trace: readonly WriteTrace[];
 }
 
-interface FollowerFigures {
+interface FollowerMetrics {
   /** The requests of the load, in which each successful read is judged. */
   readonly samples: readonly Sample[];
   readonly lag: readonly LagSample[];
 }
 
-export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerFigures {
+export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerMetrics {
   const { load, writes, observer, trace } = observed;
   const reads = judgeReads(load.samples, writes);
   // The trace of a gateway has only estimates.

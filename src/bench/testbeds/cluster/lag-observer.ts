@@ -1,6 +1,7 @@
 /**
- * Asks the present leader for its record of each follower (store/core/progress.ts), from the beginning of a load until the replicas
- * are compared. A load can be shorter than a delay, so a follower without a fault is followed until it has the last write.
+ * Polls the replication lag during a load. It asks the present leader for its record of each follower (store/core/progress.ts), from the
+ * beginning of the load until the replicas are compared. A load can be shorter than a delay, so a follower without a fault is followed
+ * until it has the last write.
  */
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -16,7 +17,7 @@ const LONGEST_INTERVAL_MS: Ms = 500;
 /** A longer time between two observations is a gap. */
 const GAP_MS: Ms = 1_000;
 
-/** Its time is on the clock of the run. */
+/** The lag of one follower in one poll. Its time is on the clock of the run. */
 export interface LagObservation extends LagPoll {
   /** True if the follower is known to be down or cut off. A poll without a response does not show that. */
   readonly isFaulty: boolean;
@@ -61,7 +62,7 @@ export class LagObserver {
   /** @param activeMs how long the load lasted */
   polls(activeMs: Ms): LagPoll[] {
     const byNode = Map.groupBy(this.#observations, ({ node }) => node);
-    const kept = [...byNode.values()].flatMap((own) => untilCaughtUp(own, this.#beganMs + activeMs));
+    const kept = [...byNode.values()].flatMap((ofFollower) => untilCaughtUp(ofFollower, this.#beganMs + activeMs));
     const polls = kept.map(({ isFaulty: _, ...poll }) => ({ ...poll, atMs: Math.round(poll.atMs - this.#beganMs) }));
     return polls.sort((a, b) => a.atMs - b.atMs);
   }
@@ -104,11 +105,11 @@ export class LagObserver {
  * Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. If the leader
  * does not respond again, they end with the first one that it has missed.
  */
-export function untilCaughtUp(own: readonly LagObservation[], endMs: Ms): readonly LagObservation[] {
-  const lastBehind = own.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
-  const lastKnown = own.findLastIndex(({ lagMs }) => lagMs !== null);
+export function untilCaughtUp(ofFollower: readonly LagObservation[], endMs: Ms): readonly LagObservation[] {
+  const lastBehind = ofFollower.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
+  const lastKnown = ofFollower.findLastIndex(({ lagMs }) => lagMs !== null);
   const isEnd = ({ lagMs, isFaulty }: LagObservation, index: number): boolean =>
     isFaulty || (lagMs === 0 && index > lastBehind) || index > lastKnown;
-  const last = own.findIndex((observation, index) => observation.atMs > endMs && isEnd(observation, index));
-  return last === -1 ? own : own.slice(0, last + 1);
+  const last = ofFollower.findIndex((observation, index) => observation.atMs > endMs && isEnd(observation, index));
+  return last === -1 ? ofFollower : ofFollower.slice(0, last + 1);
 }

@@ -1,4 +1,7 @@
-/** The actions of `during` that were due after the last response of their load, which therefore shows nothing of them. */
+/**
+ * A scenario can plan actions `during` a load. If the load has ended by the time an action is due, it shows nothing of that action. A late
+ * fault makes the row unreliable (a caveat), and any other late action is only reported (a finding).
+ */
 import { describeAction, TRAITS } from '../../../cluster/model/action.ts';
 import { formatMs, type Ms } from '../../../lib/units.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
@@ -15,7 +18,7 @@ export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): Cavea
   return late.map(({ atMs, action }) => ({ code: 'late_fault', action: describeAction(action), late_ms: atMs - elapsedMs }));
 }
 
-/** Other actions may come late on purpose, to repair the cluster, so they are only reported. */
+/** An action that is not a fault may come late on purpose, to repair the cluster. */
 export function lateActions({ step, during }: Pick<MeasureStep, 'step' | 'during'>, elapsedMs: Ms): Finding[] {
   const late = during.filter((each) => each.atMs > elapsedMs && !isFault(each));
   return late.map(({ atMs, action }) =>

@@ -20,10 +20,10 @@ export interface MachineTimes {
   readonly quota: CpuQuota | null;
 }
 
-/** The system counts working time in steps of some ms, so that a shorter look says little. */
-const SHORTEST_LOOK_MS = 500;
+/** The system counts working time in steps of some ms, so that a shorter period says little. */
+const SHORTEST_PERIOD_MS = 500;
 /** From this fraction of the time on, waiting for the CPU limit makes latencies unreliable. */
-const MANY_THROTTLED = 0.05;
+const MAX_THROTTLED_FRACTION = 0.05;
 const GENERATOR = 'load generator';
 
 /** `statuses` are those that kvctl's own nodes on this machine have just reported. */
@@ -35,14 +35,14 @@ export function readMachineTimes(statuses: readonly NodeStatus[]): MachineTimes 
   return { atMs: performance.now(), busyMs, quota, ownMs: new Map([[GENERATOR, (user + system) / 1000], ...loops]) };
 }
 
-/** Returns the share of the machine's processors, from 0 to 1; null if that is not known, as when a node died or was started meanwhile. */
+/** Returns the fraction of the processors that other programs used; null if that is unknown, as when a node died or started meanwhile. */
 export function othersBusyBetween(before: MachineTimes | null, after: MachineTimes | null): number | null {
   if (before === null || after === null || after.quota !== null) return null;
-  const lookMs = after.atMs - before.atMs;
-  const own = [...after.ownMs].map(([id, ms]) => ms - (before.ownMs.get(id) ?? Number.POSITIVE_INFINITY));
-  if (lookMs < SHORTEST_LOOK_MS || before.ownMs.size !== after.ownMs.size || own.some((ms) => ms < 0)) return null;
-  const ownMs = own.reduce((sum, ms) => sum + ms, 0);
-  return Math.min(1, Math.max(0, (after.busyMs - before.busyMs - ownMs) / (lookMs * cpus().length)));
+  const periodMs = after.atMs - before.atMs;
+  const perProcessMs = [...after.ownMs].map(([id, ms]) => ms - (before.ownMs.get(id) ?? Number.POSITIVE_INFINITY));
+  if (periodMs < SHORTEST_PERIOD_MS || before.ownMs.size !== after.ownMs.size || perProcessMs.some((ms) => ms < 0)) return null;
+  const ownMs = perProcessMs.reduce((sum, ms) => sum + ms, 0);
+  return Math.min(1, Math.max(0, (after.busyMs - before.busyMs - ownMs) / (periodMs * cpus().length)));
 }
 
 /** Returns a caveat if the container often used up its CPU limit, so that all processes in it had to wait. */
@@ -50,17 +50,17 @@ export function throttlingBetween(before: MachineTimes | null, after: MachineTim
   if (!before?.quota || !after?.quota) return [];
   const periods = after.quota.periods - before.quota.periods;
   const fraction = (after.quota.throttled - before.quota.throttled) / periods;
-  if (!(fraction > MANY_THROTTLED)) return [];
+  if (!(fraction > MAX_THROTTLED_FRACTION)) return [];
   return [{ code: 'throttled', processors: Number(after.quota.processors.toPrecision(2)) }];
 }
 
 /**
- * Returns the share of the time, from 0 to 1, in which the event loop of a node was busy between two status reports. Null if the node was
- * restarted between them.
+ * Returns the fraction of the time, from 0 to 1, in which the event loop of a node was busy between two status reports. Null if the node
+ * was restarted between them.
  */
 export function busyBetween(before: { active_ms: number; idle_ms: number }, after: { active_ms: number; idle_ms: number }): number | null {
   const active = after.active_ms - before.active_ms;
-  // Without the parentheses, rounding gives a share above 1 for a loop that was never idle.
+  // Without the parentheses, rounding gives a fraction above 1 for a loop that was never idle.
   const total = active + (after.idle_ms - before.idle_ms);
   return total > 0 && active >= 0 ? active / total : null;
 }

@@ -1,3 +1,8 @@
+/**
+ * Measures one row on a cluster of kvctl. `measureRow` connects to the leader, warms up, and sends the load with its planned actions. It
+ * then compares the replicas, fetches the leader's *trace* (the delays and acknowledgements of each write), enters the writes in the
+ * ledger that counts lost writes, and records the row.
+ */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { parityFromTrace } from '../../analysis/followers/trace-parity.ts';
@@ -37,7 +42,7 @@ interface SentLoad {
   readonly leaders: readonly string[];
 }
 
-/** Comes before `measureRow`. */
+/** Sets the quorum and the network of the row. Call it before `measureRow`. */
 export async function applySettings(context: StepContext, { set }: MeasureStep): Promise<void> {
   const { cluster, control } = context;
   if (set.quorum !== null) {
@@ -48,27 +53,27 @@ export async function applySettings(context: StepContext, { set }: MeasureStep):
 }
 
 /**
- * Returns the figures of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
- * stored even if a later phase fails.
+ * Returns the values of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
+ * stored even if a later part of the measurement fails.
  */
 export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<RowValues | null> {
   const settings = await withObservedFaults(context, await readSettingsWhenConnected(context));
   const observer = new LagObserver(context);
   const watching = new AbortController();
-  const unmeasured = { row: step.step, samples: [], trace: [], lag: [] };
+  const emptyData = { row: step.step, samples: [], trace: [], lag: [] };
   let connections: LoadConnections | null = null;
-  let dataSoFar: readonly StepData[] = [unmeasured];
+  let dataSoFar: readonly StepData[] = [emptyData];
   try {
     const { connect, leadersSoFar } = await connectToLeader(context, step, settings, watching.signal);
     await prepareForActions(context, step, settings);
     connections = await connectionsFor(context, step.load, settings, connect);
     const warmUp = await prepareRow(context, { ...past, settings, warmUp: { load: step.load, target: connect }, connections });
-    dataSoFar = [{ ...unmeasured, samples: warmUp.samples }];
+    dataSoFar = [{ ...emptyData, samples: warmUp.samples }];
 
     const before = await reseedAndReadState(context, settings);
     await context.audit.beforeLoad(context, step);
     const load = await runTimedLoad(context, step, settings, { connections, lag: observer });
-    dataSoFar = [{ ...unmeasured, samples: [...warmUp.samples, ...load.samples] }];
+    dataSoFar = [{ ...emptyData, samples: [...warmUp.samples, ...load.samples] }];
     if (load.isInterrupted) {
       // No action may still be under way when the cluster is removed.
       await load.actions;
@@ -78,7 +83,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const sent = { settings, before, load, observer, leaders: leadersSoFar() };
     const observed = await observeAfter(context, step, sent, warmUp.samples).catch(async (error: unknown) => {
       const { samples, lag } = await judgeLoad(context, step, sent, []);
-      dataSoFar = [{ ...unmeasured, samples: [...warmUp.samples, ...samples], lag }];
+      dataSoFar = [{ ...emptyData, samples: [...warmUp.samples, ...samples], lag }];
       throw error;
     });
     const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
@@ -100,7 +105,10 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
   }
 }
 
-/** Call it before the ledger has the writes of the load, because the parity tells the keys that are new from the others. */
+/**
+ * Reads the replicas and the trace after the load. Call it before `judgeLoad`: the parity counts a key that a follower lacks as missing
+ * only if the ledger has no earlier write of it, and as stale otherwise.
+ */
 async function observeAfter(
   context: StepContext,
   step: MeasureStep,
@@ -135,7 +143,10 @@ async function judgeLoad(
   return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace }), losses };
 }
 
-/** A floor covers only the first network delay of a record. Retransmissions and a slow disk add others. */
+/**
+ * The *floor* of a write is the least latency that its simulated delays allow. It leaves out retransmissions and a slow disk, so it is not
+ * stored for a row that has those.
+ */
 function withoutFloors(data: StepData): StepData {
   return { ...data, samples: (data.samples ?? []).map((sample) => ({ ...sample, floorMs: null })) };
 }

@@ -31,6 +31,18 @@ interface NemesisOptions {
   readonly onAction: (action: Action, performed: ActionResult) => void;
 }
 
+/** A scheduled fault, and what has become of it so far. */
+interface FaultAttempt {
+  readonly episode: Episode;
+  readonly fault: ScheduledFault;
+  /** The leader when the fault was due. */
+  readonly leader: string;
+  beganMs: number | null;
+  endedMs: number | null;
+  /** Describes the effect; null until one was observed. */
+  effect: string | null;
+}
+
 /** How long a fault waits for what prevents it, before it is left out. */
 const TIMEOUT_MS = 2_000;
 const POLL_MS = 20;
@@ -60,55 +72,27 @@ export class Nemesis {
     await this.#sleepUntil(forMs).catch(() => undefined);
   }
 
+  /** Waits until the fault of an episode is due and possible, injects it, undoes it after its duration, and records the result. */
   async #play(episode: Episode): Promise<void> {
-    const { atMs, forMs } = episode;
-    await this.#sleepUntil(atMs);
+    await this.#sleepUntil(episode.atMs);
     const leader = this.#options.cluster.leader.id;
     const fault = retargetFault(episode.fault, this.#options.plannedLeader ?? leader, leader);
-    const { victims } = fault;
-    const keep = (beganMs: number | null, endedMs: number | null, effect: string, tookEffect: boolean): void => {
-      const stillMs = tookEffect ? 0 : this.#stillMsAround(episode);
-      const standstill = `kvctl was suspended for ${formatMs(stillMs)}, as when the machine sleeps`;
-      this.faults.push({
-        kind: fault.kind,
-        text: fault.text,
-        nodes: victims,
-        of_leader: victims.includes(leader),
-        planned_ms: atMs,
-        began_ms: beganMs,
-        ended_ms: endedMs,
-        took_effect: tookEffect,
-        effect: stillMs > 0 ? `${effect}, after ${standstill}` : effect,
-        ...(stillMs > 0 && { still_ms: stillMs }),
-      });
-    };
-    const obstacle = await this.#untilPossible(fault, atMs + TIMEOUT_MS);
+    const attempt: FaultAttempt = { episode, fault, leader, beganMs: null, endedMs: null, effect: null };
+    const obstacle = await this.#untilPossible(fault, episode.atMs + TIMEOUT_MS);
     if (obstacle !== null) {
-      keep(null, null, obstacle, false);
+      this.#record(attempt, obstacle);
       return;
     }
-    const held = [...victims, ...linksOf(fault), ...(TRAITS[fault.kind].isSingle ? [fault.kind] : [])];
+    const held = [...fault.victims, ...linksOf(fault)];
+    if (TRAITS[fault.kind].isSingle) held.push(fault.kind);
     for (const name of held) this.#held.add(name);
     this.#inForce.add(episode);
-    let effect: ActionResult | null = null;
-    let beganMs: number | null = null;
     try {
-      const begun = await this.#perform(fault.begin);
-      if (begun.isObserved) effect = begun;
-      beganMs = this.#options.nowMs();
-      await this.#sleepUntil(beganMs + forMs);
-      // Its node may have been told late, or have written nothing before.
-      if (effect === null && (await this.#options.control.isInForce(fault.begin)))
-        effect = { ...begun, detail: describeAction(fault.begin) };
-      const ended = fault.end === null ? null : await this.#perform(fault.end);
-      if (ended?.isObserved && TRAITS[fault.begin.kind].isSeenLate) effect = ended;
-      const diverged = this.#options.control.faults.restartableDiverged;
-      if (diverged.length > 0) await this.#perform({ kind: 'restart', nodes: diverged.join() });
-      keep(beganMs, this.#options.nowMs(), effect?.detail ?? 'no effect was seen', effect !== null);
+      await this.#injectAndUndo(attempt);
+      this.#record(attempt, 'no effect was seen');
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
-      const why = this.#options.signal.aborted ? 'interrupted' : message;
-      keep(beganMs, null, effect?.detail ?? why, effect !== null);
+      this.#record(attempt, this.#options.signal.aborted ? 'interrupted' : message);
       throw error;
     } finally {
       for (const name of held) this.#held.delete(name);
@@ -116,8 +100,47 @@ export class Nemesis {
     }
   }
 
-  /** After a standstill, all overdue faults begin at once, and those in force end late. Both prevent other faults. */
-  #stillMsAround(episode: Episode): number {
+  /** Updates `attempt` after each action, so that it shows how far the fault got if one of them throws. */
+  async #injectAndUndo(attempt: FaultAttempt): Promise<void> {
+    const { control, nowMs } = this.#options;
+    const { episode, fault } = attempt;
+    const begun = await this.#perform(fault.begin);
+    if (begun.isObserved) attempt.effect = begun.detail;
+    attempt.beganMs = nowMs();
+    await this.#sleepUntil(attempt.beganMs + episode.forMs);
+    // Its node may have been told late, or have written nothing before.
+    if (attempt.effect === null && (await control.isInForce(fault.begin))) attempt.effect = describeAction(fault.begin);
+    if (fault.end !== null) {
+      const ended = await this.#perform(fault.end);
+      if (ended.isObserved && TRAITS[fault.begin.kind].isSeenLate) attempt.effect = ended.detail;
+    }
+    const diverged = control.faults.restartableDiverged;
+    if (diverged.length > 0) await this.#perform({ kind: 'restart', nodes: diverged.join() });
+    attempt.endedMs = nowMs();
+  }
+
+  /** @param whyNoEffect is recorded if no effect was observed */
+  #record({ episode, fault, leader, beganMs, endedMs, effect }: FaultAttempt, whyNoEffect: string): void {
+    const result: ChaosFault = {
+      kind: fault.kind,
+      text: fault.text,
+      nodes: fault.victims,
+      of_leader: fault.victims.includes(leader),
+      planned_ms: episode.atMs,
+      began_ms: beganMs,
+      ended_ms: endedMs,
+      took_effect: effect !== null,
+      effect: effect ?? whyNoEffect,
+    };
+    const suspendedMs = effect === null ? this.#suspendedMsAround(episode) : 0;
+    if (suspendedMs > 0) {
+      const suspension = `kvctl was suspended for ${formatMs(suspendedMs)}, as when the machine sleeps`;
+      this.faults.push({ ...result, effect: `${whyNoEffect}, after ${suspension}`, still_ms: suspendedMs });
+    } else this.faults.push(result);
+  }
+
+  /** After a suspension of kvctl, all overdue faults begin at once, and those in force end late. Both prevent other faults. */
+  #suspendedMsAround(episode: Episode): number {
     const earliestMs = Math.min(...[episode, ...this.#inForce].map(({ atMs }) => atMs));
     return stillMsBetween(performance.now() - (this.#options.nowMs() - earliestMs));
   }

@@ -1,4 +1,7 @@
-/** The faults of nodes that are up, as the nodes report them. Any user of the cluster may have caused them, and not only the run. */
+/**
+ * Asks the nodes which faults they have, such as partitions and slow disks, for the conditions of a row. Any user of the cluster may have
+ * caused them, so the plan of the run does not show them all.
+ */
 import { REMOTE_RESPONSE_TIMEOUT_MS } from '../../../cluster/inspect/cluster-ref.ts';
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { cutsOf, slowDisksOf } from '../../../cluster/inspect/read-settings.ts';
@@ -10,8 +13,8 @@ import { cutPeers, type RowSettings } from './row-settings.ts';
 import type { StepContext } from './step-context.ts';
 
 /**
- * Adds the faults that the nodes report to the conditions. A temporary cluster whose leader has just the planned partitions keeps the
- * words of its scenario.
+ * Adds the faults that the nodes report to the conditions. If the leader of a temporary cluster has exactly the planned partitions, the
+ * settings are returned unchanged, so that the report describes the faults as the scenario does.
  */
 export async function withObservedFaults({ cluster, control, plan }: StepContext, settings: RowSettings): Promise<RowSettings> {
   const { leader, followers, nodes } = cluster;

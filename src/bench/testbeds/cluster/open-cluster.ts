@@ -74,7 +74,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     name: spec.name,
     access,
     store: spec.store,
-    place: placeOf(state),
+    place: whereNodesRun(state),
     mayChangeLeader: failoverMsOf(state) > 0,
     failoverMs: failoverMsOf(state),
     entry,
@@ -98,6 +98,7 @@ export async function openRunningCluster(
   const atLeader = createAtLeader(cluster);
   const initial = await atLeader(async (target) => target);
   const lease = await SettingsLease.acquire(cluster, atLeader);
+  // Another benchmark has taken the cluster since the wait.
   if (lease === null) return openRunningCluster(cluster, signal, onWait);
   const access = accessTo(initial.cluster);
   const client = new KvClient(access);
@@ -105,7 +106,7 @@ export async function openRunningCluster(
     name: cluster.name,
     access,
     store: storeOf(cluster),
-    place: placeOf(cluster),
+    place: whereNodesRun(cluster),
     isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
     failoverMs: failoverMsOf(cluster),
@@ -142,19 +143,19 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
 }
 
 async function requireMajority({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<void> {
-  const { length } = cluster.nodes;
+  const nodeCount = cluster.nodes.length;
   const { replicas } = await client.replicaStatus(leader.url);
   const unreached = replicas.filter(({ is_up: isUp }) => !isUp).length;
-  if (canRestoreQuorum(storeOf(cluster), length, unreached)) return;
-  const reached = length - unreached;
+  if (canRestoreQuorum(storeOf(cluster), nodeCount, unreached)) return;
+  const reached = nodeCount - unreached;
   const recovery = formatPlans([recoveryOf(cluster, await clusterStatus(cluster))], commandsFor(cluster));
   // Suggest measuring the current quorum only if enough followers are up for it.
   const remedies = [recovery, quorum < reached ? `measure only the quorum that it has, with \`--quorums ${quorum}\`` : ''];
-  const finding = `restoring the quorum after the benchmark needs ${majorityOf(length)} of ${length} nodes, and only ${reached} can take part`;
+  const finding = `restoring the quorum after the benchmark needs ${majorityOf(nodeCount)} of ${nodeCount} nodes, and only ${reached} can take part`;
   throw new KvctlError('node_failed', `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`);
 }
 
-function placeOf(cluster: Cluster): ExperimentCluster['place'] {
+function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
   if (cluster.target === 'local') return 'processes';
   return areProcessesKnown(cluster) ? 'containers' : 'unknown';
 }

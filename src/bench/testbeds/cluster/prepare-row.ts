@@ -27,7 +27,7 @@ import { CONNECTIONS_WITH_DELAYS } from './warm-up.ts';
 /** How long to wait for a failover before the row. */
 export const FAILOVER_TIMEOUT_MS: Ms = 10_000;
 
-interface Connections {
+interface RowConnections {
   open(): Promise<unknown>;
   close(): Promise<unknown>;
 }
@@ -40,7 +40,7 @@ interface RowNeeds {
   /** A load whose `warmup` is sent to the target. */
   readonly warmUp?: { readonly load: LoadOptions; readonly target: Connect };
   /** The connections of the row. The caller closes them. */
-  readonly connections: Connections;
+  readonly connections: RowConnections;
 }
 
 export interface PreparedRow {
@@ -76,7 +76,7 @@ async function letOlderMessagesLeave(context: StepContext, settings: RowSettings
   else await letFollowersCatchUp(context, settings, new Map(lowered));
 }
 
-/** Writes each key once in the size of the row. Returns what has prevented that. */
+/** Writes each key once in the size of the row. Returns why that was not possible; undefined if it was done. */
 async function refillKeys(context: StepContext, settings: RowSettings, { keys, valueBytes }: Refill): Promise<OlderValues | undefined> {
   const { cluster, plan, signal, audit } = context;
   const { quorum } = settings;
@@ -118,7 +118,7 @@ async function letFollowersCatchUp(context: StepContext, settings: RowSettings, 
   await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal, gone });
 }
 
-async function openUnlessAborted(connections: Connections, signal: AbortSignal): Promise<void> {
+async function openUnlessAborted(connections: RowConnections, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   const cutOff = (): void => void connections.close();
   signal.addEventListener('abort', cutOff);

@@ -1,4 +1,7 @@
-/** Reads what the leader has of the written keys, for the ledger. */
+/**
+ * Reads which versions of the written keys the leader has. The ledger (analysis/writes/ledger.ts) compares them with the acknowledged
+ * writes, to find lost ones. write-audit.ts decides when to read.
+ */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';
 import { traitsOf } from '../../../databases/traits.ts';

@@ -1,5 +1,4 @@
-/** The nodes that get the reads of a load, if it does not read at the leader. */
-
+/** Connects a load to the nodes that get its reads (`read_from`), if it does not read at the leader, and checks that they respond. */
 import { type Cluster, commandsFor } from '../../../cluster/inspect/cluster-ref.ts';
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { inspectNodes } from '../../../cluster/inspect/node-reports.ts';
@@ -51,8 +50,11 @@ export async function requireReadNodes(cluster: ExperimentCluster, plan: Experim
 /** Names those of the nodes that are known to be stopped or paused, and the commands that bring them back; null if there are none. */
 async function describeHalted(cluster: Cluster, nodes: readonly NodeAddress[]): Promise<string | null> {
   const inspected = await inspectNodes(cluster);
-  const meant = inspected.filter(({ id }) => nodes.some((node) => node.id === id));
-  const halted = meant.flatMap(({ id, process }) => (process === 'stopped' || process === 'paused' ? { id, condition: process } : []));
+  const halted = [];
+  for (const { id, process } of inspected) {
+    const isAsked = nodes.some((node) => node.id === id);
+    if (isAsked && (process === 'stopped' || process === 'paused')) halted.push({ id, condition: process });
+  }
   if (halted.length === 0) return null;
   const finding = halted.map(({ id, condition }) => `${id} is ${stateName(condition)}`).join(', ');
   return `${finding}: ${formatPlans([bringBack(halted)], commandsFor(cluster))}`;

@@ -1,5 +1,5 @@
 /**
- * Computes the figures of a load from what was observed, and records them. If the settings changed during the load, each segment between
+ * Computes the values of a load from what was observed, and records them. If the settings changed during the load, each segment between
  * two changes gets a row of its own.
  *
  * The *model* is the mean latency that the distributions of the simulated delays predict. The *floor* of one write is the latency that
@@ -46,14 +46,14 @@ export interface Observations {
 }
 
 /** The phases of a load between two changes of the quorum or the network. Its times count from its own beginning. */
-interface Segment extends ChangedSettings, Pick<Observations, 'samples' | 'trace' | 'lag'> {
+interface LoadSegment extends ChangedSettings, Pick<Observations, 'samples' | 'trace' | 'lag'> {
   readonly row: string;
   readonly value: string;
   readonly fromMs: Ms;
   readonly toMs: Ms;
 }
 
-/** Returns the figures of the whole load, and its raw data by row. */
+/** Returns the values of the whole load, and its raw data by row. */
 export function recordRow(context: StepContext, step: MeasureStep, observed: Observations): { row: RowValues; data: StepData[] } {
   const { settings, load, after, parity, trace, lag } = observed;
   const traceFacts = { trace, followersUp: [...settings.up.keys()], isSteady: step.during.length === 0 && after.changes.length === 0 };
@@ -100,12 +100,14 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Obs
 }
 
 /** Returns no segments unless a request was due after a change. */
-function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, trace, lag }: Observations): Segment[] {
+function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, trace, lag }: Observations): LoadSegment[] {
   if (load.settings.size === 0) return [];
   const settingsByTime = new Map([[0, { settings: initial, doneMs: 0 }], ...load.settings]);
   const changes = [...settingsByTime].map(([fromMs, change]) => ({ fromMs, ...change })).sort((a, b) => a.fromMs - b.fromMs);
-  const all = cutLoad(samples, changes);
-  const reached = all.slice(0, all.findLastIndex(({ requests }) => requests.length > 0) + 1);
+  const parts = cutLoad(samples, changes);
+  // Changes after the last request begin no segment.
+  const lastWithRequests = parts.findLastIndex(({ requests }) => requests.length > 0);
+  const reached = parts.slice(0, lastWithRequests + 1);
   if (reached.every(({ settings }) => settings === initial)) return [];
   const startsMs = reached.map(({ fromMs }) => fromMs);
   return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
@@ -124,7 +126,7 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
 }
 
 /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
-function segmentInput(step: MeasureStep, { load, after, losses }: Observations, segment: Segment, isLast: boolean) {
+function segmentInput(step: MeasureStep, { load, after, losses }: Observations, segment: LoadSegment, isLast: boolean) {
   const { row, settings, fromMs, toMs, trace, lag } = segment;
   return {
     ...settingsFor(settings),

@@ -1,4 +1,7 @@
-/** Measures the rounds of a rehearsal (plan/rehearsal.ts), and records only their writes and rates. */
+/**
+ * A *rehearsal* is the last part of the initial warm-up: it measures a short row again and again, until the rate of the writes is steady
+ * (plan/rehearsal.ts). The result keeps only the number of these writes and the rate of each round.
+ */
 import type { StepData, StepProgress } from '../../execute/execute-plan.ts';
 import { Recorder } from '../../execute/recorder.ts';
 import { isSteady, type Rehearsal } from '../../plan/rehearsal.ts';
@@ -13,10 +16,10 @@ const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined
 export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
   const before = conditionOf(context);
   const rates: number[] = [];
-  const writeShare = 1 - round.load.readShare;
+  const writeFraction = 1 - round.load.readShare;
   let writes = 0;
   const progress = (doing: StepProgress): void => {
-    if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeShare) });
+    if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeFraction) });
   };
   // The ledger of the run gets the writes of a round as those of a warm-up.
   const keep = async ({ samples = [] }: StepData): Promise<void> => context.audit.addUnmeasured(context, samples, 'fill');

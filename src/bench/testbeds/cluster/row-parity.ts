@@ -69,7 +69,7 @@ export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<s
   return { rows, endedMs: nowMs(), inSyncMs: settleMs === null ? null : beganMs + settleMs };
 }
 
-interface Evidence {
+interface ParityEvidence {
   readonly load: TimedLoad;
   readonly first: ReplicaReading;
   readonly final: FinalReading;
@@ -77,16 +77,22 @@ interface Evidence {
   readonly traced: TraceParity | null;
 }
 
-export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { load, first, final, traced }: Evidence): RowParity {
+/** Combines the two readings of the replicas with the trace. */
+export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { load, first, final, traced }: ParityEvidence): RowParity {
   const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
   const lastResponseMs = load.beganMs + load.elapsedMs;
   const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
   const marks = recorder.marks.list(nowMs());
   const atLastAck = first.rows.map((row) => {
-    return traced === null ? row : tracedRow(row, traced, audit, wentDownAfter(lastAckMs, row.node, marks));
+    return traced === null ? row : applyTrace(row, traced, audit, wentDownAfter(lastAckMs, row.node, marks));
   });
   const totals = parityTotals(atLastAck);
   const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
+  const method: RowParity['method'] = {
+    source: traced === null ? 'read' : 'trace',
+    read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
+    waited_ms: final.endedMs - lastAckMs,
+  };
   // If the trace lacks an acknowledgement, only the final reading shows by when the followers were in sync.
   const isSettleBound = traced?.inSyncAfterMs === null && observedMs !== null;
   return {
@@ -96,18 +102,13 @@ export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { lo
     // If the leader did not respond, there is only its row, and all followers count as unreachable.
     totals: { ...totals, unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0) },
     settleMs: observedMs === null ? null : (traced?.inSyncAfterMs ?? observedMs),
-    reachableSettleMs: catchUpOfReachable(final.rows, traced),
-    method: {
-      source: traced === null ? 'read' : 'trace',
-      read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
-      waited_ms: final.endedMs - lastAckMs,
-      ...(isSettleBound && { is_settle_bound: true }),
-    },
+    reachableSettleMs: reachableCatchUpMs(final.rows, traced),
+    method: isSettleBound ? { ...method, is_settle_bound: true } : method,
   };
 }
 
 /** Returns undefined unless some followers were unreachable, and the trace shows when all others had caught up. */
-function catchUpOfReachable(rows: readonly ParityRow[], traced: TraceParity | null): Ms | undefined {
+function reachableCatchUpMs(rows: readonly ParityRow[], traced: TraceParity | null): Ms | undefined {
   const reached = rows.filter(({ status }) => status !== 'unreachable');
   if (reached.length === rows.length || !reached.every(hasCaughtUp)) return undefined;
   const slowestMs = Math.max(...reached.map(({ node }) => traced?.caughtUpAfterMs.get(node) ?? Number.POSITIVE_INFINITY));
@@ -124,7 +125,7 @@ function wentDownAfter(atMs: Ms, node: string, marks: readonly Mark[]): boolean 
  * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
-function tracedRow(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WriteAudit, wentDownLater: boolean): ParityRow {
+function applyTrace(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WriteAudit, wentDownLater: boolean): ParityRow {
   const { why, unverified_keys, ...read } = row;
   const lackedKeys = lacked.get(read.node);
   // A follower that has confirmed every write was up long enough, even if it is unreachable now.

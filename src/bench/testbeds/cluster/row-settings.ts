@@ -20,6 +20,7 @@ export interface RowSettings {
   readonly facts: ClusterFacts;
   /** The simulated delays of all followers, by node id. */
   readonly delays: Delays;
+  /** The same for the followers that the leader reaches. */
   readonly up: Delays;
   /** The followers that a partition separates from the leader. */
   readonly cut: readonly string[];
@@ -92,16 +93,15 @@ export async function changesSince(
   const returned = [...upNow.keys()].filter((id) => !up.has(id));
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   const isSameNetwork = isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network));
-  const caveats: readonly (Caveat | false)[] = [
-    now !== quorum && { code: 'quorum_changed', from: quorum, to: now },
-    !isSameNetwork && { code: 'network_changed' },
-    returned.length > 0 && { code: 'followers_returned', nodes: returned },
-    gone.length > 0 && { code: 'followers_left', nodes: gone },
-  ];
-  return caveats.filter((caveat) => caveat !== false);
+  const caveats: Caveat[] = [];
+  if (now !== quorum) caveats.push({ code: 'quorum_changed', from: quorum, to: now });
+  if (!isSameNetwork) caveats.push({ code: 'network_changed' });
+  if (returned.length > 0) caveats.push({ code: 'followers_returned', nodes: returned });
+  if (gone.length > 0) caveats.push({ code: 'followers_left', nodes: gone });
+  return caveats;
 }
 
-/** Returns the members of a row's result that say under which settings it was measured. */
+/** Returns the fields of a row's result that say under which settings it was measured. */
 export function settingsFor({ quorum, up, delays }: RowSettings) {
   const delay = up.size === delays.size ? formatDelayMap(up) : formatDelays({ all: null, perNode: up });
   return { quorum, delay, distributions: [...up.values()] };

@@ -41,7 +41,7 @@ export interface StateAfter {
   readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
 }
 
-interface EndedLoad {
+interface FinishedRowLoad {
   readonly settings: RowSettings;
   readonly before: StateBefore;
   readonly load: TimedLoad;
@@ -74,7 +74,7 @@ function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeS
 export async function readStateAfter(
   context: StepContext,
   step: MeasureStep,
-  { settings, leaders, before, load }: EndedLoad,
+  { settings, leaders, before, load }: FinishedRowLoad,
 ): Promise<StateAfter> {
   const { cluster } = context;
   const partitioned = partitionedFollowers(context, step, before);

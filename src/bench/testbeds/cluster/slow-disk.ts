@@ -21,7 +21,8 @@ export function detectSlowDisk(
   // A database does not report the duration of its syncs, so its disk is measured directly.
   if (traitsOf(store).hasGateway) return place === 'processes' && isHomeSlow() ? { code: 'slow_disk' } : null;
   // All nodes must agree, because a busy processor can delay every commit of the leader, which passes them to a thread.
-  const commitsMs = statuses.flatMap(({ fsync, fastest_commit_ms: ms }) => (fsync === false ? [] : (ms ?? [])));
+  const syncing = statuses.filter(({ fsync }) => fsync !== false);
+  const commitsMs = syncing.map((status) => status.fastest_commit_ms).filter((ms) => ms != null);
   if (commitsMs.length === 0 || Math.min(...commitsMs) <= SLOW_FSYNC_MS) return null;
   return {
     code: 'slow_disk',

@@ -25,7 +25,7 @@ import { isBeyondModel, type StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */
 const WRITERS = 8;
-const GIVE_UP_MS = 10_000;
+const REQUEST_TIMEOUT_MS = 10_000;
 
 /** Returns a sentence about the results, or null if the run was interrupted. */
 export async function runStaleStep(context: StepContext, step: StaleStep): Promise<string | null> {
@@ -35,7 +35,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const isOfDatabase = traitsOf(cluster.store).hasGateway;
   // PostgreSQL has one quorum for all writes.
   if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(quorum);
-  const clients = Array.from({ length: writersOf(step) }, (_, place) => staleClient(context, step, place, quorum));
+  const clients = Array.from({ length: writerCount(step) }, (_, writerIndex) => createStaleClient(context, step, writerIndex, quorum));
   const connections = {
     open: () => Promise.all(clients.map((client) => client.open())),
     close: () => Promise.all(clients.map((client) => client.close())),
@@ -46,9 +46,9 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   let failed = 0;
   const write = async (client: StaleClient): Promise<void> => {
     while (next < step.writes && !signal.aborted) {
-      const made = await client.writeAndRead(next++);
-      if (made === null) failed++;
-      else reads.push(...made);
+      const readsOfWrite = await client.writeAndRead(next++);
+      if (readsOfWrite === null) failed++;
+      else reads.push(...readsOfWrite);
       ended++;
       context.progress({ phase: 'load', done: reads.length + ended, writes: ended });
     }
@@ -84,8 +84,8 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   context.recorder.recordStaleReads(measured);
   context.recorder.recordFindings(staleFindings(measured, reads, control.faults.unableToFollow));
   const [first] = points;
-  const made = reads.filter((read) => read.isStale !== null).length;
-  return first?.share == null ? `${made} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
+  const answered = reads.filter((read) => read.isStale !== null).length;
+  return first?.share == null ? `${answered} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
 }
 
 /** A database tells nothing about a single write, but each of its followers has one delay for all of them. */
@@ -105,16 +105,16 @@ interface StaleClient {
 }
 
 /** One writer, with a connection to the leader, and to each follower one per read time, because the reads of a write overlap. */
-function staleClient(context: StepContext, step: StaleStep, place: number, quorum: number): StaleClient {
+function createStaleClient(context: StepContext, step: StaleStep, writerIndex: number, quorum: number): StaleClient {
   const { cluster, control, signal } = context;
   // There are never more writers than keys, so every writer has a key.
-  const own = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writersOf(step) === place);
-  const leader = new LoadConnection(cluster.leader.url, GIVE_UP_MS);
+  const ownKeys = Array.from({ length: step.keys }, (_, index) => index).filter((index) => index % writerCount(step) === writerIndex);
+  const leader = new LoadConnection(cluster.leader.url, REQUEST_TIMEOUT_MS);
   const followers = readNodes(cluster, step).map(({ id, url }) => ({
     id,
-    connections: step.afterMs.map(() => new LoadConnection(url, GIVE_UP_MS, { readsLocally: true })),
+    connections: step.afterMs.map(() => new LoadConnection(url, REQUEST_TIMEOUT_MS, { readsLocally: true })),
   }));
-  let made = 0;
+  let writesSent = 0;
   return {
     open: async (): Promise<void> => {
       // A paused node would delay the whole step.
@@ -122,7 +122,7 @@ function staleClient(context: StepContext, step: StaleStep, place: number, quoru
       await Promise.all([leader, ...responsive.flatMap(({ connections }) => connections)].map((connection) => connection.open()));
     },
     writeAndRead: async (index: number): Promise<StaleRead[] | null> => {
-      const key = `stale${own[made++ % own.length]}`;
+      const key = `stale${ownKeys[writesSent++ % ownKeys.length]}`;
       const sentMs = context.nowMs();
       const written = await leader.put(key, `${index}`, quorum);
       const follower = followers[index % followers.length];
@@ -151,6 +151,6 @@ function readNodes(cluster: StepContext['cluster'], { nodes }: StaleStep): StepC
   return cluster.followers.filter(({ id }) => ids.includes(id));
 }
 
-function writersOf({ keys, writes }: StaleStep): number {
+function writerCount({ keys, writes }: StaleStep): number {
   return Math.min(WRITERS, keys, writes);
 }

@@ -1,5 +1,7 @@
-/** What a step on a cluster needs: its run, and the present cluster with its faults. */
-
+/**
+ * The context that each step on a cluster gets, and what several kinds of steps do with it: they carry out an action, such as a kill,
+ * record it as a *mark* on the timeline of the run, and ask which faults are in force.
+ */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction } from '../../../cluster/model/action.ts';
@@ -27,18 +29,21 @@ export interface StepContext extends PlanRun {
   readonly audit: WriteAudit;
 }
 
-/** How long a promotion is tried again that is refused. */
-const PROMOTE_MS = 10_000;
+/** How long a refused promotion is tried again. */
+const PROMOTION_RETRY_MS = 10_000;
 const POLL_MS = 100;
 
 /** An action has taken effect, and `detail` describes that for people, or it is a promotion that was refused. */
-type Attempt = { readonly detail: string } | { readonly refusal: Advice };
+type ActionOutcome = { readonly detail: string } | { readonly refusal: Advice };
 
-/** Carries out an action on the cluster, and records when it was due and when it took effect. Returns a description of the effect for people. */
+/**
+ * Carries out an action on the cluster, and records when it was due and when it took effect. Returns a description of the effect for
+ * people.
+ */
 export async function perform(context: StepContext, action: Action, beganMs: Ms = context.nowMs()): Promise<string> {
-  const outcome = await attempt(context, action, PROMOTE_MS, beganMs);
+  const outcome = await attempt(context, action, PROMOTION_RETRY_MS, beganMs);
   if ('detail' in outcome) return outcome.detail;
-  const refusal = `${describeAction(action)} was refused for ${PROMOTE_MS / 1000} s: ${formatAdvice(outcome.refusal, 'scenario')}`;
+  const refusal = `${describeAction(action)} was refused for ${PROMOTION_RETRY_MS / 1000} s: ${formatAdvice(outcome.refusal, 'scenario')}`;
   throw new KvctlError(
     'not_ready',
     `${refusal}. If the refusal is intended, make the promotion a step of its own, with \`expect: refused\``,
@@ -48,21 +53,21 @@ export async function perform(context: StepContext, action: Action, beganMs: Ms 
 /** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
 export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
   if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
-  const outcome = await attempt(context, action, expected === 'refused' ? 0 : PROMOTE_MS, context.nowMs());
+  const outcome = await attempt(context, action, expected === 'refused' ? 0 : PROMOTION_RETRY_MS, context.nowMs());
   const got = 'refusal' in outcome ? 'refused' : 'ok';
   context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
   return { isMet: got === expected, detail: 'refusal' in outcome ? `refused: ${outcome.refusal.finding}` : outcome.detail };
 }
 
 /** Repeats a promotion for `withinMs`, because a node that has just come back may be refused at first. */
-async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<Attempt> {
+async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<ActionOutcome> {
   const { cluster, control, recorder, signal, nowMs } = context;
   // The action may end a bad network before its step does.
   noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
   const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
-  if (!hasWorked(performed)) return { refusal: await refusalOf(context, performed) };
+  if (!hasWorked(performed)) return { refusal: await explainRefusal(context, performed) };
   const { detail, nodes, pairs, stoppedPrimary } = performed;
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   const doneMs = nowMs();
@@ -72,7 +77,7 @@ async function attempt(context: StepContext, planned: Action, withinMs: Ms, bega
 }
 
 /** Without a refusal, the node was promoted, and a failover has replaced it at once. */
-async function refusalOf({ cluster, control }: StepContext, { nodes: [candidate = ''], refusal }: ActionResult): Promise<Advice> {
+async function explainRefusal({ cluster, control }: StepContext, { nodes: [candidate = ''], refusal }: ActionResult): Promise<Advice> {
   if (refusal === undefined) return { finding: `${cluster.leader.id} has taken over instead`, next: [] };
   return control.faults.explainRefusal(candidate, refusal);
 }
@@ -89,13 +94,17 @@ export function isBeyondModel({ control }: StepContext, { facts }: RowSettings):
   return facts.loss > 0 || control.settings.isDiskSlow;
 }
 
-const HEARTBEATS = runFinding('unchecked', 'whether this network would cause a failover: heartbeats skip the simulated delays and loss');
+const HEARTBEATS_NOT_DELAYED = runFinding(
+  'unchecked',
+  'whether this network would cause a failover: heartbeats skip the simulated delays and loss',
+);
 
 /** Adds a note if a real network like the simulated one could keep heartbeats away for the timeout of a failover. */
 export function noteBadNetwork({ cluster: { failoverMs, store, followers }, control, recorder }: StepContext): void {
   if (failoverMs === 0 || traitsOf(store).hasGateway) return;
   const links = followers.flatMap(({ id }) => control.settings.current.links.get(id) ?? []);
-  if (links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2)) recorder.recordFindings([HEARTBEATS]);
+  if (links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2))
+    recorder.recordFindings([HEARTBEATS_NOT_DELAYED]);
 }
 
 /** Returns true if a fault of the plan keeps this follower from the leader. */

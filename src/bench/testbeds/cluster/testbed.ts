@@ -1,8 +1,7 @@
 /**
- * Carries out the steps of a plan on a cluster of kvctl: one that is made for
- * the run and removed, or one that runs and gets its settings back.
+ * The *testbed* for a cluster of kvctl: it carries out the steps of a plan there, and passes each kind of step to its own file. The
+ * cluster is temporary and removed after the run, or it was already running and gets its settings back.
  */
-
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import { assert } from '../../../lib/assert.ts';
@@ -217,6 +216,7 @@ export class ClusterTestbed implements Testbed {
   }
 }
 
+/** A step that was interrupted has no detail, and so no outcome. */
 function done(detail: string | null): StepOutcome | null {
   return detail === null ? null : { isMet: true, detail };
 }

@@ -83,7 +83,7 @@ export async function runTimedLoad(
   const onBegin = () => {
     beganMs = context.nowMs();
     lag.start(beganMs);
-    actions = execute(context, step, signal, { beganMs, onChange, onFailure: () => failure.abort() });
+    actions = performActions(context, step, signal, { beganMs, onChange, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
   };
@@ -120,7 +120,7 @@ export async function runTimedLoad(
   return { ...outcome, beganMs, activeMs, settings, actions };
 }
 
-interface Timing {
+interface ActionHooks {
   /** When the load began, on the clock of the run. */
   readonly beganMs: Ms;
   readonly onChange: (plannedMs: Ms) => Promise<void>;
@@ -128,34 +128,34 @@ interface Timing {
 }
 
 /**
- * Carries out each action at its time, whether or not the one before has taken effect; only what is done to the
- * same node comes one after the other: it can lead only once it runs again. Returns when all have ended.
+ * Carries out each action at its time, even if an earlier one has not taken effect yet. Only actions on the same node wait for each other:
+ * `promote n2` waits for `restart n2`. Returns when all have ended.
  */
-async function execute(
+async function performActions(
   context: StepContext,
   { during, isSplit }: MeasureStep,
   signal: AbortSignal,
-  { beganMs, onChange, onFailure }: Timing,
+  { beganMs, onChange, onFailure }: ActionHooks,
 ): Promise<void> {
-  const busy = new Map<string, Promise<unknown>>();
-  const endings = await Promise.allSettled(
+  const lastActionByNode = new Map<string, Promise<unknown>>();
+  const results = await Promise.allSettled(
     during.map(async ({ atMs, action }) => {
       await sleep(Math.max(0, beganMs + atMs - context.nowMs()), signal);
       if (signal.aborted) return;
       const nodes = 'nodes' in action ? idsOf(context.cluster, action.nodes) : [];
-      const before = nodes.map((id) => busy.get(id));
+      const before = nodes.map((id) => lastActionByNode.get(id));
       const done = Promise.allSettled(before).then(async () => {
         if (signal.aborted) return;
         await perform(context, action, beganMs + atMs);
         if (isSplit && changesSettings(action)) await onChange(atMs);
       });
-      for (const id of nodes) busy.set(id, done);
+      for (const id of nodes) lastActionByNode.set(id, done);
       await done.catch((error: unknown) => {
         onFailure();
         throw error;
       });
     }),
   );
-  const failed = endings.find((ending) => ending.status === 'rejected');
+  const failed = results.find((ending) => ending.status === 'rejected');
   if (failed !== undefined && !context.signal.aborted) throw failed.reason;
 }

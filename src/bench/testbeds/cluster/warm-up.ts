@@ -79,10 +79,11 @@ interface Rounds {
 async function sendRounds({ client, leader }: ExperimentCluster, { writes, quorum, signal }: Rounds, send: SendWrites): Promise<void> {
   const responding = (await client.replicaStatus(leader.url)).replicas.filter(isResponding).length;
   for (const [index, { delay, waitsForAll }] of ROUNDS.entries()) {
-    const share = Math.floor(writes / ROUNDS.length) + (index < writes % ROUNDS.length ? 1 : 0);
-    if (share === 0 || signal.aborted) return;
+    const roundWrites = Math.floor(writes / ROUNDS.length) + (index < writes % ROUNDS.length ? 1 : 0);
+    if (roundWrites === 0 || signal.aborted) return;
     await client.setNetwork(leader.url, { nodes: { '*': { delay, loss: 0 } } });
     // No write may wait for a follower that is silent.
-    await send({ writes: share, connections: CONNECTIONS, requestQuorum: waitsForAll || responding < quorum ? responding : null });
+    const requestQuorum = waitsForAll || responding < quorum ? responding : null;
+    await send({ writes: roundWrites, connections: CONNECTIONS, requestQuorum });
   }
 }

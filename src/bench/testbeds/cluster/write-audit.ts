@@ -1,7 +1,8 @@
 /**
- * Keeps the ledger of each cluster of a run: enters the writes and the marks, and decides when the leader is read.
+ * Finds the lost writes of a run on a cluster. It enters each acknowledged write, and each *mark* (an event such as a kill), in the ledger
+ * of the cluster (analysis/writes/ledger.ts), and decides when to read the data of the leader, with which the ledger compares the writes.
  *
- * After the leader was killed, restarted or replaced, that is at the end of the load, before the next step that could overwrite a lost
+ * After the leader was killed, restarted or replaced, it is read at the end of the load, before the next step that could overwrite a lost
  * write, when a `get` misses a write, and at the end. While the leader stays the same, it is read only for the `lost` of a load.
  *
  * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
@@ -37,7 +38,7 @@ export interface StepWrite extends Pick<Write, 'key' | 'sentMs' | 'node' | 'kind
   readonly quorum: number;
 }
 
-interface EndedLoad {
+interface LoadToAudit {
   /** Each has the quorum that was in force. */
   readonly samples: readonly Sample[];
   readonly beganMs: Ms;
@@ -82,7 +83,7 @@ export class WriteAudit {
     const { cluster, nowMs } = context;
     this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
     if (this.#steps.length > 0) this.#markedMs = nowMs();
-    this.#hasSnapshots = keepsAccount(context) && (await turnSnapshotsOn(context));
+    this.#hasSnapshots = countsLossTotal(context) && (await turnSnapshotsOn(context));
   }
 
   /** Returns true if a write of this key was acknowledged on the present cluster. */
@@ -119,7 +120,7 @@ export class WriteAudit {
   }
 
   /** Call it after the last action of a load. */
-  async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs, hasNewLeader }: EndedLoad): Promise<AuditedLoad> {
+  async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs, hasNewLeader }: LoadToAudit): Promise<AuditedLoad> {
     const ledger = this.#ledger;
     const earlier = earlierWrites(ledger, beganMs);
     const own = ledger.add(writesAmong(samples, ledger.history.leader, beganMs), this.#step);
@@ -131,7 +132,7 @@ export class WriteAudit {
     const proof = needsProof ? ledger.judge(await this.#read(context, isCounted || mayMissLoss)) : null;
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
     const losses = proof !== null && isCounted ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
-    if (!keepsAccount(context)) ledger.forgetOverwritten();
+    if (!countsLossTotal(context)) ledger.forgetOverwritten();
     return { losses, writes };
   }
 
@@ -167,7 +168,7 @@ export class WriteAudit {
 
   /** Call it after the last step on a cluster. */
   async close(context: AuditedRun): Promise<void> {
-    if (!keepsAccount(context)) return;
+    if (!countsLossTotal(context)) return;
     const { signal } = context;
     await findLeader(context);
     this.#noteMarks(context);
@@ -228,7 +229,7 @@ export class WriteAudit {
   async #read(context: AuditedRun, acceptsAny: boolean): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
     // Even without a change, a final reading saves the next one from judging the same writes again.
-    const maySettle = ledger.needsReading || (acceptsAny && keepsAccount(context));
+    const maySettle = ledger.needsReading || (acceptsAny && countsLossTotal(context));
     const isFinal = maySettle && (await hasFinalLeader(context, ledger));
     if (!isFinal && !acceptsAny) return null;
     // The search may have found another leader.
@@ -255,8 +256,11 @@ function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): 
   return writes.sort((a, b) => a.acknowledgedMs - b.acknowledgedMs);
 }
 
-/** Only a scenario has an account. If nothing can happen to its leader, the writes of a long run would only fill the memory. */
-function keepsAccount({ plan, cluster }: AuditedRun): boolean {
+/**
+ * Returns true if the ledger keeps all writes, for the total of lost writes. Only a scenario has that total. If nothing can happen to its
+ * leader, the writes of a long run would only fill the memory.
+ */
+function countsLossTotal({ plan, cluster }: AuditedRun): boolean {
   const mayChangeLeader = cluster.mayChangeLeader || electsLeader(cluster) || plan.steps.some(mayLoseWrites);
   return isScenario(plan) && mayChangeLeader;
 }
@@ -270,8 +274,8 @@ function countsLost({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLead
 }
 
 function hasThresholdOnLost({ expectations }: ExperimentPlan, { step: name }: MeasureStep): boolean {
-  const own = expectations.filter(({ subject }) => subject === name);
-  return own.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
+  const ofStep = expectations.filter(({ subject }) => subject === name);
+  return ofStep.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
 }
 
 /** The other rows of a sweep repeat its experiment, and do not count. */

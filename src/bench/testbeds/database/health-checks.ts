@@ -1,3 +1,6 @@
+/**
+ * Protects an existing database during a load: stops the load if replicas disconnect or fall far behind, or if the free space shrinks.
+ */
 import type { ExternalDatabase, ServerStatus } from '../../../databases/existing.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { count } from '../../../lib/text.ts';

@@ -32,9 +32,10 @@ export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: 
   });
   const { lags, levelLags, applyLags } = writes.findLast(({ sample }) => sample.ok) ?? {};
   const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && lags?.get(replica.id) != null, applyLags));
+  // A replica that did not apply the write in time counts with the timeout.
   const applyTimes = [...(applyLags?.values() ?? [])].map((ms) => ms ?? WRITE_MS);
-  const times = [...(lags?.values() ?? []), ...(levelLags?.values() ?? []), ...applyTimes].map(Number);
-  const waitedMs = ackMs === null ? 0 : Math.max(ackMs, ...times) - ackMs;
+  const storeTimes = [...(lags?.values() ?? []), ...(levelLags?.values() ?? [])].map((ms) => ms ?? 0);
+  const waitedMs = ackMs === null ? 0 : Math.max(ackMs, ...storeTimes, ...applyTimes) - ackMs;
   return {
     atLastAck,
     settled,

@@ -1,4 +1,4 @@
-/** Plans what is measured on an existing database, from what was read on it. */
+/** Plans the rows of `bench --database` from what kvctl has found on the server, and describes that plan before the run. */
 import { measuredLevelOf } from '../../../databases/advice/evaluate.ts';
 import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
@@ -49,7 +49,7 @@ export function planDatabase({ found, rows, levels, load: wanted, seed, initialW
   const load = rows[0]?.method === 'single' ? { ...wanted, concurrency: 1 } : wanted;
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
-  const ofRows = rows.map(({ quorum, method }): DatabaseStep => {
+  const quorumSteps = rows.map(({ quorum, method }): DatabaseStep => {
     const [step, label] = [`quorum=${quorum}`, `quorum ${quorum}`];
     const title = method === 'forecast' ? `${label}, estimated from the same writes` : label;
     return {
@@ -64,11 +64,11 @@ export function planDatabase({ found, rows, levels, load: wanted, seed, initialW
       expectedMs: method === 'forecast' ? 0 : expectedMs,
     };
   });
-  const ofLevels = levels.map((level): DatabaseStep => {
+  const levelSteps = levels.map((level): DatabaseStep => {
     const step = `${levelNameOf(found.engine)}=${level}`;
     return { ...common, step, title: step, label: step, method: 'level', sweep: null, value: level, quorum: 0, expectedMs };
   });
-  const steps = [...ofRows, ...ofLevels];
+  const steps = [...quorumSteps, ...levelSteps];
   return {
     kind: 'bench',
     name: 'bench',
@@ -117,8 +117,10 @@ export function subjectsOf(
     if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && needsOnlyCommits;
     return named.includes(quorum) || basisOf(found, quorum) !== 'none' || needsOnlyCounts;
   };
+  const subjects = steps.filter(isSubject);
+  if (subjects.length > 0) return subjects.map(({ step }) => step);
   // A limit without any row would look like a success.
-  return steps.filter(steps.some(isSubject) ? isSubject : ({ method }) => method !== 'level').map(({ step }) => step);
+  return steps.filter(({ method }) => method !== 'level').map(({ step }) => step);
 }
 
 /** Returns the limits of the server, and those of the plan. */
@@ -127,7 +129,7 @@ export function remarksOf({ limits }: Pick<FoundDatabase, 'limits'>, { writers, 
   return [...limits, ...(isReduced ? ['the run makes one write at a time, because --concurrency applies only with --separate-loads'] : [])];
 }
 
-/** The largest share of the free space that a run may use. */
+/** The largest fraction of the free space that a run may use. */
 export const MAX_SPACE = 0.1;
 /** What a key and its metadata take at most, in bytes, and how much more than its own size the server needs for a value. */
 const KEY_BYTES = 200;
@@ -139,7 +141,9 @@ export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, i
   const bytes = steps.reduce((sum, { load }) => {
     const measured = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
     const written = measured === 0 ? 0 : measured + initialWarmUp + load.warmup;
-    return sum + (space.keepsHistory ? written : Math.min(load.keys, written || load.keys)) * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
+    // A server without a history keeps one value per key. If the number of writes is unknown (0), every key may be written.
+    const storedValues = space.keepsHistory ? written : Math.min(load.keys, written || load.keys);
+    return sum + storedValues * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
   }, 0);
   if (bytes <= MAX_SPACE * space.freeBytes) return null;
   const [needed, free] = [bytes, space.freeBytes].map((size) => `${(size / 2 ** 20).toFixed(1)} MiB`);
@@ -165,42 +169,52 @@ function describeUnmeasured({ initialWarmUp: writes, steps }: DatabasePlan): str
 }
 
 /** Returns what was found and what the run would do, one line each. */
-export function describeDatabase(
-  { version, address, replicas, hidesReplicas, settings, limits, makes, outage, unverified, risk, topology, untimed }: FoundDatabase,
-  plan: DatabasePlan,
-  runs = 1,
-): string[] {
-  const scope = runs === 1 ? '' : `${runs} runs of `;
-  const [first] = plan.steps;
-  const measuredRows = plan.steps.filter(({ method }) => method !== 'forecast').length;
-  const refusal = outage ?? unverified;
+export function describeDatabase(found: FoundDatabase, plan: DatabasePlan, runs = 1): string[] {
+  return [...describeServer(found), ...describeRun(found, plan, runs)];
+}
+
+function describeServer(found: FoundDatabase): string[] {
+  const lines: string[] = [];
+  const refusal = found.outage ?? found.unverified;
+  if (refusal !== undefined) lines.push(visible(`${refusal} A run would write nothing.`));
+  if (found.risk !== null) lines.push(visible(found.risk));
+  lines.push(`database  ${found.version} at ${found.address}`);
+  lines.push(...labelled('replicas', describeReplicas(found)));
+  const settings = Object.entries(found.settings).map(([name, value]) => `${name} = ${value}`);
+  lines.push(...labelled('settings', settings));
+  const manager = found.topology?.manager;
+  if (manager !== undefined) lines.push(...labelled('manager', [`${manager.name}, judging by ${manager.sign}`]));
+  return lines;
+}
+
+/** The topology lists the replicas that are measured first, and then any others. */
+function describeReplicas({ replicas, topology, hidesReplicas }: FoundDatabase): string[] {
   const unmeasured = (topology?.replicas ?? []).slice(replicas.length).map(({ id, name, condition }) => ({ id, name, state: condition }));
   const all = [...replicas, ...unmeasured];
-  const labelled = (label: string, lines: readonly string[]) =>
-    lines.map((line, i) => `${(i === 0 ? label : '').padEnd(10)}${visible(line)}`);
-  return [
-    ...[refusal === undefined ? null : `${refusal} A run would write nothing.`, risk].filter((alarm) => alarm !== null).map(visible),
-    `database  ${version} at ${address}`,
-    ...labelled(
-      'replicas',
-      all.length === 0
-        ? [hidesReplicas ? 'not visible to this user' : 'none']
-        : all.map(({ id, name, state }) => `${name === id ? id : `${id} ${name}`}: ${state}`),
-    ),
-    ...labelled(
-      'settings',
-      Object.entries(settings).map(([name, value]) => `${name} = ${value}`),
-    ),
-    ...labelled('manager', topology?.manager === undefined ? [] : [`${topology.manager.name}, judging by ${topology.manager.sign}`]),
-    ...labelled('warm-up', describeUnmeasured(plan)),
-    ...(first === undefined ? [] : [`load      per measured row ${describeLoad(first.load)}`]),
-    `makes     ${makes}`,
-    'changes   no setting',
-    ...labelled('remarks', remarksOf({ limits }, plan)),
-    ...labelled('estimates', untimed === undefined ? [] : [`none, because ${untimed}`]),
-    ...labelled('compares', topology?.obstacle === undefined || hidesReplicas ? [] : [`no settings, because ${topology.obstacle}`]),
-    ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
+  if (all.length === 0) return [hidesReplicas ? 'not visible to this user' : 'none'];
+  return all.map(({ id, name, state }) => (name === id ? `${id}: ${state}` : `${id} ${name}: ${state}`));
+}
+
+function describeRun({ hidesReplicas, limits, makes, topology, untimed }: FoundDatabase, plan: DatabasePlan, runs: number): string[] {
+  const lines = labelled('warm-up', describeUnmeasured(plan));
+  const [first] = plan.steps;
+  if (first !== undefined) lines.push(`load      per measured row ${describeLoad(first.load)}`);
+  lines.push(`makes     ${makes}`, 'changes   no setting');
+  lines.push(...labelled('remarks', remarksOf({ limits }, plan)));
+  if (untimed !== undefined) lines.push(...labelled('estimates', [`none, because ${untimed}`]));
+  if (topology?.obstacle !== undefined && !hidesReplicas)
+    lines.push(...labelled('compares', [`no settings, because ${topology.obstacle}`]));
+  if (plan.expectations.length > 0) lines.push(`expects   ${describeThresholds(plan)}`);
+  const scope = runs === 1 ? '' : `${runs} runs of `;
+  const measuredRows = plan.steps.filter(({ method }) => method !== 'forecast').length;
+  lines.push(
     `expected  about ${formatEstimate(runs * plan.expectedMs)} for ${scope}${count(measuredRows, 'measured row')}, ` +
       'and longer the further away the replicas are',
-  ];
+  );
+  return lines;
+}
+
+/** Puts the label before the first line, and indents the others. */
+function labelled(label: string, lines: readonly string[]): string[] {
+  return lines.map((line, i) => `${(i === 0 ? label : '').padEnd(10)}${visible(line)}`);
 }

@@ -1,5 +1,7 @@
-/** Makes the part of a result that only a run on an existing database has, from its writes. */
-
+/**
+ * Builds `database`, the part of a result that only a run on an existing database has: its replicas, their lags, and the estimated latency
+ * of each setting. It runs once, after the last step.
+ */
 import { settingsOf } from '../../../databases/advice/advise.ts';
 import type { Setting, SettingLatency, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
 import type { ExternalDatabase, Review } from '../../../databases/existing.ts';
@@ -32,79 +34,104 @@ export function summarizeLevel(level: string, samples: readonly Sample[], untime
     successes: successes.length,
     ...(untimed !== undefined && { unknown_because: untimed }),
     avg_latency_ms: latency?.mean ?? null,
-    ci95_ms: latency?.ci95 === undefined || latency.ci95 === null ? null : [...latency.ci95],
+    ci95_ms: latency?.ci95 == null ? null : [...latency.ci95],
     median_latency_ms: latency?.median ?? null,
     p95_latency_ms: latency?.p95 ?? null,
   };
 }
 
-interface Observed extends EstimateInput {
+interface DatabaseObservations extends EstimateInput {
   readonly database: ExternalDatabase;
   readonly levels: readonly CommitLevelResult[];
-  /** By quorum, for the fastest of all replicas. */
+  /** The latency of each quorum, if a write waits for the fastest of all replicas. */
   readonly rows: ReadonlyMap<number, SettingLatency>;
   /** The ids of the replicas that had the last write which was followed to all of them. Null if none was, as on etcd. */
   readonly storing: readonly string[] | null;
+  /** The replicas that no longer replicated when the run ended. */
   readonly review: Review;
 }
 
 /** Adds the database to the result, and removes the estimates that do not hold. */
-export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Observed): RunResult {
+export function withDatabase(result: RunResult, plan: DatabasePlan, observed: DatabaseObservations): RunResult {
   const { rows, review, storing } = observed;
   const database = databaseResult(plan, observed);
   const candidates = storing ?? database.replicas.map(({ id }) => id);
-  const spares = candidates.filter((id) => !review.stopped.some((each) => each.id === id) && !review.notStoring?.includes(id)).length;
+  const isWorking = (id: string): boolean => !review.stopped.some((stopped) => stopped.id === id) && !review.notStoring?.includes(id);
+  const workingReplicas = candidates.filter(isWorking).length;
   const revised = (row: Row): Row => ({
     ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
     value: row.value,
     load: row.load,
     conditions: row.conditions,
-    may_be_away: Math.max(0, spares - row.quorum),
+    may_be_away: Math.max(0, workingReplicas - row.quorum),
   });
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
   return { ...result, sweeps, database };
 }
 
-function databaseResult(plan: DatabasePlan, observed: Observed): DatabaseResult {
-  const { database, writes, levels, rows } = observed;
-  const { address, version, replicas, outage, risk, waitsFor, untimed, engine } = database.found;
-  const [timed, stages] = untimed === undefined ? [writes, database.stages] : [[], undefined];
+/** The order of the fields is that of `summary.json`. */
+function databaseResult(plan: DatabasePlan, observed: DatabaseObservations): DatabaseResult {
+  const { found } = observed.database;
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
-  const held = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, shares: heldAt(timed, quorum) }));
-  const topology = database.found.topology && completed(database.found.topology, plan, observed);
-  const notApplying = (observed.review.notApplying ?? []).filter((id) => observed.storing?.includes(id));
-  return {
-    address,
-    version,
-    replicas: replicas.map(({ id, name, state }) => {
-      const lags = sorted(timed.flatMap(({ lags }) => lags.get(id) ?? []));
-      const { written = [], replayed = [] } = stages?.get(id) ?? {};
-      return {
-        id,
-        name,
-        state: notApplying.includes(id) ? `${state}, not applying` : state,
-        noted: writes.filter((write) => write.lags.get(id) != null).length,
-        lag_ms: lags.length === 0 ? null : { median: percentile(lags, 50), p95: percentile(lags, 95) },
-        ...(written.length === 0 ? {} : { received_ms: percentile(sorted(written), 50) }),
-        ...(replayed.length === 0 || notApplying.includes(id) ? {} : { replayed_ms: percentile(sorted(replayed), 50) }),
-        held: held.flatMap(({ quorum, shares }) => (shares.has(id) ? [{ quorum, share: shares.get(id) ?? 0 }] : [])),
-      };
-    }),
-    ...(topology === undefined ? {} : { topology }),
-    ...(topology?.present === undefined ? {} : { estimates: estimatesOf(settingsOf(traitsOf(engine), topology, quorums), observed) }),
+  let result: DatabaseResult = {
+    address: found.address,
+    version: found.version,
+    replicas: summarizeReplicas(observed, quorums),
+    ...topologyFields(plan, observed, quorums),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
-    // Runs of an older kvctl have it, which changed the setting of the server to compare.
+    // Only older versions filled it. They changed the setting of the server, to compare forecasts with real commits.
     compared: [],
-    ...(traitsOf(engine).locksRows ? rowLocks(plan, rows) : {}),
-    commit_levels: [...levels],
-    limits: [...remarksOf(database.found, plan)],
-    ...(outage === null ? {} : { outage }),
-    ...(risk === null ? {} : { risk }),
-    ...(waitsFor === null ? {} : { waits_for: waitsFor }),
+    ...(traitsOf(found.engine).locksRows ? rowLocks(plan, observed.rows) : {}),
+    commit_levels: [...observed.levels],
+    limits: [...remarksOf(found, plan)],
   };
+  if (found.outage !== null) result = { ...result, outage: found.outage };
+  if (found.risk !== null) result = { ...result, risk: found.risk };
+  if (found.waitsFor !== null) result = { ...result, waits_for: found.waitsFor };
+  return result;
 }
 
-function estimatesOf(settings: readonly Setting[], observed: Observed): NonNullable<DatabaseResult['estimates']> {
+type ReplicaResult = DatabaseResult['replicas'][number];
+
+function summarizeReplicas({ database, writes, review, storing }: DatabaseObservations, quorums: readonly number[]): ReplicaResult[] {
+  // Some servers show only whether a replica has a write, and not since when.
+  const isTimed = database.found.untimed === undefined;
+  const timedWrites = isTimed ? writes : [];
+  const stages = isTimed ? database.stages : undefined;
+  const heldByQuorum = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, fractions: heldAt(timedWrites, quorum) }));
+  return database.found.replicas.map(({ id, name, state }) => {
+    const isNotApplying = review.notApplying?.includes(id) && storing?.includes(id);
+    const lags = sorted(timedWrites.map((write) => write.lags.get(id)).filter((ms) => ms != null));
+    let replica: ReplicaResult = {
+      id,
+      name,
+      state: isNotApplying ? `${state}, not applying` : state,
+      noted: writes.filter((write) => write.lags.get(id) != null).length,
+      lag_ms: lags.length === 0 ? null : { median: percentile(lags, 50), p95: percentile(lags, 95) },
+    };
+    const { written = [], replayed = [] } = stages?.get(id) ?? {};
+    if (written.length > 0) replica = { ...replica, received_ms: percentile(sorted(written), 50) };
+    if (replayed.length > 0 && !isNotApplying) replica = { ...replica, replayed_ms: percentile(sorted(replayed), 50) };
+    const known = heldByQuorum.filter(({ fractions }) => fractions.has(id));
+    return { ...replica, held: known.map(({ quorum, fractions }) => ({ quorum, share: fractions.get(id) ?? 0 })) };
+  });
+}
+
+/** Settings are estimated only for a server that has one setting for all commits (`present`). */
+function topologyFields(
+  plan: DatabasePlan,
+  observed: DatabaseObservations,
+  quorums: readonly number[],
+): Pick<DatabaseResult, 'topology' | 'estimates'> {
+  const { found } = observed.database;
+  if (found.topology === undefined) return {};
+  const topology = completeTopology(found.topology, plan, observed);
+  if (topology.present === undefined) return { topology };
+  const settings = settingsOf(traitsOf(found.engine), topology, quorums);
+  return { topology, estimates: estimateSettings(settings, observed) };
+}
+
+function estimateSettings(settings: readonly Setting[], observed: DatabaseObservations): NonNullable<DatabaseResult['estimates']> {
   const { database, rows, isConcurrent } = observed;
   const latencyOfSetting = (setting: Setting): SettingLatency => {
     const isOfAll = database.found.replicas.every(({ id }) => setting.replicas.includes(id));
@@ -119,28 +146,32 @@ function estimatesOf(settings: readonly Setting[], observed: Observed): NonNulla
 }
 
 /** Adds the zones that the user gave, and what only writes can show: a server lists a replica as connected long after it has stopped. */
-function completed(
+function completeTopology(
   { primary, replicas, ...others }: Topology,
   { zones = {} }: DatabasePlan,
-  { database, storing, review }: Observed,
+  { database, storing, review }: DatabaseObservations,
 ): Topology {
-  const placed = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
-  const stateOf = (id: string): Partial<TopologyReplica> => {
+  const zoneField = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
+  const observedState = (id: string): Partial<TopologyReplica> => {
     if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
     const isFollowed = database.found.replicas.some((each) => each.id === id);
-    if (isFollowed ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id)) return { is_silent: true };
+    const isSilent = isFollowed ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id);
+    if (isSilent) return { is_silent: true };
     return review.notApplying?.includes(id) ? { condition: 'not applying' } : {};
   };
   return {
     ...others,
-    primary: { ...primary, ...placed('n1') },
-    replicas: replicas.map((replica) => ({ ...replica, ...placed(replica.id), ...stateOf(replica.id) })),
+    primary: { ...primary, ...zoneField('n1') },
+    replicas: replicas.map((replica) => ({ ...replica, ...zoneField(replica.id), ...observedState(replica.id) })),
     ...(database.unreplicated === undefined ? {} : { obstacle: database.unreplicated }),
   };
 }
 
-/** A benchmark with one write at a time meets no row lock, and the load of an application does. */
-function rowLocks(plan: DatabasePlan, rows: Observed['rows']): Pick<DatabaseResult, 'row_locks'> {
+/**
+ * Estimates how long concurrent writers would wait for row locks. A benchmark with one write at a time meets none, but an application
+ * does.
+ */
+function rowLocks(plan: DatabasePlan, rows: DatabaseObservations['rows']): Pick<DatabaseResult, 'row_locks'> {
   const load = plan.steps[0]?.load ?? LAB_LOAD;
   const writers = Math.max(plan.writers, LAB_LOAD.concurrency);
   const prng = new Prng(plan.seed).fork('load').fork('keys');

@@ -1,3 +1,7 @@
+/**
+ * Computes the rows of a run on an existing database: from a load that was sent, or as a *forecast* from single writes that waited for no
+ * replica.
+ */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { type ExternalDatabase, type FoundDatabase, type Lags, WRITE_MS } from '../../../databases/existing.ts';
 import { formatDelays } from '../../../lib/delay-plan.ts';
@@ -15,9 +19,9 @@ import { type DatabaseParity, parityAfterLoad, parityOfLastWrite } from './parit
 import type { DatabaseStep } from './plan.ts';
 
 /** The database may run on this machine, and then counts among the other programs. So only a machine with little idle time is busy. */
-const BUSY_SHARE = 0.8;
-/** A busy machine hardly changes a latency of which this share is the wait for replicas. */
-const WAITING_SHARE = 0.8;
+const BUSY_FRACTION = 0.8;
+/** A busy machine hardly changes a latency of which this fraction is the wait for replicas. */
+const WAITING_FRACTION = 0.8;
 
 export interface RowData {
   readonly samples: readonly Sample[];
@@ -32,7 +36,7 @@ export interface Circumstances {
   readonly beganMs: Ms;
   /** The longest stall of kvctl during the writes on which the row rests. */
   readonly longestStallMs: Ms;
-  /** The share of the processors that other programs have used during the run; null if it is not known. */
+  /** The fraction of the processors that other programs have used during the run; null if it is not known. */
   readonly othersBusy: number | null;
 }
 
@@ -88,8 +92,10 @@ export function summarizeDatabaseRow(
     othersBusy,
   });
   const waitMs = meanReplicaWaitMs(circumstances, step.quorum);
-  const isInflated = (othersBusy ?? 0) > BUSY_SHARE && (waitMs ?? 0) < WAITING_SHARE * (row.avg_latency_ms ?? 0);
-  return { ...row, model_ms: waitMs, ...(isInflated && row.verdict === 'ok' && reliabilityOf([{ code: 'machine_busy' }])) };
+  const isInflated = (othersBusy ?? 0) > BUSY_FRACTION && (waitMs ?? 0) < WAITING_FRACTION * (row.avg_latency_ms ?? 0);
+  const withModel = { ...row, model_ms: waitMs };
+  if (isInflated && row.verdict === 'ok') return { ...withModel, ...reliabilityOf([{ code: 'machine_busy' }]) };
+  return withModel;
 }
 
 /**
@@ -107,16 +113,19 @@ function meanReplicaWaitMs({ database, observed }: Circumstances, quorum: number
 
 export function clusterFacts(found: FoundDatabase, observed: readonly ObservedWrite[]): ClusterFacts {
   const { address, engine: store, version, settings, replicas } = found;
-  const medians = replicas.flatMap(({ id }) => {
-    const median = summarise(timedWrites(found, observed).flatMap((write) => ackLags(write).get(id) ?? []))?.median;
-    return median === undefined ? [] : [[id, { kind: 'constant', value: Number(median.toFixed(1)) } satisfies Distribution] as const];
-  });
+  // The median lag of each replica takes the place of a simulated delay.
+  const medians = new Map<string, Distribution>();
+  for (const { id } of replicas) {
+    const lags = timedWrites(found, observed).map((write) => ackLags(write).get(id));
+    const median = summarise(lags.filter((ms) => ms != null))?.median;
+    if (median !== undefined) medians.set(id, { kind: 'constant', value: Number(median.toFixed(1)) });
+  }
   return {
     name: address,
     followers: replicas.length,
     store,
     engine: { version, settings },
-    delay: medians.length === 0 ? '0' : formatDelays({ all: null, perNode: new Map(medians) }),
+    delay: medians.size === 0 ? '0' : formatDelays({ all: null, perNode: medians }),
     loss: 0,
     nodes: [{ id: 'n1', url: address }, ...replicas.map(({ id, name }) => ({ id, url: name }))],
     leader: 'n1',

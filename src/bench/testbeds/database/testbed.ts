@@ -49,7 +49,7 @@ export class DatabaseTestbed implements Testbed {
   readonly #latencyByQuorum = new Map<number, SettingLatency>();
   /** The replicas that had the last write which was followed to all of them; null until one was. */
   #storing: readonly string[] | null = null;
-  /** Null until the run may have written. */
+  /** The check that the replicas still replicate, which `close` makes. Null until the run may have written, so that none is needed. */
   #review: Review | null = null;
   #machineAtStart: MachineTimes | null = null;
   #stepBeganMs: Ms = 0;
@@ -114,7 +114,7 @@ export class DatabaseTestbed implements Testbed {
     return { database: this.#database, writes: this.#observedWrites, isConcurrent };
   }
 
-  /** Returns the step with the members that only the plan of a database has. */
+  /** Returns the step with the fields that only the plan of a database has. */
   #databaseStep({ step: name }: Step): DatabaseStep {
     const planned = this.#plan.steps.find(({ step }) => step === name);
     if (planned === undefined) throw new Error(`the plan has no step ${name}`);
@@ -148,7 +148,9 @@ export class DatabaseTestbed implements Testbed {
     const endStallMeasurement = measureStalls();
     try {
       for await (const sample of writeOneByOne(context, this.#withVersions(database.writer(0)))) {
-        const [lags, levelLags] = sample.ok ? await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]) : [new Map()];
+        let lags: Lags = new Map();
+        let levelLags: Lags | undefined;
+        if (sample.ok) [lags, levelLags] = await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]);
         if (sample.phase === 'load' && !signal.aborted)
           observed.push({ sample, lags, levelLags, applyLags: database.applyLags && new Map() });
       }
@@ -158,7 +160,7 @@ export class DatabaseTestbed implements Testbed {
     const index = observed.findLastIndex(({ sample }) => sample.ok);
     const last = observed[index];
     if (last !== undefined) observed[index] = { ...last, applyLags: await this.#awaitApplied() };
-    // The writes until then are only those that happened to be fast enough.
+    // If the server stopped waiting for its replicas, the writes until then are only those that happened to be fast enough.
     if (database.unreplicated !== undefined) this.#observedWrites = [];
   }
 
@@ -285,7 +287,8 @@ export class DatabaseTestbed implements Testbed {
     const isWithheld = estimated?.ms === null && summary.successes > 0;
     this.#latencyByQuorum.set(quorum, isWithheld ? estimated : { ms: summary.avg_latency_ms });
     // A withheld estimate stays in the row until `complete`, so that a replica that stalls still fails a limit.
-    const [row, latencies] = basis === 'none' ? [withoutTimes(summary), []] : [summary, writeLatencies(samples)];
+    const row = basis === 'none' ? withoutTimes(summary) : summary;
+    const latencies = basis === 'none' ? [] : writeLatencies(samples);
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
     run.recorder.recordRow(step, {
       row,

@@ -1,3 +1,6 @@
+/**
+ * Sends the writes of a step to an existing database: one at a time, so that the caller can time each replica, or as a concurrent load.
+ */
 import type { ExternalDatabase } from '../../../databases/existing.ts';
 import { Prng } from '../../../lib/prng.ts';
 import type { Ms } from '../../../lib/units.ts';

@@ -18,12 +18,12 @@ import { freshPrefix, LabWriter } from './writes.ts';
 
 export type CauseExperiment = NonNullable<LabResult['experiments']>[number];
 
-const SPACED = 5;
-const CONCURRENT = 40;
+const SPACED_WRITES = 5;
+const CONCURRENT_WRITES = 40;
 const PAIRS = 10;
 /** The number of pairs that are written together. With more, a slow machine reads each key too seldom to see its first value. */
-const WATCHED = 2;
-export const EXPERIMENT_WRITES = SPACED + CONCURRENT + 2 * PAIRS;
+const PAIRS_AT_A_TIME = 2;
+export const EXPERIMENT_WRITES = SPACED_WRITES + CONCURRENT_WRITES + 2 * PAIRS;
 const CLIENTS = 10;
 /** How long a message may take in addition to its delay, and how long if the delays are unknown. */
 const TRANSIT_MS = 250;
@@ -33,9 +33,13 @@ const POLL_MS = 10;
 /** `quorum` is the one in force; null if it is unknown. Throws if it is interrupted. */
 export async function findCause(lab: Lab, quorum: number | null, signal: AbortSignal): Promise<CauseExperiment> {
   const { followers } = lab.servers;
-  const [writer, api, prefix] = [new LabWriter(lab, signal), new Api(lab.servers, signal), freshPrefix()];
+  const writer = new LabWriter(lab, signal);
+  const api = new Api(lab.servers, signal);
+  const prefix = freshPrefix();
   const keysOf = (name: string, length: number): string[] => Array.from({ length }, (_, index) => `${prefix}${name}${index}`);
-  const [spaced, concurrent, paired] = [keysOf('spaced', SPACED), keysOf('once', CONCURRENT), keysOf('twice', PAIRS)];
+  const spaced = keysOf('spaced', SPACED_WRITES);
+  const concurrent = keysOf('once', CONCURRENT_WRITES);
+  const paired = keysOf('twice', PAIRS);
   const arrivalMs = (lab.delay === null ? UNKNOWN_DELAY_MS : lab.longestDelayMs) + TRANSIT_MS;
 
   for (const key of spaced) {
@@ -46,8 +50,8 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
   const once = concurrent.map((key) => ({ key, value: key }));
   await writer.writeAll(once, CLIENTS);
   const seen = new Set<string>();
-  for (let first = 0; first < PAIRS; first += WATCHED) {
-    const keys = paired.slice(first, first + WATCHED);
+  for (let first = 0; first < PAIRS; first += PAIRS_AT_A_TIME) {
+    const keys = paired.slice(first, first + PAIRS_AT_A_TIME);
     const twice = keys.flatMap((key) => ['a', 'b'].map((suffix) => ({ key, value: `${key}${suffix}` })));
     const writing = writer.writeAll(twice, twice.length).then(() => sleep(arrivalMs, signal));
     for (const each of await valuesSeen(api, followers, keys, writing)) seen.add(each);
@@ -56,7 +60,7 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
   const { settled, differences, method } = await settle(lab, writer.writes, signal);
   signal.throwIfAborted();
   const failed = new Set(writer.writes.filter(({ ok }) => !ok).map(({ key }) => key));
-  const counted = (keys: readonly string[], isFound: (difference: (typeof differences)[number]) => boolean) => {
+  const countKeys = (keys: readonly string[], isFound: (difference: (typeof differences)[number]) => boolean) => {
     const acknowledged = keys.filter((key) => !failed.has(key));
     const found = acknowledged.filter((key) => differences.some((difference) => difference.key === key && isFound(difference)));
     return { keys: acknowledged.length, found: found.length };
@@ -67,9 +71,9 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
     is_complete: settled.every(({ status }) => status === 'match' || status === 'mismatch'),
     are_delays_known: lab.delay !== null,
     waited_ms: method?.waited_ms ?? 0,
-    missing_spaced: counted(spaced, ({ kind }) => kind === 'missing'),
-    missing_concurrent: counted(concurrent, ({ kind }) => kind === 'missing'),
-    reordered: counted(paired, ({ node, key, kind, values: [leader] }) => kind === 'stale' && seen.has(sighting(node, key, leader))),
+    missing_spaced: countKeys(spaced, ({ kind }) => kind === 'missing'),
+    missing_concurrent: countKeys(concurrent, ({ kind }) => kind === 'missing'),
+    reordered: countKeys(paired, ({ node, key, kind, values: [leader] }) => kind === 'stale' && seen.has(sighting(node, key, leader))),
   };
 }
 
@@ -90,6 +94,7 @@ async function valuesSeen(api: Api, followers: readonly LabNode[], keys: readonl
   return seen;
 }
 
+/** A *sighting* says that a node has shown a value of a key. It is a string, so that a set can hold it. */
 function sighting(node: string, key: string, value: string | null): string {
   return JSON.stringify([node, key, value]);
 }

@@ -12,13 +12,13 @@ import type { LabWrite } from './writes.ts';
 
 export interface ComparedReplicas {
   readonly rows: readonly ParityRow[];
-  /** Those of all followers that could be read. */
-  readonly differences: readonly (Difference & { readonly node: string })[];
+  /** The differences of all followers that could be read. */
+  readonly differences: readonly (KeyDifference & { readonly node: string })[];
   /** The first of them, with the writes of its key; null if there is none. */
   readonly example: Omit<LabResult['differences'][number], 'row'> | null;
 }
 
-type Difference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
+type KeyDifference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
   readonly kind: 'missing' | 'stale' | 'extra' | 'corrupt';
   /** The values of both sides as text; null: none. */
   readonly values: readonly [leader: string | null, follower: string | null];
@@ -42,16 +42,16 @@ export async function compareFollowers(
   if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
   const found = servers.followers.map((node, index) => {
     const readings = ofFollowers[index] ?? [];
-    const differences = keys.flatMap((key, place) =>
-      differenceAt(byKey.get(key) ?? [], ofLeader[place] as LabRead, readings[place] as LabRead),
+    const differences = keys.flatMap((key, keyIndex) =>
+      differenceAt(byKey.get(key) ?? [], ofLeader[keyIndex] as LabRead, readings[keyIndex] as LabRead),
     );
     return { node, row: toParityRow(node, readings, differences, isSettled), differences };
   });
   const differences = found
     .filter(({ row }) => row.compared_by !== null)
-    .flatMap(({ node, differences: own }) => own.map((difference) => ({ node: node.name, ...difference })));
+    .flatMap(({ node, differences: ofFollower }) => ofFollower.map((difference) => ({ node: node.name, ...difference })));
   const [first] = differences;
-  const example = first === undefined ? null : historyOf(first.node, first, byKey.get(first.key) ?? []);
+  const example = first === undefined ? null : describeKeyHistory(first.node, first, byKey.get(first.key) ?? []);
   return { rows: found.map(({ row }) => row), differences, example };
 }
 
@@ -61,16 +61,18 @@ async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promis
   return readings;
 }
 
-function differenceAt(writes: readonly LabWrite[], ofLeader: LabRead, ofFollower: LabRead): Difference[] {
+function differenceAt(writes: readonly LabWrite[], ofLeader: LabRead, ofFollower: LabRead): KeyDifference[] {
   const values = [textOf(ofLeader), textOf(ofFollower)] as const;
   const [atLeader, atFollower] = values;
   if (atLeader === atFollower) return [];
   const key = writes[0]?.key ?? '';
   const versionOf = (value: string | null) => writes.find((write) => write.value === value)?.version ?? null;
-  return [{ key, leader: versionOf(atLeader), replica: versionOf(atFollower), kind: kindOf(writes, atLeader, atFollower), values }];
+  return [
+    { key, leader: versionOf(atLeader), replica: versionOf(atFollower), kind: classifyDifference(writes, atLeader, atFollower), values },
+  ];
 }
 
-function kindOf(writes: readonly LabWrite[], atLeader: string | null, atFollower: string | null): Difference['kind'] {
+function classifyDifference(writes: readonly LabWrite[], atLeader: string | null, atFollower: string | null): KeyDifference['kind'] {
   if (atFollower === null) return 'missing';
   if (atLeader === null) return 'extra';
   return writes.some(({ value }) => value === atFollower) ? 'stale' : 'corrupt';
@@ -84,8 +86,8 @@ export function textOf({ value }: LabRead): string | null {
 
 const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom', corrupt: 'corruption' } as const;
 
-function toParityRow(node: LabNode, readings: readonly LabRead[], differences: readonly Difference[], isSettled: boolean): ParityRow {
-  const counted = (kind: Difference['kind']) => differences.filter((each) => each.kind === kind).length;
+function toParityRow(node: LabNode, readings: readonly LabRead[], differences: readonly KeyDifference[], isSettled: boolean): ParityRow {
+  const counted = (kind: KeyDifference['kind']) => differences.filter((each) => each.kind === kind).length;
   const reasons = differences.map(({ key, leader, replica, kind }) => {
     const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);
     return { key, leader, replica, reason };
@@ -110,7 +112,7 @@ function toParityRow(node: LabNode, readings: readonly LabRead[], differences: r
   return { ...compared, status: isSettled ? 'mismatch' : 'lag' };
 }
 
-function historyOf(node: string, { key, values: [leader, follower] }: Difference, writes: readonly LabWrite[]) {
+function describeKeyHistory(node: string, { key, values: [leader, follower] }: KeyDifference, writes: readonly LabWrite[]) {
   const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
   // The follower's value can be a much older one.
   const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MAX_WRITES);

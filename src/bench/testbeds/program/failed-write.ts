@@ -1,4 +1,4 @@
-/** The evidence for a load of which no write succeeded. */
+/** If no write of a load to the user's own program succeeded, the report shows one response and the log of the leader. */
 import type { Reply } from '../../../labs/api/client.ts';
 import { wordsOf } from '../../../labs/api/exchange.ts';
 import type { Lab } from '../../../labs/lab.ts';

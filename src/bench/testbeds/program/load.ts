@@ -35,16 +35,16 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
   const prefix = freshPrefix();
   const nameOf = (key: string) => `${prefix}${key}`;
   const writes: LabWrite[] = [];
-  let stored = 0;
+  let acknowledged = 0;
   let lastFailure: Reply | null = null;
   const connect = () => {
     const connection = new LabConnection(lab.servers, nameOf);
     const put = async (key: string, valueText: string) => {
       const answer = await connection.put(key, valueText);
-      if (answer.ok) stored += 1;
+      if (answer.ok) acknowledged += 1;
       else lastFailure = connection.lastReply;
       // These servers have no versions that a client sees.
-      const version = answer.ok ? `1.${stored}` : null;
+      const version = answer.ok ? `1.${acknowledged}` : null;
       const { startMs: sentMs, endMs: answeredMs, ok } = answer;
       writes.push({ key: nameOf(key), value: String(JSON.parse(valueText)), version, sentMs, answeredMs, ok });
       return { ...answer, version };
@@ -53,7 +53,7 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
   };
   const common = { quorum, keys: load.keys, valueBytes: load.valueBytes, seed };
   const warmUp = { ...common, phase: 'warmup', writes: WARM_UP_WRITES + load.warmup, connections: load.concurrency } as const;
-  const early = await runLoad(warmUp, connect, { signal, onSample: (done) => progress({ phase: 'warmup', done }) });
+  const warmUpOutcome = await runLoad(warmUp, connect, { signal, onSample: (done) => progress({ phase: 'warmup', done }) });
   const spec = {
     ...common,
     phase: 'load',
@@ -66,7 +66,7 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
   } as const;
   const onSample = (done: number, dropped: number, writes: number) => progress({ phase: 'load', done, dropped, writes });
   const outcome = await runLoad(spec, connect, { signal, onSample });
-  return { ...outcome, samples: [...early.samples, ...outcome.samples], writes, lastFailure };
+  return { ...outcome, samples: [...warmUpOutcome.samples, ...outcome.samples], writes, lastFailure };
 }
 
 export function delaysOf({ delay, servers }: Pick<Lab, 'delay' | 'servers'>): readonly Distribution[] {

@@ -35,6 +35,7 @@ export async function settle(
   signal: AbortSignal,
 ): Promise<SettledReplicas> {
   const lastAckMs = lastAckOf(writes);
+  // Holds only the first and the latest reading.
   const readings: TimedComparison[] = [];
   const read = async (isSettled: boolean): Promise<TimedComparison> => {
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
@@ -42,17 +43,17 @@ export async function settle(
     const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
     const before = readings.at(-1);
     const reading = { ...replicas, afterMs, state, sinceMs: before?.state === state ? before.sinceMs : afterMs };
-    // Only the first and the last reading are needed.
-    readings[Math.min(1, readings.length)] = reading;
+    if (readings.length === 2) readings.pop();
+    readings.push(reading);
     return reading;
   };
-  const isStill = ({ afterMs, sinceMs }: TimedComparison): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
+  const hasStoppedChanging = ({ afterMs, sinceMs }: TimedComparison): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
   const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
-    const isOver = (reading: TimedComparison): boolean => areInSync(reading) || isStill(reading);
+    const isOver = (reading: TimedComparison): boolean => areInSync(reading) || hasStoppedChanging(reading);
     const found = await pollFor(() => read(false), isOver, pollOptions);
     // A follower that still changes is late, and not wrong.
-    if (!areInSync(found) && isStill(found)) await read(true);
+    if (!areInSync(found) && hasStoppedChanging(found)) await read(true);
   } catch (error) {
     if (!signal.aborted) throw error;
   }

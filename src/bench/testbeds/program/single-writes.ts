@@ -14,7 +14,9 @@ const MAX_MS = 20_000;
 /** Throws if it is interrupted. */
 export async function writeSingly(lab: Pick<Lab, 'servers'>, quorum: number, signal: AbortSignal): Promise<SingleWrites> {
   const { followers } = lab.servers;
-  const [writer, api, prefix] = [new LabWriter(lab, signal), new Api(lab.servers, signal), freshPrefix()];
+  const writer = new LabWriter(lab, signal);
+  const api = new Api(lab.servers, signal);
+  const prefix = freshPrefix();
   const endMs = performance.now() + MAX_MS;
   const writes: SingleWrites['writes'][number][] = [];
   while (writes.length < SINGLE_WRITES && performance.now() < endMs) {

@@ -1,5 +1,7 @@
-/** Carries out the steps of a plan on the user's own program: sets each quorum, sends the load, and compares the replicas. */
-
+/**
+ * The *testbed* for the user's own program (a *lab*): it carries out each step of a plan by setting the quorum, sending the load, and
+ * comparing the replicas.
+ */
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { repeatAfterSuspension } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
@@ -136,7 +138,7 @@ export class LabTestbed implements Testbed {
 
   async #measure(step: MeasureStep, run: PlanRun): Promise<RowValues | null> {
     const { quorum } = step;
-    const others = await measureBackgroundLoad(run.signal);
+    const othersBusy = await measureBackgroundLoad(run.signal);
     const beganMs = run.nowMs();
     const limit = requestLimitOf(run, step);
     const options = { quorum, load: step.load, limit, seed: this.#options.seed, signal: run.signal, progress: run.progress };
@@ -168,7 +170,7 @@ export class LabTestbed implements Testbed {
       settleMs: replicas.settleMs,
       generatorBusy: outcome.busy,
       leaderBusy: null,
-      othersBusy: others,
+      othersBusy,
     });
     const latencies = acknowledged.map(latencyOf);
     const row: RowValues = { ...summary, ...(method === null ? {} : { parity_method: method }) };
@@ -235,7 +237,7 @@ const NO_LOAD = {
   dropped: 0,
 } as const;
 
-/** Returns the share of the machine's processors that are busy while no load is sent; null if that is not known. */
+/** Returns the fraction of the machine's processors that are busy while no load is sent; null if that is not known. */
 async function measureBackgroundLoad(signal: AbortSignal): Promise<number | null> {
   const before = readMachineTimes([]);
   await sleep(IDLE_SAMPLE_MS, signal);
