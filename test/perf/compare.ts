@@ -7,7 +7,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Worker } from 'node:worker_threads';
-import { type Change, type ComparedRowData, compareRuns, rowsOfSamples } from '../../src/bench/analysis/compare/runs.ts';
+import { type ComparedRowData, compareRuns, type MetricComparison, rowsOfSamples } from '../../src/bench/analysis/compare/runs.ts';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
 import { EXIT } from '../../src/lib/errors.ts';
 import { kvctl } from './command.ts';
@@ -58,7 +58,7 @@ function pairsWithin(some: readonly Run[]): Pair[] {
   return some.flatMap((a, i) => pairsBetween([a], some.slice(i + 1)));
 }
 
-function verdictsOf([a, b]: Pair): Change['verdict'][] {
+function verdictsOf([a, b]: Pair): MetricComparison['verdict'][] {
   const means = compareRuns([a], [b], MIN_CHANGE).filter(({ figure }) => figure === 'mean');
   return means.map(({ verdict }) => verdict);
 }

@@ -2,7 +2,7 @@
  * `npm run bench ledger` measures the CPU time that the ledger of acknowledged writes takes for a scenario, and for one with ten times the
  * writes and restarts. Each round writes 500 keys, and restarts the leader, which is then read.
  */
-import { StepTally, type Version, type Write } from '../../src/bench/analysis/writes/entry.ts';
+import { type LedgerWrite, StepTally, type Version } from '../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../src/bench/analysis/writes/ledger.ts';
 import { earlierWrites, readableWrites } from '../../src/bench/analysis/writes/readable-writes.ts';
 import { traitsOf } from '../../src/databases/traits.ts';
@@ -48,7 +48,7 @@ function play(store: Parameters<typeof traitsOf>[0], rounds: number, restartAt: 
     const beganMs = round * (KEYS + 1);
     // A database keeps its epoch when it restarts.
     const nextEpoch = traits.hasGateway ? epoch : epoch + 1;
-    const writes = Array.from({ length: KEYS }, (_, index): Write => {
+    const writes = Array.from({ length: KEYS }, (_, index): LedgerWrite => {
       const version = { epoch: index < restartAt ? epoch : nextEpoch, seq: round * KEYS + index + 1 };
       const sentMs = beganMs + index;
       rows.set(`key${index}`, { version, isDeleted: false });

@@ -3,14 +3,14 @@ import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare/limits.ts';
 import { OBSERVED_METRICS, type ObservedDifference, type ObservedValue } from '../analysis/compare/observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts';
-import { type Change, COMPARED_FRACTIONS } from '../analysis/compare/runs.ts';
+import { COMPARED_FRACTIONS, type MetricComparison } from '../analysis/compare/runs.ts';
 import type { ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
 import { valueText } from './metric-text.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
-const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
+const COMPARISON_COLUMNS: readonly ColumnDefinition<MetricComparison>[] = [
   { heading: 'row', value: ({ row }) => row },
   {
     heading: 'metric',
@@ -31,20 +31,20 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<Change>[] = [
 ];
 
 /** Returns one row per metric of each row. `differences` are sentences about what else differs between the runs. */
-export function comparisonTable(changes: readonly Change[], differences: readonly string[]): Table {
+export function comparisonTable(changes: readonly MetricComparison[], differences: readonly string[]): Table {
   const paired = [...new Set(changes.filter((change) => change.is_paired).map(({ row }) => row))];
   const note = `Both runs used the same seed at ${list(paired)}, so each write is compared with the same write of the other run.`;
   return tableOf(COMPARISON_COLUMNS, changes, [...differences, ...(paired.length === 0 ? [] : [note])]);
 }
 
 /** Formats a value with as many decimals as the larger of the two values needs, so that both can be compared by eye. */
-function sideText({ unit, a, b }: Change, value: number | null): string | null {
+function sideText({ unit, a, b }: MetricComparison, value: number | null): string | null {
   const scale = unit === 'share' ? 100 : 1;
   if (value === null) return null;
   return value === 0 ? '0' : (value * scale).toFixed(decimalsFor(Math.max(a ?? 0, b ?? 0) * scale));
 }
 
-function intervalText({ unit, change, ci95_low: low, ci95_high: high }: Change): string | null {
+function intervalText({ unit, change, ci95_low: low, ci95_high: high }: MetricComparison): string | null {
   if (change === null) return null;
   const scale = unit === 'share' ? 100 : 1;
   return low === null || high === null ? 'too little data' : `${signed(low * scale)} to ${signed(high * scale)}`;
@@ -54,12 +54,12 @@ function intervalText({ unit, change, ci95_low: low, ci95_high: high }: Change):
 const MAX_LISTED = 3;
 
 /** Returns the conclusion: which run is slower or loses more, and where they cannot be distinguished. */
-export function comparisonSentence(changes: readonly Change[]): string {
+export function comparisonSentence(changes: readonly MetricComparison[]): string {
   const means = changes.filter(({ figure: metric }) => metric === 'mean');
   // `inconclusive` has both the changes within the noise and those that could not be judged.
   const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
   const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
-  const by = (some: readonly Change[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
+  const by = (some: readonly MetricComparison[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
   const clauses = changes.flatMap(changedFractionClauses);
   if (worse) clauses.push(`run b is slower by ${by(worse)} on average at ${rowsText(worse, means)}`);
   if (better) clauses.push(`run b is faster by ${by(better)} on average at ${rowsText(better, means)}`);
@@ -78,7 +78,7 @@ export function comparisonSentence(changes: readonly Change[]): string {
   return [...sentences, ...worsePercentiles(changes, means)].map((text) => `${capitalised(text)}.`).join(' ');
 }
 
-function changedFractionClauses({ figure: metric, row, verdict, change }: Change): string[] {
+function changedFractionClauses({ figure: metric, row, verdict, change }: MetricComparison): string[] {
   const fraction = findFractionMetric(metric);
   if (fraction === undefined || change === null || verdict === 'same' || verdict === 'inconclusive') return [];
   const direction = change > 0 ? 'more' : 'fewer';
@@ -86,7 +86,7 @@ function changedFractionClauses({ figure: metric, row, verdict, change }: Change
 }
 
 /** Names the percentiles that got worse in rows whose mean did not. */
-function worsePercentiles(changes: readonly Change[], means: readonly Change[]): string[] {
+function worsePercentiles(changes: readonly MetricComparison[], means: readonly MetricComparison[]): string[] {
   const rows = means.filter(({ verdict }) => verdict !== 'worse').map(({ row }) => row);
   const worse = changes.filter(({ row, unit, verdict }) => unit === 'ms' && verdict === 'worse' && rows.includes(row));
   const parts = [...Map.groupBy(worse, ({ figure: metric }) => metric)].map(
@@ -104,7 +104,7 @@ export function limitWarning({ limit, change, verdict }: LimitResult): string {
 }
 
 /** Returns why a change has no verdict; null if only the width of its interval is the reason. */
-function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: Change): string | null {
+function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: MetricComparison): string | null {
   if (a === null || b === null) return `no write of run ${a === null ? 'a' : 'b'} succeeded`;
   if (low === null) return 'there are too few writes or runs';
   if (run === null) return null;
@@ -166,7 +166,7 @@ function findFractionMetric(metric: string): (typeof COMPARED_FRACTIONS)[number]
   return COMPARED_FRACTIONS.find((each) => each.figure === metric);
 }
 
-function rowsText(some: readonly Pick<Change, 'row'>[], all: readonly Pick<Change, 'row'>[]): string {
+function rowsText(some: readonly Pick<MetricComparison, 'row'>[], all: readonly Pick<MetricComparison, 'row'>[]): string {
   if (some.length === all.length) return all.length === 1 ? `${all[0]?.row}` : 'every row';
   return some.length <= MAX_LISTED ? list(some.map(({ row }) => row)) : `${some.length} of ${all.length} rows`;
 }

@@ -8,9 +8,9 @@ import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../benc
 import { compareLossTotals, compareObservations, hasOlderStaleMethod, isDifference } from '../../bench/analysis/compare/observations.ts';
 import { compareParity } from '../../bench/analysis/compare/parity.ts';
 import {
-  type Change,
   type ComparedRowData,
   compareRuns,
+  type MetricComparison,
   ROW_FRACTIONS,
   rowsOfSamples,
   rowsOfTrials,
@@ -172,7 +172,7 @@ function nothingToCompareError([nameA, seriesA, rowsA]: Side, [nameB, seriesB, r
   return usage(`the runs made only reads at ${listRowNames(common)}, and compare judges only writes: ${advice}`);
 }
 
-function noRowError({ option, text, figure }: Limit, changes: readonly Change[]): Error {
+function noRowError({ option, text, figure }: Limit, changes: readonly MetricComparison[]): Error {
   const measured = changes.filter((change) => change.figure === figure);
   const where = measured.length === 0 ? 'in none of their common rows' : `only at ${listRowNames(measured)}`;
   return usage(`${option}: ${text} applies to no row, because the runs can be compared by this metric ${where}`);

@@ -53,7 +53,7 @@ export interface ActionResult {
   readonly refusal?: KvctlError;
 }
 
-interface PromotionOutcome extends Pick<ActionResult, 'refusal'> {
+interface PromotionAttempt extends Pick<ActionResult, 'refusal'> {
   /** Names the new leader. Absent if the leader is the same as before. */
   readonly sentence?: string;
 }
@@ -153,7 +153,7 @@ export class FaultInjector {
       case 'promote': {
         const [node] = this.#addresses(nodes);
         const previous = this.#cluster.leader.id;
-        const { sentence, refusal }: PromotionOutcome = node === undefined ? {} : await this.#promote(node, action);
+        const { sentence, refusal }: PromotionAttempt = node === undefined ? {} : await this.#promote(node, action);
         let outcome = result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== undefined);
         if (refusal !== undefined) outcome = { ...outcome, refusal };
         const hasStoppedPrimary = sentence !== undefined && (await this.#wasStoppedByPromotion(previous));
@@ -300,7 +300,7 @@ export class FaultInjector {
     return until(readFailure, { withinMs: DISK_FAILURE_TIMEOUT_MS, everyMs: POLL_MS, signal: this.#signal });
   }
 
-  async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<PromotionOutcome> {
+  async #promote(node: NodeAddress, { isForced, isAlone }: Extract<Action, { kind: 'promote' }>): Promise<PromotionAttempt> {
     const { nodes, store } = this.#cluster;
     const previous = this.#cluster.leader.id;
     let request: PromoteRequest = { timeout_ms: this.#promotionTimeoutMs(node) };

@@ -65,7 +65,7 @@ const RECENT_WRITES = 2_000;
 type NodeAction = Exclude<PageAction, { readonly kind: 'write' | 'rate' | 'quorum' | 'network' }>;
 
 /** A write whose client still waits for the response. `at` is the node to which it was sent. */
-interface PendingWrite {
+interface SimulatedWrite {
   readonly atMs: Ms;
   readonly at: CoreNode;
   readonly key: string;
@@ -96,7 +96,7 @@ export class TimedCluster {
   readonly #labels = new Map<string, string>();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
-  readonly #writes = new Map<number, PendingWrite>();
+  readonly #writes = new Map<number, SimulatedWrite>();
   readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
   #acknowledged: ClientWrite[] = [];
   /** The acknowledged write with the highest version. */

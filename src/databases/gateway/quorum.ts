@@ -6,14 +6,14 @@
 import { QuorumHistory } from '../../store/core/durability.ts';
 import type { Records } from './records.ts';
 
-export interface PendingWrite {
+export interface WriteInFlight {
   /** The lowest quorum that the server may have had while the write waited. */
   lowest: number;
 }
 
 export class EarlierQuorums {
   /** The writes of the gateway that are under way. */
-  readonly pending = new Set<PendingWrite>();
+  readonly pending = new Set<WriteInFlight>();
   readonly #file: Records['quorums'];
   readonly #history: QuorumHistory<number>;
   #recent: number;

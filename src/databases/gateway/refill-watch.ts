@@ -5,7 +5,7 @@
  */
 import type { Records } from './records.ts';
 
-type Refill = Records['refills']['value'][number];
+type ReplicaGoal = Records['refills']['value'][number];
 
 export class RefillWatch {
   readonly #file: Records['refills'];
@@ -24,7 +24,7 @@ export class RefillWatch {
     return this.#entryOf(node, incarnation)?.goal ?? null;
   }
 
-  record(entry: Refill): void {
+  record(entry: ReplicaGoal): void {
     this.#save([...this.#file.value.filter(({ node }) => node !== entry.node), entry]);
   }
 
@@ -39,11 +39,11 @@ export class RefillWatch {
     this.#save([...others, { node, incarnation, goal: 0, isComplete: true }]);
   }
 
-  #entryOf(node: number, incarnation: string): Refill | undefined {
+  #entryOf(node: number, incarnation: string): ReplicaGoal | undefined {
     return this.#file.value.find((entry) => entry.node === node && entry.incarnation === incarnation);
   }
 
-  #save(entries: Refill[]): void {
+  #save(entries: ReplicaGoal[]): void {
     entries.sort((a, b) => a.node - b.node);
     if (JSON.stringify(entries) !== JSON.stringify(this.#file.value)) this.#file.save(entries, false);
   }

@@ -15,7 +15,7 @@ import { isExternalReplica } from '../external-replicas.ts';
 import type { GatewayContext } from './context.ts';
 import { CopyCounter } from './copies.ts';
 import type { Opening } from './opening.ts';
-import type { PendingWrite } from './quorum.ts';
+import type { WriteInFlight } from './quorum.ts';
 import { notOpenError, requireLeader, requireQuorumInRange } from './refusals.ts';
 import { GatewayTrace, type TracedFollower } from './trace.ts';
 
@@ -145,7 +145,7 @@ export class Writer {
   }
 
   /** Returns the quorum that an acknowledged write has certainly met. Lowering a server's setting also releases the commits that wait. */
-  #metQuorum(write: EngineWrite, { acks }: WriteOutcome, { lowest }: PendingWrite): Pick<AcceptedWrite, 'quorum' | 'acks'> {
+  #metQuorum(write: EngineWrite, { acks }: WriteOutcome, { lowest }: WriteInFlight): Pick<AcceptedWrite, 'quorum' | 'acks'> {
     if (this.#context.engine.setQuorum === undefined) return { quorum: write.quorum, acks };
     const quorum = Math.min(write.quorum, lowest);
     return { quorum, acks: quorum };

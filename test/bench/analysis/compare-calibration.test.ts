@@ -1,7 +1,7 @@
 /** False alarms, power and coverage of `compare`, against simulated runs whose true change is known. */
 import { expect, test } from 'vitest';
 import { type LatencyDoubt, latencyDoubtOf, NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
-import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare/runs.ts';
+import { type ComparedRowData, compareRuns, type MetricComparison } from '../../../src/bench/analysis/compare/runs.ts';
 import type { Row } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { makeBench } from '../report/bench-fixture.ts';
 import { exponential, type Random, seeded, shareOf, times } from '../simulated-latencies.ts';
@@ -10,7 +10,7 @@ const ROW = makeBench({ quorums: [1] }).result.results[0]!;
 const BUSY = latencyDoubtOf({ ...ROW, others_busy: 0.7 });
 
 const delaysOf = (random: Random): number[] => times(40, () => 120 + 120 * random());
-const meanChange = (a: ComparedRowData[][], b: ComparedRowData[][]): Change => compareRuns(a, b, 0.01)[0]!;
+const meanChange = (a: ComparedRowData[][], b: ComparedRowData[][]): MetricComparison => compareRuns(a, b, 0.01)[0]!;
 
 /** Each run has its own mean overhead, from 0 to `maxOverheadMs`. */
 function runOf(random: Random, delays: readonly number[], maxOverheadMs: number, doubt: LatencyDoubt): ComparedRowData[] {

@@ -1,7 +1,7 @@
 /** How often equal runs count as different. golden/compare-runs has what is said of others. */
 import { expect, test } from 'vitest';
 import { NO_DOUBT } from '../../../src/bench/analysis/compare/bounds.ts';
-import { type Change, type ComparedRowData, compareRuns } from '../../../src/bench/analysis/compare/runs.ts';
+import { type ComparedRowData, compareRuns, type MetricComparison } from '../../../src/bench/analysis/compare/runs.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 
 /** The delays that writes with a quorum of 3 wait for: the third of five between 0 and 1000 ms. */
@@ -19,7 +19,7 @@ const runOf = (waits: readonly number[], prng: Prng, slowerMs = 0): ComparedRowD
     },
   ];
 };
-const figureOf = (changes: readonly Change[], name: string): Change => changes.find(({ figure }) => figure === name)!;
+const figureOf = (changes: readonly MetricComparison[], name: string): MetricComparison => changes.find(({ figure }) => figure === name)!;
 
 test.each([
   ['the same', true],

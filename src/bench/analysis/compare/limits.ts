@@ -3,7 +3,7 @@ import { EXIT } from '../../../lib/errors.ts';
 import { fail, ok, type Result } from '../../../lib/result.ts';
 import { jsonStart } from '../../../lib/text.ts';
 import { COMPARED_LATENCIES } from './latencies.ts';
-import { absoluteChange, type Change, COMPARED_FRACTIONS } from './runs.ts';
+import { absoluteChange, COMPARED_FRACTIONS, type MetricComparison } from './runs.ts';
 
 /** A limit of --fail-on or --expect: by how much a metric may grow. */
 export interface Limit {
@@ -38,15 +38,15 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
 
 export interface LimitResult {
   readonly limit: string;
-  readonly change: Change;
+  readonly change: MetricComparison;
   /** `failed` if the value certainly grew by more than the limit, or b has no value; `ok` if it grew by at most the limit. */
   readonly verdict: 'ok' | 'failed' | 'undecided';
   /** As in a scenario, an expectation fails unless it is shown to hold. */
   readonly fails: boolean;
 }
 
-export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly Change[]): LimitResult[] {
-  const isInRow = (change: Change): boolean => row === null || ` ${change.row}`.endsWith(` ${row}`);
+export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly MetricComparison[]): LimitResult[] {
+  const isInRow = (change: MetricComparison): boolean => row === null || ` ${change.row}`.endsWith(` ${row}`);
   const matching = changes.filter((change) => change.figure === figure && isInRow(change));
   return matching.map((change) => {
     const verdict = judgeChange(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
@@ -55,7 +55,7 @@ export function judgeLimit({ option, text, figure, row, size, unit }: Limit, cha
   });
 }
 
-function judgeChange({ a, b, at_least: atLeast, at_most: atMost }: Change, maxChange: number): LimitResult['verdict'] {
+function judgeChange({ a, b, at_least: atLeast, at_most: atMost }: MetricComparison, maxChange: number): LimitResult['verdict'] {
   // A run in which nothing succeeded must not pass.
   if (a !== null && b === null) return 'failed';
   if (atLeast !== null && atLeast > maxChange) return 'failed';

@@ -24,7 +24,7 @@ export const COMPARED_FRACTIONS = [
 ];
 
 /** How one metric of one row differs between run a and run b. `figure` is the name of the metric. */
-export interface Change {
+export interface MetricComparison {
   readonly row: string;
   readonly figure: string;
   /** Latencies are in milliseconds. A `share` is a fraction from 0 to 1. */
@@ -89,7 +89,7 @@ type ComparedRuns = readonly (readonly ComparedRowData[])[];
  * Returns the changes of the rows that both sides have, in the order of a. `minChange` is the smallest change that counts, from 0 to 1:
  * 0.01 is 1 % of a latency, and one percentage point of a fraction.
  */
-export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number): Change[] {
+export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number): MetricComparison[] {
   const unit = a.length === 1 && b.length === 1 ? 'write' : 'run';
   const rowsOfB = Map.groupBy(b.flat(), ({ row }) => row);
   return [...Map.groupBy(a.flat(), ({ row }) => row)].flatMap(([row, before]) => {
@@ -105,7 +105,11 @@ export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number)
 }
 
 /** The order of the fields is that of the columns of CSV. */
-function toChange(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, difference: MetricDifference, minChange: number): Change {
+function toChange(
+  subject: Pick<MetricComparison, 'row' | 'unit' | 'doubted_run'>,
+  difference: MetricDifference,
+  minChange: number,
+): MetricComparison {
   const { row, unit, doubted_run } = subject;
   const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
   return {
@@ -126,7 +130,7 @@ function toChange(subject: Pick<Change, 'row' | 'unit' | 'doubted_run'>, differe
   };
 }
 
-function unreliableSide(a: readonly TimedRow[], b: readonly TimedRow[]): Change['doubted_run'] {
+function unreliableSide(a: readonly TimedRow[], b: readonly TimedRow[]): MetricComparison['doubted_run'] {
   const isMarked = ({ doubt }: TimedRow): boolean => doubt.isMarked;
   if (a.some(isMarked)) return b.some(isMarked) ? 'both' : 'a';
   return b.some(isMarked) ? 'b' : null;
@@ -174,12 +178,12 @@ function intervalOfFractions(before: Trials, after: Trials): readonly [number, n
 }
 
 /** Converts a relative limit to the unit of the metric. 0.1 is 10 % of the latency in a, but ten percentage points of a fraction. */
-export function absoluteChange(fraction: number, { unit, a }: Pick<Change, 'unit' | 'a'>): number {
+export function absoluteChange(fraction: number, { unit, a }: Pick<MetricComparison, 'unit' | 'a'>): number {
   return unit === 'share' ? fraction : fraction * (a ?? 0);
 }
 
 /** A change counts only if the whole interval lies beyond the smallest change that matters. */
-function judgeInterval(figure: string, [low, high]: Interval, minChange: number): Change['verdict'] {
+function judgeInterval(figure: string, [low, high]: Interval, minChange: number): MetricComparison['verdict'] {
   const isMoreBetter = termNamed(ROW_METRICS, figure)?.better === 'more';
   if (low > minChange) return isMoreBetter ? 'better' : 'worse';
   if (high < -minChange) return isMoreBetter ? 'worse' : 'better';

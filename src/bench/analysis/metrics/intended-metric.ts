@@ -1,6 +1,6 @@
 /** Guesses the metric that a user means by an unknown name. Users often type the heading of a column, which can differ from the name. */
 import { list } from '../../../lib/text.ts';
-import { type Term, termNamed, type Vocabulary } from './threshold.ts';
+import { type ThresholdTerm, termNamed, type Vocabulary } from './threshold.ts';
 
 /** A name, or a heading like `write outage` or `writes/s`. */
 const TYPED_NAME = /\b[a-z][\w ]{0,40}(?:\/s\b)?/gi;
@@ -20,7 +20,7 @@ function isValueIn(threshold: string, name: string, values: readonly string[]): 
 }
 
 /** Prefers a heading that has exactly these words, so `in_sync` finds `in sync`, and not also `all in sync after`. */
-function termsWithHeading(name: string, vocabulary: Vocabulary): Term[] {
+function termsWithHeading(name: string, vocabulary: Vocabulary): ThresholdTerm[] {
   const typed = wordsOf(name);
   const hasAllWords = (heading: string): boolean => typed.every((word) => wordsOf(heading).includes(word));
   const hasSameWords = (heading: string): boolean => hasAllWords(heading) && wordsOf(heading).length === typed.length;

@@ -6,10 +6,10 @@
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';
 import type { FindingKind } from '../verdict/finding.ts';
 import type { Bound } from './bound.ts';
-import { judge, type Lookup, type Term, type TermValue, type Threshold, termNamed, termsIn } from './threshold.ts';
+import { judge, type Lookup, type TermValue, type Threshold, type ThresholdTerm, termNamed, termsIn } from './threshold.ts';
 
 /** `Data` is what a step has measured. */
-export interface Metric<Data = never> extends Term {
+export interface Metric<Data = never> extends ThresholdTerm {
   /** For the manual, in Markdown. */
   readonly meaning: string;
   /** Null if it was not measured. `argument` is the 95 of `p(95)`. */

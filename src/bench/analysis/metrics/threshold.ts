@@ -19,7 +19,7 @@ export interface Threshold {
 }
 
 /** Something that a threshold can name. */
-export interface Term {
+export interface ThresholdTerm {
   /** Its name, followed by its synonyms. */
   readonly names: readonly [string, ...string[]];
   /** The headings of the columns that show it in tables. They lead a user to its name, but are not accepted in a threshold. */
@@ -34,9 +34,9 @@ export interface Term {
   readonly share?: string;
 }
 
-export type Vocabulary = readonly Term[];
+export type Vocabulary = readonly ThresholdTerm[];
 
-export function termNamed<Entry extends Term>(vocabulary: readonly Entry[], name: string): Entry | undefined {
+export function termNamed<Entry extends ThresholdTerm>(vocabulary: readonly Entry[], name: string): Entry | undefined {
   return vocabulary.find(({ names }) => names.includes(name));
 }
 
@@ -184,7 +184,7 @@ function asWord(value: TermValue): UncertainWord | null {
 }
 
 /** Returns the terms that a threshold names. In `verdict==ok`, `ok` is a value and not a term. */
-export function termsIn<Entry extends Term>(text: string, vocabulary: readonly Entry[]): Entry[] {
+export function termsIn<Entry extends ThresholdTerm>(text: string, vocabulary: readonly Entry[]): Entry[] {
   const comparison = parseComparison(text);
   if (comparison === null) return [];
   const left = termNamed(vocabulary, nameOf(comparison.left));

@@ -7,11 +7,11 @@
 import type { Metric } from '../metrics/metric.ts';
 import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
 import type { RunResult } from '../schemas/result-schema.ts';
-import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, findingAt, type Place, WHOLE_RUN } from './finding.ts';
+import { type Acceptance, FINDING_KINDS, type Finding, type FindingKind, type FindingPlace, findingAt, WHOLE_RUN } from './finding.ts';
 
 export type RunVerdict = RunResult['verdict'];
 
-export interface JudgedThreshold extends Place {
+export interface JudgedThreshold extends FindingPlace {
   /** The metrics that it names. */
   readonly metrics: readonly Metric[];
   readonly isMet: boolean;
@@ -113,7 +113,7 @@ export function worstFirst(a: Finding, b: Finding): number {
 }
 
 /** Returns true for the same row, and for the whole run or a whole step and one of its rows. */
-function overlaps(a: Place, b: Place): boolean {
+function overlaps(a: FindingPlace, b: FindingPlace): boolean {
   if (a.step === WHOLE_RUN) return true;
   return a.step === b.step && (a.row === b.row || a.row === a.step || b.row === b.step);
 }

@@ -57,16 +57,16 @@ export const findingSchema = z.object({
 export type Finding = Document<z.infer<typeof findingSchema>>;
 export type FindingKind = Finding['kind'];
 export type Acceptance = NonNullable<Finding['accepted_by']>;
-export type Place = Pick<Finding, 'step' | 'row'>;
+export type FindingPlace = Pick<Finding, 'step' | 'row'>;
 
 /** The subject of a threshold on all steps of a scenario, such as `lost_total==0`. No step can have this name. */
 export const WHOLE_RUN = 'all';
 
-export function wholeStep(step: string): Place {
+export function wholeStep(step: string): FindingPlace {
   return { step, row: step };
 }
 
-export function findingAt(place: Place, kind: FindingKind, text: string): Finding {
+export function findingAt(place: FindingPlace, kind: FindingKind, text: string): Finding {
   return { kind, ...place, count: 1, text };
 }
 
@@ -78,7 +78,7 @@ export interface Doubt {
   readonly code?: Finding['code'];
 }
 
-export function uncheckedFinding(place: Place, { doubt, code }: Doubt): Finding {
+export function uncheckedFinding(place: FindingPlace, { doubt, code }: Doubt): Finding {
   const finding = findingAt(place, 'unchecked', doubt);
   return code === undefined ? finding : { ...finding, code };
 }
@@ -88,7 +88,7 @@ export function runFinding(kind: FindingKind, text: string): Finding {
 }
 
 /** Returns a finding if any of the requests failed. */
-export function failedRequests(place: Place, operation: 'write' | 'read', failed: number, requests: number): Finding[] {
+export function failedRequests(place: FindingPlace, operation: 'write' | 'read', failed: number, requests: number): Finding[] {
   if (failed === 0) return [];
   const text = `${failed} of ${count(requests, operation)} failed`;
   return [{ kind: `failed_${operation}s`, ...place, count: failed, share: failed / requests, text }];

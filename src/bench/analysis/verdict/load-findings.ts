@@ -7,7 +7,7 @@ import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
 import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
 import type { Row } from '../schemas/result-schema.ts';
-import { type Finding, failedRequests, findingAt, type Place, wholeStep } from './finding.ts';
+import { type Finding, type FindingPlace, failedRequests, findingAt, wholeStep } from './finding.ts';
 
 /** A caveat usually gives the finding `unreliable_mean`. These have another kind of finding, and must not be reported twice. */
 const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
@@ -50,7 +50,7 @@ function unreliableMean(row: Row): Finding[] {
   return reason === undefined ? [] : [findingAt(placeOfRow(row), 'unreliable_mean', reason)];
 }
 
-function placeOfRow({ load, row }: Row): Place {
+function placeOfRow({ load, row }: Row): FindingPlace {
   return { step: load.name, row };
 }
 

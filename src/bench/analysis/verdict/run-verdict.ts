@@ -12,7 +12,7 @@ import { termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 import { chaosFindings } from './chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
-import { describeFinding, type Finding, findingAt, type Place, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
+import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
 import { loadFindings } from './load-findings.ts';
 import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 
@@ -148,7 +148,7 @@ export function worstNodeOf(expectation: ExpectationResult, run: UnconcludedRun)
   return metrics.length === 1 ? metrics[0]?.worstNode?.(scopeOf(place, run)) : undefined;
 }
 
-function scopeOf({ step, row }: Place, { loads, parity }: UnconcludedRun): Scope {
+function scopeOf({ step, row }: FindingPlace, { loads, parity }: UnconcludedRun): Scope {
   const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
   const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
   return { rows, rowsOfLoad, comparisons: parity.filter((each) => each.step === step) };

@@ -4,7 +4,7 @@ import type { DumpedRow } from '../../../store/api/api.ts';
 
 export type Version = DumpedRow['version'];
 
-export interface Write {
+export interface LedgerWrite {
   readonly key: string;
   readonly version: Version;
   readonly sentMs: Ms;
@@ -17,7 +17,7 @@ export interface Write {
   readonly kind: 'put' | 'delete' | 'warmup' | 'fill';
 }
 
-export interface Entry extends Write {
+export interface LedgerEntry extends LedgerWrite {
   readonly step: StepTally;
   /**
    * - `open`: no leader has been read since the write.

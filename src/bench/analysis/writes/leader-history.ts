@@ -3,7 +3,7 @@ import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
-import type { StepTally, Write } from './entry.ts';
+import type { LedgerWrite, StepTally } from './entry.ts';
 
 export interface LeaderChange {
   readonly mark: Mark;
@@ -57,7 +57,7 @@ export class LeaderHistory {
    * Returns true if a write was promised protection in a period: it waited for a quorum, which was not lowered to 0 meanwhile, and no
    * promotion was forced since. Force also gives up the writes that the replaced leader acknowledges before it learns of it.
    */
-  isProtected(write: Write, fromMs: Ms, toMs: Ms = Number.POSITIVE_INFINITY): boolean {
+  isProtected(write: LedgerWrite, fromMs: Ms, toMs: Ms = Number.POSITIVE_INFINITY): boolean {
     if (write.quorum === 'none' || this.#lastForcedMs >= fromMs) return false;
     const threat = threatTo(write, this.successions);
     if (threat?.mark.is_forced && beginningOf(threat.mark) <= write.acknowledgedMs) return false;
@@ -67,7 +67,7 @@ export class LeaderHistory {
 }
 
 /** Returns the first of the changes that could have lost the write. The old leader may acknowledge writes after a change has begun. */
-export function threatTo({ acknowledgedMs, node }: Write, changes: readonly LeaderChange[]): LeaderChange | undefined {
+export function threatTo({ acknowledgedMs, node }: LedgerWrite, changes: readonly LeaderChange[]): LeaderChange | undefined {
   const next = countBefore(changes, ({ mark }) => beginningOf(mark) > acknowledgedMs);
   const previous = changes[next - 1];
   if (previous === undefined) return changes[next];

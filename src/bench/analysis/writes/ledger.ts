@@ -14,7 +14,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { PromotionSnapshot } from '../../../store/api/api.ts';
 import type { Contradiction, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
-import type { Entry, Fates, StepTally, Version, Write } from './entry.ts';
+import type { Fates, LedgerEntry, LedgerWrite, StepTally, Version } from './entry.ts';
 import { LeaderHistory, threatTo } from './leader-history.ts';
 import { type LeaderRows, LossProof, type Traits } from './loss-proof.ts';
 import { SnapshotChain } from './snapshot-chain.ts';
@@ -46,15 +46,15 @@ export class WriteLedger {
   lastRead: { readonly atMs: Ms; readonly proof: LossProof } | null = null;
   readonly #traits: Traits;
   /** The writes since the last final reading, in the order of their acknowledgements. */
-  #recent: Entry[] = [];
+  #recent: LedgerEntry[] = [];
   /** The snapshots of the promotions since the last final reading. */
   #snapshots = new SnapshotChain();
   /**
    * The stacks of kept writes by key, each in ascending order of the versions. The top of a stack decides for all of it, and a quorum can
    * prove that a write has survived. So the writes that had the full quorum have stacks of their own.
    */
-  readonly #kept = { withQuorum: new Map<string, Entry[]>(), others: new Map<string, Entry[]>() };
-  readonly #newest = new Map<string, Entry>();
+  readonly #kept = { withQuorum: new Map<string, LedgerEntry[]>(), others: new Map<string, LedgerEntry[]>() };
+  readonly #newest = new Map<string, LedgerEntry>();
   /** When each key was last deleted. A delete that failed may still have happened. */
   readonly #deletedMs = new Map<string, Ms>();
   #settled: Settlement = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changes: 0 };
@@ -82,7 +82,7 @@ export class WriteLedger {
   }
 
   /** The newest acknowledged write of each key. */
-  get newest(): ReadonlyMap<string, Entry> {
+  get newest(): ReadonlyMap<string, LedgerEntry> {
     return this.#newest;
   }
 
@@ -90,9 +90,9 @@ export class WriteLedger {
    * Call it before `addMark` for the changes during these writes.
    * @param writes in the order of their acknowledgements
    */
-  add(writes: readonly Write[], step: StepTally): Entry[] {
+  add(writes: readonly LedgerWrite[], step: StepTally): LedgerEntry[] {
     return writes.map(({ key, version, sentMs, acknowledgedMs, node, quorum, kind }) => {
-      const entry: Entry = { key, version, sentMs, acknowledgedMs, node, quorum, kind, step, fate: 'open' };
+      const entry: LedgerEntry = { key, version, sentMs, acknowledgedMs, node, quorum, kind, step, fate: 'open' };
       this.#recent.push(entry);
       if (supersedes(entry, this.#newest.get(key))) this.#newest.set(key, entry);
       if (kind === 'delete') this.addDeleteAttempt(key, acknowledgedMs);
@@ -109,7 +109,7 @@ export class WriteLedger {
     this.#deletedMs.set(key, atMs);
   }
 
-  mayBeDeleted({ key, acknowledgedMs }: Write): boolean {
+  mayBeDeleted({ key, acknowledgedMs }: LedgerWrite): boolean {
     return (this.#deletedMs.get(key) ?? Number.NEGATIVE_INFINITY) >= acknowledgedMs;
   }
 
@@ -156,7 +156,7 @@ export class WriteLedger {
   }
 
   /** Closes the writes that are proven to be lost, and returns them. */
-  closeLost(proof: LossProof): Entry[] {
+  closeLost(proof: LossProof): LedgerEntry[] {
     const lost = this.#recent.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
     for (const stack of this.#stacks()) {
       const lastSurvivor = stack.findLastIndex((entry) => !proof.isLost(entry));
@@ -172,7 +172,7 @@ export class WriteLedger {
    * These metrics include the warm-up of the load, which the count of the run leaves out. So that the run does not report fewer lost writes
    * than its load, the lost writes of the warm-up are added to the step here.
    */
-  countLost(ofLoad: readonly Entry[], proof: LossProof): { readonly lost: number; readonly unprotected: number } {
+  countLost(ofLoad: readonly LedgerEntry[], proof: LossProof): { readonly lost: number; readonly unprotected: number } {
     const proven = ofLoad.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
     this.#close(proven, 'lost');
     const lost = ofLoad.filter(({ fate }) => fate === 'lost');
@@ -204,7 +204,7 @@ export class WriteLedger {
    * Returns true if a version of the write's key came before the write. That is usually a lower version. But a replaced leader can
    * acknowledge 1.5 after its successor has acknowledged 2.1, and then the times decide.
    */
-  #precedes(version: Version, write: Entry): boolean {
+  #precedes(version: Version, write: LedgerEntry): boolean {
     const order = compareDumpedVersions(version, write.version);
     if (order <= 0) return order < 0;
     const { withQuorum, others } = this.#kept;
@@ -229,7 +229,7 @@ export class WriteLedger {
     // Row 2 of a sweep overwrites the keys of row 1, which could hide that a write of row 1 was lost. kvctl waits for the reachable
     // followers between rows, so it assumes that a new leader in row 2 has the writes of row 1, unless one of them is proven to be lost.
     const areEarlierRowsIntact = lost.every((entry) => !this.#isThreatenedByLaterRow(entry));
-    const isUnknown = (entry: Entry): boolean => {
+    const isUnknown = (entry: LedgerEntry): boolean => {
       if (isQuorumReliable && entry.quorum === 'full' && this.history.isProtected(entry, this.#lastSeenMs(entry))) return false;
       if (areEarlierRowsIntact && this.#isThreatenedByLaterRow(entry)) return false;
       return this.#mayHideLoss(entry, proof);
@@ -254,21 +254,21 @@ export class WriteLedger {
   }
 
   /** Returns true if the key has a newer version from a leader that may not have had the write. */
-  #mayHideLoss(entry: Entry, proof: LossProof): boolean {
+  #mayHideLoss(entry: LedgerEntry, proof: LossProof): boolean {
     const stored = proof.rows?.get(entry.key)?.version;
     if (stored === undefined || !isNewer(stored, entry.version)) return false;
     return this.#isOverwrittenAfterUnobservedChange(entry, stored) || this.#isOverwrittenAfterRestart(entry, stored, proof);
   }
 
   /** Returns true if the stored version is from a later epoch, and the snapshots do not lead back to a leader that had the write. */
-  #isOverwrittenAfterUnobservedChange(entry: Entry, stored: Version): boolean {
+  #isOverwrittenAfterUnobservedChange(entry: LedgerEntry, stored: Version): boolean {
     const lastSeenEpoch = entry.fate === 'kept' ? this.#settled.epoch : entry.version.epoch;
     const inherited = this.#snapshots.traceBack(entry.key, stored, lastSeenEpoch);
     return inherited === null || inherited.epoch > lastSeenEpoch;
   }
 
   /** A database keeps its epoch in a restart, so the stored version does not show whether it was written after the restart. */
-  #isOverwrittenAfterRestart(entry: Entry, stored: Version, proof: LossProof): boolean {
+  #isOverwrittenAfterRestart(entry: LedgerEntry, stored: Version, proof: LossProof): boolean {
     const restart = this.history.restartSince(this.#lastSeenMs(entry));
     if (restart === undefined) return false;
     const overwrite = proof.lastWriteWith(stored);
@@ -279,12 +279,12 @@ export class WriteLedger {
   }
 
   /** Returns when a leader was last known to have the write. */
-  #lastSeenMs({ sentMs }: Entry): Ms {
+  #lastSeenMs({ sentMs }: LedgerEntry): Ms {
     return Math.max(sentMs, this.#settled.atMs);
   }
 
   /** Returns the step that is blamed if the write is lost: the one with the first change of the leader since a leader had the write. */
-  #blamedStep(entry: Entry): StepTally {
+  #blamedStep(entry: LedgerEntry): StepTally {
     const { changes } = this.history;
     const change = entry.fate === 'kept' ? changes[this.#settled.changes] : threatTo(entry, changes);
     if (change === undefined) return entry.step;
@@ -294,20 +294,20 @@ export class WriteLedger {
   }
 
   /** Returns true if the blamed step is a later row of the write's sweep. */
-  #isThreatenedByLaterRow(entry: Entry): boolean {
+  #isThreatenedByLaterRow(entry: LedgerEntry): boolean {
     const blamed = this.#blamedStep(entry);
     return blamed !== entry.step && blamed.sweep === entry.step.sweep;
   }
 
   /** Returns the tally in which the write is counted if it is lost, or if its fate is unknown. */
-  #tallyFor(entry: Entry): Fates {
+  #tallyFor(entry: LedgerEntry): Fates {
     const blamed = this.#blamedStep(entry);
     if (blamed === entry.step) return entry.step.own;
     return this.#isThreatenedByLaterRow(entry) ? blamed.ofEarlierRows : entry.step.later;
   }
 
   /** Gives the writes their final fate. */
-  #close(entries: readonly Entry[], fate: 'lost' | 'unknown'): void {
+  #close(entries: readonly LedgerEntry[], fate: 'lost' | 'unknown'): void {
     let fromMs = Number.POSITIVE_INFINITY;
     for (const entry of entries) {
       if (entry.kind !== 'fill') fromMs = Math.min(fromMs, this.#lastSeenMs(entry));
@@ -320,7 +320,7 @@ export class WriteLedger {
     if (fate === 'lost' && Number.isFinite(fromMs)) this.lossPeriods.push({ fromMs, toMs: Math.max(fromMs, this.history.changedMs) });
   }
 
-  #keep(entry: Entry): void {
+  #keep(entry: LedgerEntry): void {
     const stacks = entry.quorum === 'full' ? this.#kept.withQuorum : this.#kept.others;
     const stack = stacks.get(entry.key);
     if (stack === undefined) stacks.set(entry.key, [entry]);
@@ -328,17 +328,17 @@ export class WriteLedger {
     entry.fate = 'kept';
   }
 
-  #stacks(): Entry[][] {
+  #stacks(): LedgerEntry[][] {
     return [...this.#kept.withQuorum.values(), ...this.#kept.others.values()];
   }
 }
 
 /** Returns true if the count of the run includes the write. */
-function isCounted({ kind }: Write): boolean {
+function isCounted({ kind }: LedgerWrite): boolean {
   return kind === 'put' || kind === 'delete';
 }
 
 /** A write that was sent after the other one's acknowledgement is newer even with a lower version, as after a restart without data. */
-function supersedes(write: Write, previous: Write | undefined): boolean {
+function supersedes(write: LedgerWrite, previous: LedgerWrite | undefined): boolean {
   return previous === undefined || write.sentMs > previous.acknowledgedMs || isNewer(write.version, previous.version);
 }

@@ -8,7 +8,7 @@
 import { isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { StoreTraits } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { Version, Write } from './entry.ts';
+import type { LedgerWrite, Version } from './entry.ts';
 import type { LeaderHistory } from './leader-history.ts';
 import type { SnapshotChain } from './snapshot-chain.ts';
 
@@ -25,10 +25,10 @@ interface LossEvidence {
   /** When the ledger was last settled. */
   readonly settledMs: Ms;
   /** The writes since then, in the order of their acknowledgements. */
-  readonly recent: readonly Write[];
+  readonly recent: readonly LedgerWrite[];
   /** The snapshots of the promotions since then. */
   readonly snapshots: SnapshotChain;
-  readonly mayBeDeleted: (write: Write) => boolean;
+  readonly mayBeDeleted: (write: LedgerWrite) => boolean;
 }
 
 /** By epoch: the lowest sequence number that was seen in it. */
@@ -37,7 +37,7 @@ type FirstSeqs = Map<number, number>;
 export class LossProof {
   readonly rows: LeaderRows | null;
   readonly #evidence: LossEvidence;
-  readonly #lastWriteByVersion: ReadonlyMap<string, Write>;
+  readonly #lastWriteByVersion: ReadonlyMap<string, LedgerWrite>;
   readonly #firstSeqsOfRows: FirstSeqs = new Map();
   /**
    * The same for the recent writes. A store that is not durable may begin its numbers again at each restart, so the writes are grouped by
@@ -63,7 +63,7 @@ export class LossProof {
   }
 
   /** Returns false for a write that has survived, and for one whose fate is unknown. The write must be older than this proof. */
-  isLost(write: Write): boolean {
+  isLost(write: LedgerWrite): boolean {
     if (this.#isMissingFromLeader(write) || this.#isMissingFromSnapshot(write)) return true;
     const isRecent = write.acknowledgedMs >= this.#evidence.settledMs;
     if (isRecent && this.#isAcknowledgedAgain(write)) return true;
@@ -71,11 +71,11 @@ export class LossProof {
   }
 
   /** Returns the last of the recent writes that has this version. */
-  lastWriteWith(version: Version): Write | undefined {
+  lastWriteWith(version: Version): LedgerWrite | undefined {
     return this.#lastWriteByVersion.get(versionText(version));
   }
 
-  #isMissingFromLeader(write: Write): boolean {
+  #isMissingFromLeader(write: LedgerWrite): boolean {
     if (this.rows === null) return false;
     const row = this.rows.get(write.key);
     if (row !== undefined) return isNewer(write.version, row.version);
@@ -83,7 +83,7 @@ export class LossProof {
     return this.#evidence.traits.keepsTombstones || !this.#evidence.mayBeDeleted(write);
   }
 
-  #isMissingFromSnapshot({ key, version }: Write): boolean {
+  #isMissingFromSnapshot({ key, version }: LedgerWrite): boolean {
     const latest = this.#latestVersion(key);
     if (latest === null || latest.epoch <= version.epoch) return false;
     const inherited = this.#evidence.snapshots.traceBack(key, latest, version.epoch);
@@ -97,13 +97,13 @@ export class LossProof {
     return newestEpoch === null ? null : { epoch: newestEpoch, seq: 0 };
   }
 
-  #isAcknowledgedAgain(write: Write): boolean {
+  #isAcknowledgedAgain(write: LedgerWrite): boolean {
     const last = this.lastWriteWith(write.version);
     return last !== undefined && last !== write;
   }
 
   /** Returns the lowest sequence number of the write's epoch that a later leader has given out again; Infinity if there is none. */
-  #firstReusedSeq({ version: { epoch }, acknowledgedMs }: Write, isRecent: boolean): number {
+  #firstReusedSeq({ version: { epoch }, acknowledgedMs }: LedgerWrite, isRecent: boolean): number {
     const { traits, history } = this.#evidence;
     // Nodes that have all lost their data begin with epoch 1 again. An epoch 2 from before that restart did not follow the new epoch 1.
     const previousRestart = traits.isDurable ? undefined : history.restartBefore(acknowledgedMs);

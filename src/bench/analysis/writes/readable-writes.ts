@@ -6,7 +6,7 @@ import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { AcknowledgedWrite } from '../followers/staleness.ts';
 import { beginningOf } from '../timeline.ts';
-import type { Entry } from './entry.ts';
+import type { LedgerEntry } from './entry.ts';
 import { threatTo } from './leader-history.ts';
 import type { WriteLedger } from './ledger.ts';
 import type { LossProof } from './loss-proof.ts';
@@ -16,7 +16,7 @@ const POSSIBLE_LOSS = { fromMs: Number.NEGATIVE_INFINITY, isCertain: false };
 /** The newest write of each key before a load. */
 export interface EarlierWrites {
   /** Those that the leader had when the load began. */
-  readonly present: readonly Entry[];
+  readonly present: readonly LedgerEntry[];
   /** Those that it may have lacked, and in place of a lost write, what it had instead. */
   readonly doubtful: readonly AcknowledgedWrite[];
 }
@@ -25,7 +25,7 @@ export interface EarlierWrites {
 export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const { atMs: readMs = Number.NEGATIVE_INFINITY, proof } = ledger.lastRead ?? {};
   const lastSuccessionMs = ledger.history.successions.at(-1)?.mark.at_ms ?? Number.NEGATIVE_INFINITY;
-  const present: Entry[] = [];
+  const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
     if (entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry))) {
@@ -44,7 +44,7 @@ interface LoadWrites {
   readonly beganMs: Ms;
   readonly earlier: EarlierWrites;
   /** The writes of the load itself. */
-  readonly own: readonly Entry[];
+  readonly own: readonly LedgerEntry[];
   /** What is known at its end; null if no read depends on that. */
   readonly proof: LossProof | null;
 }
@@ -58,7 +58,7 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
   const changesMs = changes.map(({ mark }) => beginningOf(mark));
   // For example, all nodes have restarted without their data.
   const isPromiseBroken = entries.some((entry) => entry.quorum !== 'none' && proof.isLost(entry));
-  const lossOf = (entry: Entry, isEarlier: boolean): AcknowledgedWrite['loss'] => {
+  const lossOf = (entry: LedgerEntry, isEarlier: boolean): AcknowledgedWrite['loss'] => {
     const threat = threatTo(entry, changes);
     if (threat === undefined) return undefined;
     const threatMs = beginningOf(threat.mark);
@@ -77,7 +77,7 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
   return [...earlier.doubtful, ...judged];
 }
 
-function readable(ledger: WriteLedger, entry: Entry, beganMs: Ms): AcknowledgedWrite {
+function readable(ledger: WriteLedger, entry: LedgerEntry, beganMs: Ms): AcknowledgedWrite {
   const { key, version, acknowledgedMs } = entry;
   return { key, version, acknowledgedMs: acknowledgedMs - beganMs, mayLeaveNoValue: ledger.mayBeDeleted(entry) };
 }

@@ -5,7 +5,7 @@ import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { rangeText } from '../format.ts';
-import { type Experiment, isSingleLoad } from '../loads/experiments.ts';
+import { isSingleLoad, type LoadExperiment } from '../loads/experiments.ts';
 import { compareMeasurements } from '../loads/notable-metrics.ts';
 import type { MeasurementPlace } from '../loads/placed-measurement.ts';
 import { valueText } from '../metric-text.ts';
@@ -34,18 +34,18 @@ interface Statement {
 }
 
 /** Returns the sentences about the metrics that the headline names. */
-export function explainExperiment(experiment: Experiment): string[] {
+export function explainExperiment(experiment: LoadExperiment): string[] {
   return explainMetrics(chooseMetrics(experiment), experiment);
 }
 
 /** Returns the sentences about one metric, whether or not it is notable; none if it was not measured. */
-export function explainMetric(name: ReportedMetricName, experiment: Experiment): string[] {
+export function explainMetric(name: ReportedMetricName, experiment: LoadExperiment): string[] {
   const { measurements } = experiment;
   const metric = { ...compareMeasurements(name, measurements), differences: findDifferences(name, measurements) };
   return metric.values.length === 0 ? [] : explainMetrics([metric], experiment);
 }
 
-function explainMetrics(metrics: readonly NamedMetric[], experiment: Experiment): string[] {
+function explainMetrics(metrics: readonly NamedMetric[], experiment: LoadExperiment): string[] {
   const statements = metrics.flatMap((metric): Statement[] => {
     if (metric.differences.length === 0) return [{ context: '', clause: describeValues(metric, experiment) }];
     return metric.differences.flatMap((parallel) => describeDifferences(metric.name, parallel, experiment));
@@ -58,16 +58,16 @@ function explainMetrics(metrics: readonly NamedMetric[], experiment: Experiment)
   });
 }
 
-function stepNames({ measurements }: Experiment): string[] {
+function stepNames({ measurements }: LoadExperiment): string[] {
   return [...new Set(measurements.map(({ place }) => place.step))];
 }
 
 /** The first sentence names the step of an experiment that has only one, so its places do not repeat it. */
-function describePlaceIn(experiment: Experiment, place: MeasurementPlace): string {
+function describePlaceIn(experiment: LoadExperiment, place: MeasurementPlace): string {
   return describePlace(stepNames(experiment).length === 1 ? { ...place, step: '' } : place);
 }
 
-function describeSubject(name: ReportedMetricName, { measurements }: Experiment): string {
+function describeSubject(name: ReportedMetricName, { measurements }: LoadExperiment): string {
   const isBesideReads = name === 'latency' && measurements.some(({ reads }) => reads > 0);
   return isBesideReads ? `${REPORTED_METRICS.latency.subject} of a write` : REPORTED_METRICS[name].subject;
 }
@@ -77,7 +77,7 @@ function describeSubject(name: ReportedMetricName, { measurements }: Experiment)
  * assume that they stay the same. It does not name the other phases in which rows differ: "the rows differ after "heal all"" would read
  * as an effect of that event.
  */
-function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: Experiment): Statement[] {
+function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: LoadExperiment): Statement[] {
   const describeShared = ({ series }: SeriesDifference): string => describePlaceIn(experiment, sharedPlace(series));
   const predicate = first.kind === 'changes' ? describeChanges(name, first.series, first.changes) : describeLevels(name, first);
   const ofFirst = { context: describeShared(first), clause: `${describeSubject(name, experiment)} ${predicate}` };
@@ -139,7 +139,7 @@ function joinClauses(clauses: readonly string[]): string {
 }
 
 /** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
-function describeValues(metric: NamedMetric, experiment: Experiment): string {
+function describeValues(metric: NamedMetric, experiment: LoadExperiment): string {
   const { name, values, isDiffering } = metric;
   if (REPORTED_METRICS[name].countText !== undefined) return describeTotal(metric, experiment);
   const subject = describeSubject(name, experiment);
@@ -155,7 +155,7 @@ function describeValues(metric: NamedMetric, experiment: Experiment): string {
 }
 
 /** Says which measurements have these values, like `in the 3 phases` or `in "near" and "far"`. */
-function describeScope(values: readonly MeasuredValue[], experiment: Experiment): string {
+function describeScope(values: readonly MeasuredValue[], experiment: LoadExperiment): string {
   const { loads, measurements } = experiment;
   const steps = [...new Set(values.map(({ measurement }) => `"${measurement.place.step}"`))];
   const areSingleLoads = loads.every(isSingleLoad);
@@ -173,7 +173,7 @@ function describeNumber(some: number, all: number): string {
 }
 
 /** Adds up the failed or stale requests, like `7 of 55 reads were stale`. */
-function describeTotal({ name, values: readings, isDiffering }: NamedMetric, experiment: Experiment): string {
+function describeTotal({ name, values: readings, isDiffering }: NamedMetric, experiment: LoadExperiment): string {
   // If all failures are clearly in one measurement that has no neighbour, a total would spread them over the others.
   const affected = readings.filter(({ value, bound }) => value > 0 || bound !== null);
   const values = isDiffering && affected.length === 1 ? affected : readings;
@@ -184,7 +184,7 @@ function describeTotal({ name, values: readings, isDiffering }: NamedMetric, exp
   return joinWords([isBound ? 'at least' : '', REPORTED_METRICS[name].countText?.(total) ?? '', place]);
 }
 
-function describeCommonPlace(values: readonly MeasuredValue[], experiment: Experiment): string {
+function describeCommonPlace(values: readonly MeasuredValue[], experiment: LoadExperiment): string {
   const [first, ...others] = values.map(({ measurement }) => measurement.place);
   if (first === undefined) return '';
   if (others.length === 0) return describePlaceIn(experiment, first);

@@ -11,7 +11,7 @@ import { type Headline, headlineFrom } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainUnreplicated } from '../explain/load.ts';
 import { explainSlowFollower } from '../explain/recommendation.ts';
-import { areSteady, type Experiment, findLoadExperiments, isQuorumSweep } from '../loads/experiments.ts';
+import { areSteady, findLoadExperiments, isQuorumSweep, type LoadExperiment } from '../loads/experiments.ts';
 import { distinctSweeps, type LabelledLoad } from '../loads/labels.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
 import { failureSentences, hasShownClaim } from '../loads/verdict.ts';
@@ -24,7 +24,7 @@ import { explainOutages } from './outages.ts';
 type LabelledLoads = readonly LabelledLoad[];
 
 /** @param focus the experiment whose measurements it compares; null if nothing was measured */
-export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: Experiment | null): Headline {
+export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: LoadExperiment | null): Headline {
   const { shows, verdict } = result;
   const failures = failureSentences(result);
   if (failures.length > 0) return { ...headlineFrom([...failures, ...explainDamage(result, loads)]), isBad: verdict !== 'interrupted' };
@@ -48,19 +48,19 @@ function withClaim(claim: string, result: Run, loads: LabelledLoads): string[] {
   return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(loads)];
 }
 
-function explainFocus(focus: Experiment | null, all: LabelledLoads): string[] {
+function explainFocus(focus: LoadExperiment | null, all: LabelledLoads): string[] {
   if (focus === null) return [];
   return isLikeBench(focus) ? explainQuorumSweep(focus.loads, all) : explainExperiment(focus);
 }
 
 /** Returns the metrics whose values the headline gives about this experiment. */
-export function namedMetricNames(experiment: Experiment): ReportedMetricName[] {
+export function namedMetricNames(experiment: LoadExperiment): ReportedMetricName[] {
   if (isLikeBench(experiment)) return ['latency'];
   return chooseMetrics(experiment).map(({ name }) => name);
 }
 
 /** A sweep of the quorum without failures has a model of its latency, and so a finer test than other experiments. */
-function isLikeBench(experiment: Experiment): boolean {
+function isLikeBench(experiment: LoadExperiment): boolean {
   return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(isFailure);
 }
 

@@ -6,7 +6,7 @@ import {
   type ReportedMetricName,
   readMetricValues,
 } from '../../analysis/metrics/reported-metrics.ts';
-import { areSteady, type Experiment } from '../loads/experiments.ts';
+import { areSteady, type LoadExperiment } from '../loads/experiments.ts';
 import { lostInAllSteps } from '../loads/losses.ts';
 import { type ComparedMetric, isUnended, notableMetrics } from '../loads/notable-metrics.ts';
 import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
@@ -25,7 +25,7 @@ const MAX_METRICS = 3;
 const MAX_COMPARISONS = 4;
 
 /** Returns failed requests and stale reads, then the metrics that differ, and then those that do not. */
-export function chooseMetrics({ measurements }: Experiment): NamedMetric[] {
+export function chooseMetrics({ measurements }: LoadExperiment): NamedMetric[] {
   const notable = notableMetrics(measurements);
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
@@ -60,7 +60,7 @@ function isElapsedTime({ name, values: readings }: ComparedMetric<PlacedMeasurem
 }
 
 /** Returns the experiment with the gravest failure, or else the first one in which a metric differs. Null if nothing was measured. */
-export function chooseExperiment(experiments: readonly Experiment[]): Experiment | null {
+export function chooseExperiment(experiments: readonly LoadExperiment[]): LoadExperiment | null {
   const withFailure = findGravestFailure(experiments);
   if (withFailure !== undefined) return withFailure;
   const candidates = experiments.toSorted((a, b) => rankByDesign(a) - rankByDesign(b));
@@ -68,7 +68,7 @@ export function chooseExperiment(experiments: readonly Experiment[]): Experiment
   return differing ?? candidates[0] ?? null;
 }
 
-function findGravestFailure(experiments: readonly Experiment[]): Experiment | undefined {
+function findGravestFailure(experiments: readonly LoadExperiment[]): LoadExperiment | undefined {
   const withUnendedOutage = experiments.find(({ measurements }) => readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnended));
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The metrics are listed with the gravest failure first.
@@ -78,9 +78,9 @@ function findGravestFailure(experiments: readonly Experiment[]): Experiment | un
 }
 
 /** Returns the experiment that has the greatest value of a metric; undefined if none has a value above 0. */
-export function findWorst(name: ReportedMetricName, experiments: readonly Experiment[]): Experiment | undefined {
+export function findWorst(name: ReportedMetricName, experiments: readonly LoadExperiment[]): LoadExperiment | undefined {
   const metric = REPORTED_METRICS[name];
-  let worst: Experiment | undefined;
+  let worst: LoadExperiment | undefined;
   let greatest = 0;
   for (const experiment of experiments) {
     if (metric.isMirror?.(experiment.measurements)) continue;
@@ -94,7 +94,7 @@ export function findWorst(name: ReportedMetricName, experiments: readonly Experi
 }
 
 /** A scenario with a sweep is usually about this sweep, and a lone load usually only prepares another step. */
-function rankByDesign({ loads }: Experiment): number {
+function rankByDesign({ loads }: LoadExperiment): number {
   if (loads.some(({ sweep }) => isSwept(sweep))) return 0;
   if (!areSteady(loads)) return 1;
   if (loads.length > 1) return 2;

@@ -24,7 +24,7 @@ import { explainDetails, explainLatency } from '../explain/run.ts';
 import { explainDamage, scenarioHeadline } from '../headline/headline.ts';
 import { chooseExperiment } from '../headline/named-metrics.ts';
 import type { RunInput } from '../input.ts';
-import { type Experiment, findExperiments, findLoadExperiments } from '../loads/experiments.ts';
+import { findExperiments, findLoadExperiments, type LoadExperiment } from '../loads/experiments.ts';
 import { firstScreenBlocks, onlySteadySweep, steadyCharts } from '../loads/first-screen.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { phasesTable } from '../loads/load-table.ts';
@@ -51,7 +51,7 @@ export function scenarioReport(run: Run): ReportKind {
   return { headline: scenarioHeadline(run, loads, focus), body: (input) => scenarioBody(input, loads, focus) };
 }
 
-function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): ReportBody {
+function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
   const shown = firstScreenBlocks(input, loads, focus);

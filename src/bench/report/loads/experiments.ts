@@ -15,7 +15,7 @@ import { staleMeasurements } from './stale-reads.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
-export interface Experiment {
+export interface LoadExperiment {
   /** None for a `stale-reads` step. */
   readonly loads: LabelledLoads;
   /** Its rows or phases, as the table of the run has them, in their order. A long sweep has none for its phases. */
@@ -25,20 +25,20 @@ export interface Experiment {
 }
 
 /** Returns the experiments with loads, and then the `stale-reads` steps. */
-export function findExperiments(run: Run, loads: LabelledLoads): Experiment[] {
+export function findExperiments(run: Run, loads: LabelledLoads): LoadExperiment[] {
   const ofStaleSteps = staleMeasurements(run).map((measurements) => ({ loads: [], measurements }));
   const all = [...findLoadExperiments(loads, run.marks), ...ofStaleSteps];
   return all.map((experiment) => ({ ...experiment, isOneOfSeveral: all.length > 1 }));
 }
 
 /** @param marks the events of the run; without them, a change between two loads is given without its event */
-export function findLoadExperiments(loads: LabelledLoads, marks: readonly Mark[] = []): Experiment[] {
+export function findLoadExperiments(loads: LabelledLoads, marks: readonly Mark[] = []): LoadExperiment[] {
   const groups = groupComparableLoads(loads).flatMap((group) => splitAtOtherLoads(group, loads));
   return groups.map((group) => ({ loads: group, measurements: measureLoads(group, marks), isOneOfSeveral: groups.length > 1 }));
 }
 
 /** Returns the experiment of a run whose loads are the rows of one sweep. */
-export function sweepExperiment(loads: LabelledLoads): Experiment {
+export function sweepExperiment(loads: LabelledLoads): LoadExperiment {
   return { loads, measurements: measureLoads(loads, []), isOneOfSeveral: false };
 }
 

@@ -18,7 +18,7 @@ import { quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
 import { notableResponses } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
-import type { Experiment } from './experiments.ts';
+import type { LoadExperiment } from './experiments.ts';
 import { distinctSweeps, type LabelledLoad } from './labels.ts';
 import { loadTable, notableNames } from './load-table.ts';
 import { changesChart, type DrawnLoads, latencyCharts } from './row-charts.ts';
@@ -26,7 +26,7 @@ import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
 import { lossAdvice } from './verdict.ts';
 
-export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): Block[] {
+export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): Block[] {
   const { result } = input;
   // The table comes first, because a timeline can be higher than the screen.
   const ofLoads = [
@@ -37,7 +37,7 @@ export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[
   return isAboutStaleReadsStep ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
 }
 
-function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: Experiment | null): (Chart | null)[] {
+function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): (Chart | null)[] {
   const compared = focus?.loads ?? [];
   const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
   const withTimeline = loadsWithTimeline(loads, focus);
@@ -54,7 +54,7 @@ function loadCharts({ result, requests, lag }: RunInput, loads: readonly Labelle
 }
 
 /** Returns the charts of latency and stale reads for the loads that have no timeline. */
-export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: Experiment | null): DrawnLoads[] {
+export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: LoadExperiment | null): DrawnLoads[] {
   const withTimeline = loadsWithTimeline(loads, focus);
   const steady = loads.filter((load) => !withTimeline.includes(load));
   const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, ofSweep]) => ({
@@ -72,7 +72,7 @@ export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | u
   return areSteady && other === undefined ? sweep : undefined;
 }
 
-function firstTable(result: Run, loads: readonly LabelledLoad[], focus: Experiment | null): TitledTable | null {
+function firstTable(result: Run, loads: readonly LabelledLoad[], focus: LoadExperiment | null): TitledTable | null {
   if (loads.length === 0) return null;
   const sweep = onlySteadySweep(loads);
   const isFocusShown = focus !== null && focus.loads.length > 0;
@@ -102,7 +102,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: r
 }
 
 /** Returns the loads that are drawn over time. */
-function loadsWithTimeline(loads: readonly LabelledLoad[], focus: Experiment | null): readonly LabelledLoad[] {
+function loadsWithTimeline(loads: readonly LabelledLoad[], focus: LoadExperiment | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
   const withEvents = distinctSweeps(loads.filter(({ timeline }) => timeline !== undefined));
   // A lone load has nothing to be compared with.

@@ -20,7 +20,7 @@ import { isSwept, PARAMETERS } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { curvesPanel } from './curves-panel.ts';
-import { areSteady, type Experiment, groupComparableLoads, isQuorumSweep } from './experiments.ts';
+import { areSteady, groupComparableLoads, isQuorumSweep, type LoadExperiment } from './experiments.ts';
 import { chartNote, distinctSweeps, type LabelledLoad, loadLabel } from './labels.ts';
 import { loadMeasurements } from './load-measurements.ts';
 import { lostInAllSteps } from './losses.ts';
@@ -49,7 +49,7 @@ const LOST_IN_ALL_STEPS: ReportedMetric = {
  * Returns a chart with a panel for each metric that the headline names. Null if another chart shows them: that of a sweep of the quorum,
  * or a timeline.
  */
-export function changesChart(result: RunResult, focus: Experiment, all: readonly LabelledLoad[]): Chart | null {
+export function changesChart(result: RunResult, focus: LoadExperiment, all: readonly LabelledLoad[]): Chart | null {
   if (!hasChangesChart(focus.loads)) return null;
   // The chart of single loads has all of them, even those that the headline does not compare because another step lies between.
   const loads = groupComparableLoads(all).find((group) => group.some((load) => focus.loads.includes(load))) ?? focus.loads;

@@ -19,7 +19,7 @@ import { lateActions } from './late-actions.ts';
 import { withObservedFaults } from './observed-faults.ts';
 import { ownTrace } from './other-clients.ts';
 import { prepareRow } from './prepare-row.ts';
-import { type Observations, recordRow } from './record-row.ts';
+import { type LoadObservations, recordRow } from './record-row.ts';
 import { rowParity } from './row-parity.ts';
 import type { Delays, RowSettings } from './row-settings.ts';
 import { readStateAfter, reseedAndReadState, type StateBefore, traceSince, withChanges } from './row-state.ts';
@@ -114,7 +114,7 @@ async function observeAfter(
   step: MeasureStep,
   sent: SentLoad,
   warmUp: readonly Sample[],
-): Promise<Pick<Observations, 'after' | 'trace' | 'parity'>> {
+): Promise<Pick<LoadObservations, 'after' | 'trace' | 'parity'>> {
   const { cluster, otherClients } = context;
   const { settings, before, load, observer, leaders } = sent;
   const state = await readStateAfter(context, step, sent).finally(() => observer.stop());
@@ -136,7 +136,7 @@ async function judgeLoad(
   step: MeasureStep,
   { load, observer, leaders }: SentLoad,
   trace: readonly WriteTrace[],
-): Promise<Pick<Observations, 'samples' | 'lag' | 'losses'>> {
+): Promise<Pick<LoadObservations, 'samples' | 'lag' | 'losses'>> {
   const { audit, recorder, nowMs } = context;
   const samples = withQuorumsInForce(load.samples, load.beganMs, recorder.marks.list(nowMs()));
   const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader: leaders.length > 1 });

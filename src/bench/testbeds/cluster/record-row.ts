@@ -28,7 +28,7 @@ import type { ChangedSettings, TimedLoad } from './timed-load.ts';
 import type { AuditedLoad } from './write-audit.ts';
 
 /** Everything that was observed for a load. */
-export interface Observations {
+export interface LoadObservations {
   readonly settings: RowSettings;
   readonly keys: Pick<RowMeasurements, 'filledKeys' | 'olderValues'>;
   /** The nodes that have led since the warm-up began, in order. */
@@ -46,7 +46,7 @@ export interface Observations {
 }
 
 /** The phases of a load between two changes of the quorum or the network. Its times count from its own beginning. */
-interface LoadSegment extends ChangedSettings, Pick<Observations, 'samples' | 'trace' | 'lag'> {
+interface LoadSegment extends ChangedSettings, Pick<LoadObservations, 'samples' | 'trace' | 'lag'> {
   readonly row: string;
   readonly value: string;
   readonly fromMs: Ms;
@@ -54,7 +54,7 @@ interface LoadSegment extends ChangedSettings, Pick<Observations, 'samples' | 't
 }
 
 /** Returns the values of the whole load, and its raw data by row. */
-export function recordRow(context: StepContext, step: MeasureStep, observed: Observations): { row: RowValues; data: StepData[] } {
+export function recordRow(context: StepContext, step: MeasureStep, observed: LoadObservations): { row: RowValues; data: StepData[] } {
   const { settings, load, after, parity, trace, lag } = observed;
   const traceFacts = { trace, followersUp: [...settings.up.keys()], isSteady: step.during.length === 0 && after.changes.length === 0 };
   const samples = withFloors(observed.samples, traceFacts);
@@ -100,7 +100,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Obs
 }
 
 /** Returns no segments unless a request was due after a change. */
-function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, trace, lag }: Observations): LoadSegment[] {
+function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, trace, lag }: LoadObservations): LoadSegment[] {
   if (load.settings.size === 0) return [];
   const settingsByTime = new Map([[0, { settings: initial, doneMs: 0 }], ...load.settings]);
   const changes = [...settingsByTime].map(([fromMs, change]) => ({ fromMs, ...change })).sort((a, b) => a.fromMs - b.fromMs);
@@ -126,7 +126,7 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
 }
 
 /** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
-function segmentInput(step: MeasureStep, { load, after, losses }: Observations, segment: LoadSegment, isLast: boolean) {
+function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservations, segment: LoadSegment, isLast: boolean) {
   const { row, settings, fromMs, toMs, trace, lag } = segment;
   return {
     ...settingsFor(settings),
@@ -147,7 +147,7 @@ function segmentInput(step: MeasureStep, { load, after, losses }: Observations, 
 }
 
 /** Returns the input of `summarizeRow` that the whole load and its segments share. */
-function commonInput(context: StepContext, step: MeasureStep, { settings, leaders, hasNewLeader, load, after, parity }: Observations) {
+function commonInput(context: StepContext, step: MeasureStep, { settings, leaders, hasNewLeader, load, after, parity }: LoadObservations) {
   return {
     readShare: step.load.readShare,
     longestStallMs: load.longestStallMs,

@@ -34,7 +34,7 @@ const PROMOTION_RETRY_MS = 10_000;
 const POLL_MS = 100;
 
 /** An action has taken effect, and `detail` describes that for people, or it is a promotion that was refused. */
-type ActionOutcome = { readonly detail: string } | { readonly refusal: Advice };
+type ActionAttempt = { readonly detail: string } | { readonly refusal: Advice };
 
 /**
  * Carries out an action on the cluster, and records when it was due and when it took effect. Returns a description of the effect for
@@ -60,7 +60,7 @@ export async function runActStep(context: StepContext, { step, action, expected 
 }
 
 /** Repeats a promotion for `withinMs`, because a node that has just come back may be refused at first. */
-async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<ActionOutcome> {
+async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<ActionAttempt> {
   const { cluster, control, recorder, signal, nowMs } = context;
   // The action may end a bad network before its step does.
   noteBadNetwork(context);

@@ -19,7 +19,7 @@ import { termsIn } from '../../analysis/metrics/threshold.ts';
 import type { Contradiction, Mark, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { type Doubt, uncheckedFinding, wholeStep } from '../../analysis/verdict/finding.ts';
-import { type Entry, StepTally, type Write } from '../../analysis/writes/entry.ts';
+import { type LedgerEntry, type LedgerWrite, StepTally } from '../../analysis/writes/entry.ts';
 import { type LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
 import type { LossProof } from '../../analysis/writes/loss-proof.ts';
 import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/loss-total.ts';
@@ -33,7 +33,7 @@ const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
 const POLL_MS: Ms = 50;
 
 /** A write that a step has sent itself, and that has just been acknowledged. */
-export interface StepWrite extends Pick<Write, 'key' | 'sentMs' | 'node' | 'kind'> {
+export interface StepWrite extends Pick<LedgerWrite, 'key' | 'sentMs' | 'node' | 'kind'> {
   readonly version: string;
   readonly quorum: number;
 }
@@ -58,7 +58,7 @@ export class WriteAudit {
   /** The last is the present step. */
   readonly #steps: StepTally[] = [];
   /** The entries of the present load's `warmup`. */
-  #warmUp: readonly Entry[] = [];
+  #warmUp: readonly LedgerEntry[] = [];
   /** The ledger has the marks until this time. */
   #markedMs: Ms = 0;
   /** Failovers between two steps, which the run does not mark. */
@@ -136,7 +136,7 @@ export class WriteAudit {
     return { losses, writes };
   }
 
-  #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly Entry[], proof: LossProof): AuditedLoad['losses'] {
+  #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly LedgerEntry[], proof: LossProof): AuditedLoad['losses'] {
     const doubt = (open: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), open)]);
     if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) doubt(LOAD_DOUBTS.later);
     if (proof.rows === null) doubt(LOAD_DOUBTS.unread);
@@ -246,8 +246,8 @@ export class WriteAudit {
 }
 
 /** Returns the successful writes in the order of their acknowledgements. `originMs` is the beginning of their clock. */
-function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): Write[] {
-  const writes: Write[] = [];
+function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): LedgerWrite[] {
+  const writes: LedgerWrite[] = [];
   for (const { op, ok, key, version, node = leader, quorum, startMs, endMs } of samples) {
     if (op !== 'put' || !ok || version === null) continue;
     const [sentMs, acknowledgedMs] = [originMs + startMs, originMs + endMs];

@@ -4,12 +4,12 @@ import { expect, test } from 'vitest';
 import { ROW_METRICS } from '../../../../src/bench/analysis/metrics/row-metrics.ts';
 import { termsIn } from '../../../../src/bench/analysis/metrics/threshold.ts';
 import { type Decision, decide, type JudgedThreshold, type Policy } from '../../../../src/bench/analysis/verdict/decide.ts';
-import { FINDING_KINDS, type Finding, type FindingKind, type Place } from '../../../../src/bench/analysis/verdict/finding.ts';
+import { FINDING_KINDS, type Finding, type FindingKind, type FindingPlace } from '../../../../src/bench/analysis/verdict/finding.ts';
 import { concludeSeries } from '../../../../src/bench/analysis/verdict/series.ts';
 import { exitCodeOf } from '../../../../src/bench/run-experiment.ts';
 
 /** `a` and `b` are steps, and `a1` and `a2` the rows of `a`. */
-function placeOf(row: string): Place {
+function placeOf(row: string): FindingPlace {
   return { step: row.charAt(0), row };
 }
 

@@ -2,7 +2,7 @@
 
 import type { AcknowledgedWrite } from '../../../../src/bench/analysis/followers/staleness.ts';
 import type { Mark } from '../../../../src/bench/analysis/schemas/result-schema.ts';
-import { type Entry, StepTally, type Write } from '../../../../src/bench/analysis/writes/entry.ts';
+import { type LedgerEntry, type LedgerWrite, StepTally } from '../../../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../../../src/bench/analysis/writes/ledger.ts';
 import type { LossProof } from '../../../../src/bench/analysis/writes/loss-proof.ts';
 import type { Audit } from '../../../../src/bench/analysis/writes/loss-total.ts';
@@ -11,7 +11,7 @@ import { versionOf } from '../../../../src/cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../../src/databases/traits.ts';
 import type { StoreName } from '../../../../src/store/api/store.ts';
 
-const WRITES: Readonly<Record<string, Partial<Write>>> = {
+const WRITES: Readonly<Record<string, Partial<LedgerWrite>>> = {
   put: {},
   del: { kind: 'delete' },
   warm: { kind: 'warmup' },
@@ -33,7 +33,7 @@ export class Story {
   readonly ledger: WriteLedger;
   readonly marks: Mark[] = [];
   readonly #steps = [new StepTally('first')];
-  #load: { readonly beganMs: number; readonly earlier: EarlierWrites; readonly own: Entry[] };
+  #load: { readonly beganMs: number; readonly earlier: EarlierWrites; readonly own: LedgerEntry[] };
   #proof: LossProof | null = null;
 
   constructor(store: StoreName, story: string) {
