@@ -1,4 +1,9 @@
-/** Takes a run from its plan to its report. The caller observes the progress, and prints the result. */
+/**
+ * Takes a run from its plan to its report. The caller observes the progress, and prints the result.
+ *
+ * The *plan* lists the steps, and the *testbed* is what they run on: a cluster, an existing database or a user's program. A *sample* is one
+ * request with its times. The *run folder* keeps the samples, the result and the report.
+ */
 
 import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';
@@ -98,7 +103,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     throw error;
   }
   const { error, remarks, isInterrupted } = outcome;
-  // The remarks about a cluster name what was not restored or removed.
+  // On a cluster, each remark names something that could not be restored or removed, so the progress ends as failed.
   await observer.onEnd(isOnCluster(plan) && remarks.length > 0 ? 'failed' : 'done');
 
   for (const remark of remarks) out.warn(remark);
@@ -119,6 +124,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
       error,
     };
   };
+  // The analysis notes which followers were down, compares the quorums, and divides each load into phases at its events.
   const withTradeoffs = addTradeoffs(addAwayFollowers(outcome.result), raw.samples);
   const analysed = addTimelines(withTradeoffs, raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);

@@ -16,11 +16,14 @@ interface Condition {
   readonly isNumber?: true;
   /** A caption leaves out this value. */
   readonly default?: string;
-  /** Returns its words in a caption that also has the conditions `beside`; null if their words include it, or if it has none. */
+  /**
+   * Returns the words for its value in a caption, such as `on 10 keys`. `beside` has the other conditions of that caption. Returns null if
+   * the phrase of another condition already says it, or if captions never show it.
+   */
   readonly phrase: (value: string, beside: Readonly<Record<string, string | null | undefined>>) => string | null;
 }
 
-/** The rate or the concurrency of a load with stages. */
+/** The value of `rate` or `concurrency` if a load changes it in stages. */
 export const CHANGING = 'changing';
 
 /** In the order of a caption. */

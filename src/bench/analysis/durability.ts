@@ -5,6 +5,8 @@
  * The expected fraction follows from the definition of a quorum: k of N followers hold the write, so a follower that is promoted with its
  * own data only lacks it in N - k of N cases. A safe promotion collects the data of the other followers and finds the write if k is at
  * least 1.
+ *
+ * The stored data call the kind of promotion the `way`: `alone` for the unsafe one with only the follower's own data, and `safe`.
  */
 import { z } from 'zod';
 import { delaysOf, recordedDelays } from '../../lib/delay-plan.ts';
@@ -105,6 +107,7 @@ function verdictOf(violations: readonly string[], caveats: readonly string[]): D
 /** Describes each loss that must never happen. */
 function describeViolations(quorum: number, followers: number, trials: readonly DurabilityTrial[]): string[] {
   const lost = trials.filter(({ fate }) => fate === 'lost');
+  // After a refused promotion, the old leader is restarted. `is_back` says whether it still had the write.
   const gone = trials.filter((trial) => trial.is_back === false);
   return [
     ...lost

@@ -6,6 +6,9 @@
  * `cutLoad` compares the two, for the phases and for the segments of a split load.
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
+ *
+ * A load whose quorum or network changes on the way is *split*, and has a row for each *segment* between two changes. The *floor* of a
+ * write is the least latency that its simulated delays allow, and its *overhead* is the rest of its latency.
  */
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -65,6 +68,7 @@ export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
 /** Returns the nodes that these faults have killed or paused, in the order of their numbers. */
 export function downNodes(faults: readonly Mark[]): string[] {
   // Runs of other versions may have other kinds.
+  // `isSilent` is true for the kinds that keep a node from responding to anybody.
   const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as MarkKind]?.isSilent ? nodes : []));
   return [...new Set(ids)].sort(compareNodeIds);
 }

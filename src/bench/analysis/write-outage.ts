@@ -3,6 +3,9 @@
  *
  * Only time in which a write was wanted counts, from the moment when it was due. So an open loop of one write per second has no gap of a
  * second while all is well, and in a closed loop, where a client always waits, it is the longest time between two successes.
+ *
+ * Such a time is a *gap*. Every load has short gaps between its successes. An *outage* is a gap in which writes failed or stalled. The
+ * *phases* of a load are its parts between two events, such as a kill and a restart.
  */
 
 import type { Ms } from '../../lib/units.ts';
@@ -17,9 +20,14 @@ interface Gap {
   readonly ms: Ms;
   /** The write that ended the gap; undefined if the load ended first. */
   readonly success: Sample | undefined;
-  /** True if writes failed in the gap, and none was on its way to success all that time. */
+  /**
+   * True if the cluster refused writes during the gap: a write that was due in the gap failed, and the write that ends the gap was not
+   * already waiting when the gap began. For a gap from 100 to 900 ms, in which a write was due at 200 ms and failed:
+   * - True if the write that succeeds at 900 ms was due at 850 ms.
+   * - False if that write was due at 50 ms. The cluster was working on it during the whole gap, and was only slow.
+   */
   readonly isFailing: boolean;
-  /** When the newest write was due that had succeeded before the gap. */
+  /** Of the writes that succeeded before the gap, the latest time at which one was due. The cluster still worked at that time. */
   readonly servedUntilMs: Ms;
 }
 
@@ -75,8 +83,11 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
 }
 
 /**
- * Writes in flight can still succeed after a fault, so the events of a gap can precede it. An event no longer counts once a write that
- * was due later has succeeded. `from_ms` and `done_ms` are when the events of the phase began, and when they had taken effect.
+ * Returns true if the events that begin this phase belong to the gap. They can precede the gap: after a kill at 2,000 ms, a write that was
+ * in flight may still succeed at 2,010 ms, and only then does the gap begin. They do not belong to it if a write that was due after them
+ * has succeeded before the gap.
+ *
+ * `from_ms` and `done_ms` are when the events of the phase began, and when they had taken effect.
  */
 function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
   return phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms;
@@ -115,8 +126,8 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
       hasFailure ||= write.intendedMs >= fromMs;
       continue;
     }
-    const wasUnderWayThroughout = write.intendedMs < fromMs;
-    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasUnderWayThroughout, servedUntilMs };
+    const wasDueBeforeGap = write.intendedMs < fromMs;
+    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasDueBeforeGap, servedUntilMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const nextWaiting = byDue[oldestWaiting];
     if (nextWaiting === undefined) return;

@@ -8,6 +8,7 @@ import { awakeNow, watchSuspensions } from '../../io/suspension.ts';
 import type { JudgeJob, JudgeReply } from './judge-thread.ts';
 
 function judge({ bytes, only, timeoutMs }: JudgeJob): JudgeReply {
+  // `awakeNow` leaves out the time in which the machine sleeps, so that such a pause does not use up the timeout.
   watchSuspensions();
   const beganMs = awakeNow();
   const parsed = parseHistory(linesOf(bytes));

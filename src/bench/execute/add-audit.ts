@@ -31,6 +31,7 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
   });
   const thresholds = plan.expectations.filter(({ subject }) => subject === WHOLE_RUN);
   // While a run may still lose writes, a count of 0 says nothing. A proven loss is a lower bound at any time.
+  // `isSettled` is true once all steps have ended and kvctl has read the leader.
   const isKnown = isSettled(audit) || total.lost > 0;
   const expectations = thresholds.map(({ threshold }) => judgeTotal(threshold, isKnown ? total : null));
   return {

@@ -1,4 +1,9 @@
-/** Refuses a plan that this system cannot execute to its end, before anything starts. */
+/**
+ * Refuses a plan that this system cannot execute to its end, before anything starts.
+ *
+ * For example, not every system can pause a process. A *driver* runs the nodes, as processes, containers or database servers. A `cluster`
+ * step replaces the cluster, and so may need another driver.
+ */
 import { requireDriver } from '../../cluster/drivers/select-driver.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';

@@ -7,6 +7,9 @@
  *
  * In plans and results, the fields `step`, `row` and `subject` are names, such as `quorum=3`. A row has the name of the step that
  * measured it.
+ *
+ * A *finding* is a problem of the run. A finding of the kind `unchecked` is only a remark in the report, and does not fail the run. kvctl
+ * is *suspended* while its process does not run at all, as when the machine sleeps.
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
@@ -163,6 +166,7 @@ export class Recorder {
       sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step, part) });
     }
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
+    // A *counterfactual* is what the other quorums would have cost the same writes.
     sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
     const addComparison = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>

@@ -1,6 +1,8 @@
 /**
  * Makes the connections of a load. To a node of kvctl they use HTTP. To a database they use its own protocol and bypass the gateway,
  * because the gateway takes longer than the database, and the writes per second would be the gateway's.
+ *
+ * The *gateway* is the process of kvctl that serves the HTTP API for a database.
  */
 
 import { databasePortOf } from '../../cluster/spec/node-plan.ts';
@@ -52,6 +54,7 @@ type LoadedCluster = Pick<ExperimentCluster, 'name' | 'store' | 'access' | 'node
 export async function connectorOf(cluster: LoadedCluster, settings: ConnectionSettings, opening: OpeningOptions = {}): Promise<Connect> {
   const { leader } = cluster;
   const toDatabase = await databaseConnectorOf(cluster, leader, settings, opening);
+  // Writes use the gateway only while the database waits for fewer replicas than the quorum says (weakened-quorum.ts).
   return toDatabase === null ? toNode(leader.url) : viaGatewayIfWeakened(cluster, toDatabase, toNode(leader.url));
 }
 
@@ -68,6 +71,7 @@ async function databaseConnectorOf(
   const ports = nodes.map(({ url }) => databasePortOf(Number(new URL(url).port), nodes.length));
   const server = nodes.findIndex(({ id }) => id === node.id);
   const DatabaseEngine = await DATABASES[engine].engine();
+  // Tells whether the server at a port is the one that kvctl has started for this cluster.
   const owns = ownersIn(clusterPaths(name).stateFile);
   const isManagedServer = (index: number) => owns(index, ports[index] as number);
   const options = { ports, linkPorts: [], password: access.token ?? '', session, isManagedServer };

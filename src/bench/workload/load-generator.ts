@@ -9,6 +9,8 @@
  *
  * The samples contain every request that was answered or that timed out. Requests that an interruption cut off are left out, because
  * their result is unknown.
+ *
+ * The *pacer* returns a *pace*: send request number i now, wait, or stop. A *ramp* is a rate or a number of clients that changes over time.
  */
 
 import { setImmediate as immediate } from 'node:timers/promises';

@@ -22,6 +22,7 @@ export async function viaGatewayIfWeakened(
   const poll = async (): Promise<void> => {
     dueMs = performance.now() + POLL_MS;
     const response = await client.quorum(leader.url).catch(() => null);
+    // The gateway, which is kvctl's process in front of the database, reports an `effective_quorum` only while the quorum is weakened.
     if (response !== null) isWeakened = response.effective_quorum !== undefined;
   };
   await poll();

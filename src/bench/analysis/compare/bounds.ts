@@ -4,6 +4,8 @@
  * A disturbance only adds time, and no write is faster than its simulated delay (its *floor*). So if a write with a floor of 100 ms took
  * 130 ms on a busy machine, it would have taken 100 to 130 ms on an idle one. The *caveats* of a row, which are the reasons why its mean
  * is unreliable, say which kind of doubt applies.
+ *
+ * The *overhead* of a write is its time above the floor. A report marks a row that has a caveat with `?`.
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
@@ -67,6 +69,8 @@ function doubtedOverhead(row: Row, effects: ReadonlySet<CaveatEffect>): number {
   // A row with faults or lost messages has no overhead: its time above the floor is what it measures.
   if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
   if (!effects.has('own overhead')) return 0;
+  // The overhead is that of kvctl itself. On an idle machine, only a part of it varies between runs. `others_busy` is the fraction of the
+  // processors that other programs used.
   const wasIdle = row.others_busy != null && !hadBusyMachine(row);
   return wasIdle ? VARYING_FRACTION : 1;
 }

@@ -22,18 +22,20 @@ export interface TimedRow {
 }
 
 /**
- * The range of a change, for each of its three uses. An end is infinite if the runs set no bound.
+ * The range in which the true change lies. It has three forms: for the table, for the verdict, and for a *limit* of the user, such as
+ * `--fail-on "mean>10%"`. An end is infinite if the runs set no bound.
  *
- * Example, without chance: on a busy machine, both sides measure 117 ms, of which 100 ms are simulated delay. That is too little
- * overhead for the row to be marked as unreliable (`?`), but either side might have taken 100 ms, so `ci95` and `bounds` are -17 to +17.
- * A limit refers to the 117 ms that a reported, so `atMost` is 0.
+ * For example, both sides measure 117 ms on a busy machine, of which 100 ms are simulated delay. On an idle machine either side might have
+ * taken 100 ms, so even without chance `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
  */
 interface Uncertainty {
   /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
   readonly ci95: Interval | null;
-  /** For the verdict, and to break a limit: `ci95`, without an end that missing writes or other conditions put in doubt. */
+  /**
+   * For the verdict, and to show that a limit is broken. It is `ci95`, but an end is infinite if writes are missing or conditions changed.
+   */
   readonly bounds: Interval;
-  /** To meet a limit: the upper end of the change as measured. If a is marked with `?`, the upper end of `bounds` instead. */
+  /** A limit is met if this is within it: the upper end of the change as measured, or that of `bounds` if a reported an unreliable mean. */
   readonly atMost: number;
 }
 

@@ -58,6 +58,7 @@ export function judgeLimit({ option, text, figure, row, size, unit }: Limit, cha
 function judgeChange({ a, b, at_least: atLeast, at_most: atMost }: MetricComparison, maxChange: number): LimitResult['verdict'] {
   // A run in which nothing succeeded must not pass.
   if (a !== null && b === null) return 'failed';
+  // `atLeast` and `atMost` are the least and the greatest change from run a to run b that the measurements allow.
   if (atLeast !== null && atLeast > maxChange) return 'failed';
   return atMost !== null && atMost <= maxChange ? 'ok' : 'undecided';
 }

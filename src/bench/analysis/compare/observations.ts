@@ -63,8 +63,8 @@ export function isDifference({ a, b }: ObservedDifference): boolean {
 }
 
 /**
- * Returns true if the stale reads of this row were counted by a release whose reads asked for the keys of earlier writes, and never
- * fell between two writes of a rate. Such a release did not record the span of the reads.
+ * Returns true if an older release counted the stale reads of this row, so that the count is not comparable with a new one. That release
+ * chose the keys and the times of its reads differently. It is recognised by the missing `span_ms`.
  */
 export function hasOlderStaleMethod({ reads }: Row): boolean {
   return reads?.stale !== undefined && reads.span_ms === undefined;
@@ -82,7 +82,10 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
   return { lost: Math.max(...known.map(({ lost }) => lost)), is_exact: counts.every((each) => each?.is_exact) };
 }
 
-/** Lost writes, and failed or stale reads, are always notable if only one side has any. Other differences must exceed the noise. */
+/**
+ * Returns true if a difference is worth showing. Lost writes, failed reads and stale reads (`isHarm`) are shown whenever only one side has
+ * any. Every other difference must exceed the noise, at a confidence of 95 %.
+ */
 function isNotable({ isHarm, isBeyondNoise }: ReportedMetric, a: MetricValue | undefined, b: MetricValue | undefined): boolean {
   if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
   if (a === undefined || b === undefined || a.value === b.value) return false;

@@ -38,6 +38,7 @@ function finalCounts(runs: Runs): Map<string, FollowerCounts> {
 }
 
 function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {
+  // A row is compared at its last acknowledgement (`last ack`), and again when the followers have had time to catch up.
   const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
   const lastByStep = new Map(final.map((comparison) => [comparison.step, comparison]));
   return [...lastByStep.values()];

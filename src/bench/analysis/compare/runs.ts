@@ -1,4 +1,9 @@
-/** Compares two runs, or two series of runs, row by row: which changes of latency, failures and lost writes are more than noise. */
+/**
+ * Compares two runs, or two series of runs, row by row: which changes of latency, failures and lost writes are more than noise.
+ *
+ * The two sides are the baseline a, and b. Latencies are compared in latencies.ts. A fraction, or *share*, is counted as `Trials`: 3 failed
+ * writes of 100 are 3 `hits` in 100 `trials`. A *limit* is a condition of the user, such as `--fail-on "mean>10%"`.
+ */
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
 import { type Interval, newcombe, type Trials, welch } from '../../stats/confidence-intervals.ts';
 import type { DurabilityTrial } from '../durability.ts';
@@ -78,6 +83,7 @@ export function rowsOfTrials(trials: readonly DurabilityTrial[]): ComparedRowDat
       const promotions = quorumTrials.filter((trial) => trial.way === mode && trial.fate !== 'refused');
       return { hits: promotions.filter(({ fate }) => fate === 'lost').length, trials: promotions.length };
     };
+    // `alone` is the stored name of an unsafe promotion, in which a follower leads with only its own data.
     return { row, writes: [], doubt: NO_DOUBT, shares: { lost_alone: lossesOf('alone'), lost_safely: lossesOf('safe') } };
   });
 }

@@ -15,6 +15,7 @@ interface LeaderPeriod {
 
 /** Adds `away` if a fault kept the follower from the leader at some time of the period. */
 export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
+  // A mark with an `until_ms` is a fault that lasted from `at_ms` until then.
   const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
   const kindsAtFollower = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
   if (kindsAtFollower.includes('kill')) return { ...peak, away: 'down' };
@@ -40,6 +41,7 @@ export function addAwayFollowers(result: RunResult): RunResult {
 
 function separates({ kind, nodes, groups = [] }: Mark, node: string, leader: string): boolean {
   if (kind !== 'partition') return false;
+  // A partition with a single group separates its `nodes` from all others.
   if (groups.length < 2) return nodes.includes(node) !== nodes.includes(leader);
   // Nodes in no group keep their connections.
   const groupOf = (id: string): string | undefined => groups.find((group) => group.split(',').includes(id));

@@ -5,6 +5,9 @@
  * write for some time. For example, a write was acknowledged at 1,000 ms, and a read that was sent at 1,300 ms missed it: the lag was at
  * least 300 ms. The lag of a phase is the greatest that is proven in it. It is exact if the evidence is complete (`isComplete`), and
  * otherwise a lower bound.
+ *
+ * A *phase* is the part of a load between two events. A *poll* asks the leader for the present lag of its followers. The leader's *trace*
+ * records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';

@@ -4,6 +4,8 @@
  *
  * The order at a follower is that of its acknowledgements, and among those of one commit that of sending. Messages that were sent
  * together count as in order.
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';

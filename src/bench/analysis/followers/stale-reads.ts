@@ -6,6 +6,9 @@
  * time t after that if its own delay is longer than the k-th smallest plus t. The delays are those that were drawn for the very writes
  * that were read, and t is the time at which the read was really sent, so measurement and prediction differ only by what the software adds.
  * Source: P. Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB 2012 (t-visibility).
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. A *point* is the
+ * result of all reads that were due at one time after their writes.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
@@ -63,6 +66,7 @@ function predictStale({ follower, sentMs }: StaleRead, write: WriteTrace | undef
   // A follower that never acknowledged was down: a delay was drawn for it, but no write could wait for it.
   const delays = Object.values(write.followers).flatMap(({ delayMs, ackedMs }) => (ackedMs === null ? [] : [delayMs]));
   delays.sort((a, b) => a - b);
+  // `need` is the quorum of the write, so this is the time after which it was acknowledged.
   const floorMs = write.need === 0 ? 0 : delays[write.need - 1];
   return floorMs === undefined ? [] : [atFollower.delayMs > floorMs + sentMs ? 1 : 0];
 }

@@ -65,7 +65,8 @@ function ascendingChain(writes: readonly AcknowledgedWrite[]): AcknowledgedWrite
 
 /** Searches by bisection, because a load may write one key a million times. */
 function firstNewer(chain: readonly AcknowledgedWrite[], read: Read): AcknowledgedWrite | undefined {
-  // A load does not delete, so only the first write of a chain can leave no value.
+  // The read found no value, so it has missed every write that must leave one. This search is short: a load does not delete, so only the
+  // first write of a chain can be a delete.
   if (read.version === null) return chain.find(({ mayLeaveNoValue }) => !mayLeaveNoValue);
   const returned = versionOf(read.version);
   return chain[countBefore(chain, ({ version }) => isNewer(version, returned))];

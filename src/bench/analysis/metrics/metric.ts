@@ -1,6 +1,9 @@
 /**
  * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
  * docs/scenario-reference.md read that entry, and have no list of their own.
+ *
+ * A *threshold* is a condition on metrics, such as `failed<5`. A value is a *bound* if only a limit of the true value is known, as in
+ * `≥14`.
  */
 
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';
@@ -24,13 +27,14 @@ export interface Metric<Data = never> extends ThresholdTerm {
   readonly better?: 'more' | 'neither';
   /** Returns null if the value is exact. Every output takes its ≥ or ≤ from here. A threshold is judged by `value` alone. */
   readonly bound?: (data: Data) => Bound | null;
-  /** The requests of which the value covers only the successful ones. A met threshold must not hide their failures. */
+  /** Set if the value leaves out failed writes or failed reads, as a latency does. A met threshold must not hide these failures. */
   readonly omitsFailed?: 'writes' | 'reads';
   /** The slowest requests fail first, so with a threshold on a latency, verdict/decide.ts accepts fewer failures. */
   readonly isLatency?: true;
   /**
-   * The kind of finding that no longer fails the run if a threshold on this metric is met: `failed<5` covers `failed_writes`. The first
-   * metric that covers a kind is its count.
+   * The kind of finding (a problem of the run) that is accepted if a threshold on this metric is met. For example, failed writes do not
+   * fail a run that meets `failed<5`, because `failed` covers `failed_writes`. Of several metrics that cover a kind, the first one counts
+   * it.
    */
   readonly covers?: FindingKind;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
@@ -60,7 +64,9 @@ export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lo
   });
 }
 
-/** Returns the side on which the left of a threshold is a bound, if that is a single metric. */
+/**
+ * For `lost<5`, returns `lower` if the measured `lost` is only a lower bound. Undefined if it is exact, or if the left side is a formula.
+ */
 export function boundOfLeft<Data>(
   { comparison: { left } }: Threshold,
   metrics: readonly Metric<Data>[],

@@ -20,7 +20,10 @@ const MIN_LAG_CHANGE_MS = 50;
 export const VARYING_FRACTION = 0.5;
 /** A read takes a few ms, all of which are overhead. A smaller change comes from the scheduling of the processes. */
 const MIN_READ_CHANGE_MS = 2;
-/** Less than 5 %, because the intervals of a few requests are too narrow, and because stale reads come in bursts. */
+/**
+ * The accepted probability of reporting a difference where there is none. It is below the usual 5 %, because the intervals of a few
+ * requests are too narrow, and because stale reads come in bursts.
+ */
 const FALSE_DIFFERENCES = 0.02;
 
 /**
@@ -69,6 +72,7 @@ export function isHigherLag(high: MetricValue, low: MetricValue): boolean {
   return high.value >= MIN_LAG_RATIO * low.value && high.value - low.value >= resolutionMs;
 }
 
+/** Returns true if the load had no fixed rate, so that each client waited for its response before it sent again. */
 export function isClosedLoop({ conditions }: Measurement): boolean {
   return conditions?.rate == null;
 }
@@ -85,7 +89,10 @@ function studentQuantile(z: number, freedom: number): number {
   return z + (z ** 3 + z) / (4 * freedom);
 }
 
-/** At quorum 0, a write waits for no follower. Under a fault or with loss, the overhead is unknown, and small beside the waits. */
+/**
+ * Returns the mean latency without the simulated delays. At quorum 0, that is all of it. An unknown overhead, as under a fault, counts as
+ * 0, because it is small beside the waits.
+ */
 function overheadMs({ quorum, mean_ms: meanMs, wholeRow }: Measurement): number {
   return quorum === 0 ? (meanMs ?? 0) : Math.max(0, wholeRow?.overhead_ms?.mean ?? 0);
 }

@@ -3,6 +3,9 @@
  * lists the same entries among the other metrics.
  *
  * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
+ *
+ * metric.ts and row-metric.ts explain the fields that `ReportedMetric` inherits, such as `covers`, `source` and `ideal`. A `share` is a
+ * fraction from 0 to 1, and a *bound* says that only a limit of the true value is known.
  */
 import { count } from '../../../lib/text.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
@@ -158,10 +161,10 @@ const ENTRIES = {
     unit: 'writes/s',
     axis: 'acknowledged writes per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
-    // With a fixed number of clients it follows from the latency, and with a fixed rate from this rate.
+    // With a fixed number of clients, the throughput follows from the latency, and with a fixed rate it equals that rate.
     isMirror: (measurements) => !isPaceVaried(measurements) || areOnlyReads(measurements),
   },
-  // Only reports have it.
+  // Only reports show this metric. Thresholds and CSV do not have it.
   requests: {
     names: ['requests_rate'],
     meaning: 'successful writes and reads per second',
@@ -293,7 +296,10 @@ function isPaceVaried(measurements: Measurements): boolean {
   return varies(measurements, 'concurrency') || varies(measurements, 'rate');
 }
 
-/** Returns true if the writes alone would not show the throughput: there are none, or the same clients exchange them for reads. */
+/**
+ * Returns true if the throughput must include the reads: the loads only read and differ in their pace, or they differ in their fraction of
+ * reads, so that the same clients make fewer writes as they make more reads.
+ */
 function areReadsCounted(measurements: Measurements): boolean {
   if (areOnlyReads(measurements)) return isPaceVaried(measurements);
   return varies(measurements, 'read_share') && measurements.every(isClosedLoop) && !isPaceVaried(measurements);

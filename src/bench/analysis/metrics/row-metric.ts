@@ -1,4 +1,9 @@
-/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share. */
+/**
+ * What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share.
+ *
+ * metric.ts explains the fields `covers`, `omitsFailed`, `whenSlow` and `whyPartial`. kvctl is *suspended* while its process does not run
+ * at all, as when the machine sleeps.
+ */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -27,8 +32,8 @@ export interface RowMetric extends Metric<RowEvidence> {
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
   readonly column?: string;
   /**
-   * Set if the clients measure it alone: by counting their writes, or by timing commits that really waited. An existing database has
-   * rows with nothing else, to which only limits on such metrics apply.
+   * Set if the metric needs only what the clients saw: the number of their writes (`counts`), or the times of their requests (`commits`).
+   * Some rows of an existing database have nothing else, so only thresholds on such metrics apply to those rows.
    */
   readonly source?: 'counts' | 'commits';
   /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */

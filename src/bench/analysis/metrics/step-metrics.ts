@@ -85,6 +85,7 @@ export const STATUSES = ['match', 'lag', 'unknown', 'unreachable', 'mismatch'] a
 
 type ParityMetric = Metric<readonly ParityRow[]>;
 
+/** Of one comparison of the followers with the leader. Results store the comparison of a `parity` step under the name `looked`. */
 export const PARITY_METRICS: readonly ParityMetric[] = [
   { ...countMetric('match', 'number of followers that are in sync'), better: 'more' },
   differenceMetric('lag', 'number of followers that lack only writes which may still arrive'),
@@ -114,10 +115,14 @@ function differenceMetric(name: keyof ParityTotals, meaning: string): ParityMetr
 export function worstStatus(rows: readonly ParityRow[]): TermValue {
   const word = STATUSES.findLast((status) => rows.some((row) => row.status === status));
   if (word === undefined) return null;
+  // If no follower could be compared, any of them may lag or have wrong data, so `parity!=mismatch` must not be met.
   return rows.some(isCompared) ? word : { word, mayHide: ['lag', 'mismatch'] };
 }
 
-/** Returns the `whyPartial` of a metric of the comparison at this moment. A `parity` step has the moment `looked`. */
+/**
+ * Returns a function that names the followers which a comparison of the replicas could not read. `moment` selects the comparison: at the
+ * last acknowledgement of a load, after the wait that follows it (`settled`), or in a `parity` step (`looked`).
+ */
 export function uncomparedAt(moment: ParityColumn['moment']): (scope: Scope) => string | null {
   return ({ comparisons }) => {
     const rows = comparisons.find((each) => each.moment === moment)?.rows ?? [];

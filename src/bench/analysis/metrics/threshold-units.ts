@@ -1,4 +1,10 @@
-/** The units in thresholds: the short forms that options and scenario files accept, and numbers that seem to be in another scale. */
+/**
+ * The units in thresholds: the short forms that options and scenario files accept, and numbers that seem to be in another scale.
+ *
+ * The *vocabulary* lists the metrics that a threshold may name. Two fields of a metric use the word "share", which means a fraction:
+ * - `unit: 'share'` says that the metric is itself a fraction from 0 to 1, as `failed_share` is.
+ * - `share` is a field of a count, and names the metric for its fraction: `failed` has `share: 'failed_share'`.
+ */
 import { fail, type Result } from '../../../lib/result.ts';
 import { jsonStart } from '../../../lib/text.ts';
 import { SECOND_MS, toMs } from '../../../lib/units.ts';
@@ -18,8 +24,10 @@ export function withoutUnits(text: string, vocabulary: Vocabulary): string {
     .replace(PERCENTILE, 'p($1)')
     .replace(PERCENTAGE, (whole, name: string, operator: string, percent: string) => {
       const term = termNamed(vocabulary, name);
-      const share = term?.unit === 'share' ? name : term?.share;
-      return share === undefined ? whole : `${share}${operator}${Number(`${percent}e-2`)}`;
+      const isFraction = term?.unit === 'share';
+      const fractionName = isFraction ? name : term?.share;
+      // `failed<1%` becomes `failed_share<0.01`.
+      return fractionName === undefined ? whole : `${fractionName}${operator}${Number(`${percent}e-2`)}`;
     });
 }
 
@@ -47,13 +55,14 @@ export function percentageError(typed: string, vocabulary: Vocabulary): string {
 }
 
 /**
- * Returns a warning if no value can miss the threshold, and one for each percentile below 1. `failed>=0` gets none, because it is the
- * way to accept any number of failures.
+ * Warns of numbers that seem to be in the wrong scale. `failed_share<5` is always met, and probably means 5 %. `p(0.95)` probably means
+ * `p(95)`. `failed>=0` is always met too, but gets no warning, because it is the way to accept any number of failures.
  * @param typed the threshold as the user wrote it
  */
 export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: Vocabulary): string[] {
   const fractionNames = new Set<string>();
   const ranks = new Set<number>();
+  // Gives each metric the whole range of its possible values. A metric whose values are words, such as `parity`, gets no value.
   const anyValue: Lookup = (name, rank) => {
     const term = termNamed(vocabulary, name);
     if (rank !== null) ranks.add(rank);
@@ -66,12 +75,12 @@ export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: V
   return isAlwaysMet ? [alwaysMetWarning(typed.trim(), [...fractionNames]), ...ofPercentiles] : ofPercentiles;
 }
 
-function alwaysMetWarning(typed: string, [share]: readonly string[]): string {
+function alwaysMetWarning(typed: string, [fractionName]: readonly string[]): string {
   const finding = `no measured value can break the limit ${typed}`;
-  if (share === undefined) return finding;
+  if (fractionName === undefined) return finding;
   const asPercentage = `${typed}%`;
   const isSimple = PERCENTAGE.test(asPercentage.replace(/\{[^{}]*\}/, ''));
-  return `${finding}, because ${share} is a fraction from 0 to 1${isSimple ? `: for a percentage, write ${asPercentage}` : ''}`;
+  return `${finding}, because ${fractionName} is a fraction from 0 to 1${isSimple ? `: for a percentage, write ${asPercentage}` : ''}`;
 }
 
 function percentileWarning(typed: string, rank: number): string {

@@ -3,6 +3,8 @@
  * that a write did not wait for, so the time of the k-th ack is known for every k.
  *
  * All times are measured at the leader, from the admission of a write until it could be answered; the way to the client is not included.
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 
 import { responseTime, type WriteTrace } from '../../../cluster/model/write-trace.ts';
@@ -17,6 +19,8 @@ export function counterfactual(
 ): Counterfactual {
   return {
     measured_quorum: measuredQuorum,
+    // An open loop sends its writes at fixed times, whatever the quorum is. In a closed loop, clients wait for their responses, so another
+    // quorum would have shifted the later writes.
     accuracy: loop === 'open' ? 'exact' : 'approximate',
     costs: Array.from({ length: followers + 1 }, (_, quorum) => costOf(trace, quorum)),
   };

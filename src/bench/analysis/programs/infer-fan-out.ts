@@ -2,6 +2,8 @@
  * Infers how a leader sends writes to its followers. Each common strategy predicts a curve of latency by quorum from the simulated delays.
  * A strategy is reported only if its curve fits clearly better than the others, and the single writes do not contradict it. Single writes
  * are sent one at a time, apart from the load, and all followers are read after each.
+ *
+ * The leader is that of the user's own program, whose code kvctl does not know. A *row* is the load at one quorum, with its mean latency.
  */
 import { type Distribution, meanOf } from '../../../lib/distribution.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
@@ -39,7 +41,7 @@ export type SingleWrites = NonNullable<LabResult['single_writes']>;
 
 export interface FanOutEvidence {
   readonly means: readonly MeasuredMean[];
-  /** Those of all followers; none if they are unknown. */
+  /** The distribution of the delay of each follower; empty if the delays are unknown. */
   readonly delays: readonly Distribution[];
   /** The number of concurrent writes of the loads. */
   readonly inFlight: number;
@@ -78,7 +80,10 @@ const BUSY_TOLERANCE: Tolerance = { misfit: 0.55, overhead: 0.7 };
 const OVERHEAD_WEIGHT = 0.5;
 /** By how much the misfit of all other strategies must be larger. */
 const MIN_MISFIT_MARGIN = 0.1;
-/** A single write is clearly faster if it takes at most this fraction of the time, and less by this fraction of the mean delay. */
+/**
+ * Single writes are clearly faster than the load if they take at most `fraction` of its latency, and save at least `savedDelays` times the
+ * mean delay. With a mean delay of 100 ms and a load at 300 ms, they must take at most 200 ms.
+ */
 const SINGLE_WRITE_SPEEDUP = { fraction: 2 / 3, savedDelays: 0.3 };
 /** With fewer acknowledged single writes, they count as not made. */
 const MIN_SINGLE_WRITES = 5;
@@ -86,7 +91,7 @@ const MIN_SINGLE_WRITES = 5;
 /** Returns null if the latencies fit no strategy, or several. */
 export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
-  // Without single writes nothing would contradict a curve that a busy machine has produced.
+  // The wider tolerance for a busy machine could accept a wrong curve. It is used only if there are single writes to check the result.
   const mayBeDisturbed = acknowledgedWrites(single).length > 0 && means.some(({ isBusy }) => isBusy);
   const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
   return best !== null && isConsistent(best, evidence) ? best : null;
@@ -153,8 +158,10 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
   // A leader that waits for no follower needs almost no time, even for one write after the other.
   const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
   const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
-  // This curve lies between others, so it would keep them from fitting clearly best even if the single writes rule it out.
-  const rivals = fits.filter(({ fanOut }) => fanOut.way !== 'same followers' || isConsistent(fanOut, evidence));
+  // The curve of the strategy `same followers` lies between the curves of other strategies, so as a close second it could keep each of them
+  // from fitting clearly best. It therefore leaves the comparison if the single writes contradict it.
+  const isRuledOut = (fanOut: FanOut): boolean => fanOut.way === 'same followers' && !isConsistent(fanOut, evidence);
+  const rivals = fits.filter(({ fanOut }) => !isRuledOut(fanOut));
   const [best, next] = rivals.sort((a, b) => a.misfit - b.misfit);
   if (best === undefined || next === undefined) return null;
   return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.fanOut : null;
@@ -190,7 +197,8 @@ function fitsQueueing({ way: strategy, isQueued }: FanOut, evidence: FanOutEvide
 /** The *holders* of a single write are the followers that had it. They are read after the acknowledgement, so there may be more by then. */
 function fitsHolders(strategy: FanOutStrategy, { single, delays }: FanOutEvidence): boolean {
   const holders = holdersOf(single);
-  // These curves are close to that of a slow leader that waits for its quorum.
+  // The latencies of `one first` and `same followers` are close to those of a slow leader that waits for its quorum. So without known
+  // holders, these two strategies are never reported.
   if (single === null || holders.length === 0) return strategy !== 'one first' && strategy !== 'same followers';
   const minHolders = Math.min(...holders.map(({ length }) => length));
   const constantHolders = constantHoldersOf(single).length;

@@ -1,4 +1,9 @@
-/** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
+/**
+ * Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts).
+ *
+ * A *sweep* is a table with a row for each quorum. On an existing database, a row may be a *forecast*: it is computed from writes that
+ * waited for no replica. The *placement* lists the nodes with their zones and delays.
+ */
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
 import { toleratedOutagesIn } from '../rows/row-values.ts';
@@ -27,6 +32,7 @@ export function addSweepTradeoffs(sweep: BenchResult, samples: SamplesByRow, dat
   const source = database !== undefined && database.forecast.length > 0 ? 'forecast' : 'measured';
   const answer = computeTradeoffs({ source, store, followers, placement: placementOf(sweep, database), costs });
   if (answer === null) return sweep;
+  // If the topology of an existing database is known, the advice on its settings already gives the number of replicas that may be down.
   return { ...sweep, answer: database?.topology === undefined ? withObservedOutages(answer, sweep) : answer };
 }
 
@@ -55,8 +61,8 @@ function measuredCost({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, sampl
 }
 
 /**
- * Sorts the writes so that number i met the delays of draw i. The leader draws in the order of versions. A failed write has no
- * version, so it is placed by the time when it was due, which is only approximate.
+ * Returns the writes in the order in which the leader drew their random delays, so that write i has the same delays at every quorum. That
+ * is the order of the versions. A failed write has no version, so if any failed, the order in which they were due is used instead.
  */
 function inOrderOfDraws(writes: readonly Sample[]): readonly (Sample | undefined)[] {
   if (writes.every(({ version }) => version !== null)) return writes.toSorted((a, b) => sequenceOf(a) - sequenceOf(b));

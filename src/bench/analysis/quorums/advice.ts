@@ -1,6 +1,9 @@
 /**
  * Advises which setting a database should have, such as `synchronous_standby_names`. The rules of each database are in databases/advice.
  * This file gives them their input from a run or a forecast: the topology, and a function that returns the latency of a setting.
+ *
+ * A *setting* is a quorum with the list of the replicas that count for it. The *topology* lists the primary and the replicas. A
+ * *descriptor* has the rules of one kind of database. An *existing* database is the user's own, as in `bench --database`.
  */
 import { advise, type Costs } from '../../../databases/advice/advise.ts';
 import { hasSameList } from '../../../databases/advice/compare.ts';
@@ -30,7 +33,7 @@ const NOT_RECORDED: Topology = {
   obstacle: 'an earlier version of kvctl made this run, and did not record which replicas can acknowledge a commit',
 };
 
-/** Returns the advice for this database, if its replicas were those of the answer. */
+/** Returns the advice for a database of this kind that had the measured nodes as its replicas. `answer` has the latency of each quorum. */
 export function adviceOf(descriptor: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
   if (placement.existing !== undefined) return placement.existing;
   const { quorums } = answer;
@@ -88,6 +91,7 @@ export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Ad
  */
 export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
   const { topology, commit_levels: levels, estimates, replicas } = database;
+  // `present` is the setting that the server has now. `levels` are real commits at each level of `synchronous_commit`.
   const present = topology?.present;
   return (setting) => {
     const row = results.find(({ quorum }) => quorum === awaitedCount(setting));

@@ -6,6 +6,9 @@
  * The increase is a paired difference: write i of one quorum is compared with write i of the next. Both normally drew the same simulated
  * delays, so most noise cancels out, and the difference can be significant even if the intervals of the two means overlap. If the delays
  * were independent, the interval of the difference is wider, but still valid.
+ *
+ * The *placement* lists the nodes with their zones and delays. The *advice* for a database has a *candidate* for a quorum: the setting of
+ * that database which waits for so many replicas, with its latency and the failures that it tolerates.
  */
 
 import { candidateAt } from '../../../databases/advice/advise.ts';
@@ -145,9 +148,11 @@ function applyAdvice(quorums: QuorumTradeoffs['quorums'], advice: Advice): Quoru
       may_be_away: candidate.may_be_down,
     };
     const previous = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
-    // The increases of an existing database stay those of its rows, which come from the same writes.
-    if (advice.topology.source === 'observed' || (!candidate.is_estimated && previous?.is_estimated !== true))
-      return { ...row, ...advised };
+    // The measured increase is kept in two cases. On an existing database (`bench --database`), the rows of all quorums come from the same
+    // writes, so their increases stay valid. On a cluster of kvctl, it is kept if neither latency is an estimate.
+    const isExistingDatabase = advice.topology.source === 'observed';
+    const areBothMeasured = !candidate.is_estimated && previous?.is_estimated !== true;
+    if (isExistingDatabase || areBothMeasured) return { ...row, ...advised };
     if (previous?.ms == null || candidate.ms === null) return { ...row, ...advised, waits_for: null, more: null };
     const more = latencyIncrease(
       { quorum: previous.setting.quorum, forecastMs: previous.ms },

@@ -1,6 +1,8 @@
 /**
  * Records the conditions of a row (../conditions.ts) as texts, from its workload, its cluster and its faults. Reports compare these texts,
  * so equal conditions must get equal texts, whatever their source is.
+ *
+ * A *mark* is an event on the timeline of the run, such as a kill or a promotion.
  */
 import { type Action, describeAction, type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import { describeFaults, lossInForce, type SettingsInForce } from '../../../cluster/model/settings-in-force.ts';
@@ -17,6 +19,7 @@ export function workloadConditions(workload: Workload): Conditions {
   const { executor, loop, duration_ms: durationMs } = workload;
   const writes = workload.writes?.toString() ?? null;
   const isPerClient = executor === 'per-vu-iterations';
+  // The executor is the kind of load, by its name in k6. A `ramping` one changes its rate or its concurrency in stages.
   const pace = executor.startsWith('ramping') ? CHANGING : `${workload.rate ?? workload.concurrency}`;
   return {
     writes: isPerClient ? null : writes,
@@ -41,6 +44,7 @@ type DescribedCluster = Pick<BenchCluster, 'followers' | 'delay' | 'fsync' | 'en
 /** The store of a user's program is unknown. A real database is named with its version. */
 export function clusterConditions(cluster: DescribedCluster): Conditions {
   const network = networkConditions(cluster);
+  // `lab` stands for the user's own program.
   if (cluster.store === 'lab') return network;
   return { ...network, store: cluster.engine?.version ?? describeStore(cluster), program: 'kvctl' };
 }
@@ -61,6 +65,7 @@ export function delayCondition(recorded: string): string {
 /** Returns the faults that the run had injected, and not undone, at this time. */
 export function injectedFaults(marks: readonly Mark[], atMs: number): Conditions {
   const faults = faultsAt(marks, atMs);
+  // `isSilent` marks the faults that stop a node, such as a kill or a pause. They are listed under `down` instead.
   const others = faults.filter(({ kind }) => !TRAITS[kind as MarkKind]?.isSilent).map(({ text }) => text);
   return { down: downCondition(downNodes(faults)), faults: [...new Set(others)].join(', ') || null };
 }

@@ -42,6 +42,7 @@ export function requestsPerSecond(row: RowValues): number | null {
 
 /** Returns how many more followers can fail without stopping writes. */
 export function toleratedOutagesIn(row: Pick<RowValues, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
+  // Older runs did not store `may_be_away`. `cut_off` counts the followers that a partition separated from the leader.
   return row.may_be_away ?? toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
 }
 
@@ -55,7 +56,7 @@ export function isCompared({ status }: ParityRow): boolean {
   return status !== 'unreachable' && status !== 'unknown';
 }
 
-/** Returns false for a row without judged reads, and for fresh reads at the leader, which are no result. */
+/** Returns true if a report should show the stale reads of a row: they were counted, and some were stale or the reads went to followers. */
 export function mayHaveStaleReads({ reads, conditions }: Pick<Row, 'reads' | 'conditions'>): boolean {
   return reads?.stale !== undefined && (reads.stale > 0 || conditions.read_from !== AT_LEADER);
 }

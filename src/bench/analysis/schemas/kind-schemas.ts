@@ -1,6 +1,8 @@
 /**
  * What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See
  * result-schema.ts.
+ *
+ * kvctl is *suspended* while its process does not run at all, as when the machine sleeps. `still_ms` is the length of that time.
  */
 import { z } from 'zod';
 import { latencySchema, topologySchema } from '../../../databases/advice/topology.ts';

@@ -5,6 +5,8 @@
  * The types follow from these schemas, which also check folders that are read again. A value that does not exist is null, never
  * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
  * p of n values is the ceil(p n / 100)-th smallest.
+ *
+ * kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
  */
 
 import { z } from 'zod';
@@ -56,7 +58,7 @@ export const runSchema = z.object({
   initial_warmup_writes: number.optional(),
   /** Present if an earlier run of the series has warmed up the cluster. The writes above then only fill the keys. */
   is_warm: z.literal(true).optional(),
-  /** One for each cluster whose warm-up rehearsed a row: the rate of each round, and whether it became steady within the limit. */
+  /** A warm-up may repeat a short load until its rate is steady. One entry for each cluster that did, with the rate of each round. */
   rehearsals: z.array(z.object({ writes_per_s: z.array(number), is_steady: z.boolean() })).optional(),
   /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
   answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
@@ -134,6 +136,7 @@ export const runSchema = z.object({
     z.object({
       /** The row (`quorum=3`) or step that compared. */
       step: z.string(),
+      /** After a load: at its last acknowledgement, or after the wait for the followers (`settled`). `looked`: in a step of its own. */
       moment: z.enum(['last ack', 'settled', 'looked']),
       at_ms: number,
       rows: z.array(parityRowSchema),
@@ -152,7 +155,7 @@ export const runSchema = z.object({
       is_met: z.boolean(),
       /** Present if it is not met only because a value is a bound, so that the true value may meet it. */
       is_undecided: z.literal(true).optional(),
-      /** Present if it is not met, and the scenario accepts that a slow machine misses it, or with `was_suspended`. */
+      /** Present if it is not met, but the machine may be the cause: the scenario accepts a slow machine, or `was_suspended` is present. */
       is_inconclusive: z.literal(true).optional(),
       /** Present if it is missed only through requests that timed out, and waited while kvctl was suspended. */
       was_suspended: z.literal(true).optional(),

@@ -1,4 +1,9 @@
-/** The findings of a `chaos` run, which speak against its success: a wrong or undecided history, and faults that did not happen. */
+/**
+ * The findings of a `chaos` run, which speak against its success: a wrong or undecided history, and faults that did not happen.
+ *
+ * The *history* lists all requests of the clients with their responses. Several *judges* (consistency checkers) examine it, and `judgement`
+ * has their results. `local_reads` has the result for the reads at followers.
+ */
 import type { Judgement } from '../../../history/judgement.ts';
 import { formatMs } from '../../../lib/units.ts';
 import type { ChaosResult } from '../schemas/result-schema.ts';
@@ -26,6 +31,7 @@ function describeViolation({ why, judges }: Judgement): string {
   return lost === undefined ? why : `acknowledged writes were lost: ${lost.why}`;
 }
 
+/** Names the cause of a violation if a follower was promoted unsafely (`promotes_alone`), with only its own data. */
 function describeCause({ promotes_alone: isAlone, faults }: ChaosResult): string {
   if (!isAlone || !faults.some(({ kind, took_effect: isDone }) => kind === 'promote' && isDone)) return '';
   const cause = 'a replica was promoted that lacked writes which clients had been told of, and they are lost';
@@ -37,6 +43,7 @@ function missedFaults({ faults, named_kinds: named = [] }: ChaosResult): Finding
   const planned = new Set([...named, ...faults.map(({ kind }) => kind)]);
   const missed = [...planned].filter((kind) => !faults.some((fault) => fault.kind === kind && fault.took_effect));
   if (missed.length === 0) return [];
+  // `still_ms` is how long kvctl did not run at all, as when the machine sleeps.
   const stillMs = Math.max(0, ...faults.filter(({ kind }) => missed.includes(kind)).map(({ still_ms: ms = 0 }) => ms));
   const advice = stillMs > 0 ? `, and kvctl was suspended for ${formatMs(stillMs)}: run it again` : ': try a longer --for';
   return [runFinding('missed_fault', `no fault of the kind ${missed.join(', ')} took effect${advice}`)];

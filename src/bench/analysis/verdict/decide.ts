@@ -3,6 +3,8 @@
  *
  * A rule can *accept* a finding. For example, 3 failed writes are accepted if the scenario expects `failed<5`. `CONSEQUENCES` lists the
  * rules for each kind of finding, and `RULES` defines them. The worst finding that no rule accepts gives the verdict.
+ *
+ * The `threshold` rule is that example: a met threshold *covers* the findings of its own kind, as `failed<5` covers failed writes.
  */
 import type { Metric } from '../metrics/metric.ts';
 import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';
@@ -71,7 +73,9 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
   mean_not_needed: isMeanNotNeeded,
+  // `during` is the field in which a scenario plans faults during a load.
   during: isLeftToThresholds,
+  // A scenario tolerates failed requests up to a small fraction (`share`) of those of the row.
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
   // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean. A missed limit is a worse finding.
@@ -80,7 +84,8 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {
-    // Failures that continue those of an earlier row are also accepted by the thresholds of that row.
+    // Writes that failed in one row can go on failing at the beginning of the next row, until its new quorum is in force. `continues` then
+    // names the earlier row, whose thresholds accept these failures, too.
     const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
     const rule = CONSEQUENCES[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
@@ -112,7 +117,7 @@ export function worstFirst(a: Finding, b: Finding): number {
   return FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind);
 }
 
-/** Returns true for the same row, and for the whole run or a whole step and one of its rows. */
+/** Returns true if two places have requests in common. A place is one row, a whole step (`row` equals `step`), or the whole run. */
 function overlaps(a: FindingPlace, b: FindingPlace): boolean {
   if (a.step === WHOLE_RUN) return true;
   return a.step === b.step && (a.row === b.row || a.row === a.step || b.row === b.step);
@@ -156,7 +161,10 @@ function limitsLatency(step: string, requests: Metric['omitsFailed'], { threshol
   return metrics.some(({ isLatency, omitsFailed }) => isLatency && omitsFailed === requests);
 }
 
-/** Returns a remark for failed requests that pass without a threshold of their own, if a met threshold leaves them out. */
+/**
+ * Returns a remark where failed requests were accepted without a threshold on them, and a met threshold is about a metric that leaves them
+ * out. For example, `reads_stale==0` counts only the reads that succeeded.
+ */
 export function omittedFailures({ findings }: Decision, { thresholds }: Policy): Finding[] {
   const unmentioned = findings.filter(({ accepted_by: rule }) => rule === 'during' || rule === 'expected_failures');
   return unmentioned.flatMap(({ kind, step, row, text }) => {

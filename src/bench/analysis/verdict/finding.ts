@@ -16,7 +16,7 @@ export const FINDING_KINDS = [
   'broken_cluster',
   'failed_writes',
   'failed_reads',
-  /** A missed threshold that a faster machine might meet, under `accept_slow_machine`, or one that does not sleep. */
+  /** A threshold was missed, but the machine may be the cause: it slept, or it was slow and the scenario has `accept_slow_machine`. */
   'slow_machine',
   'dropped_requests',
   /** The check of a history or of promotions came to no result. */
@@ -29,7 +29,8 @@ export const FINDING_KINDS = [
 ] as const;
 
 /**
- * What an `unchecked` finding about the `lost` of a load leaves open. The count of all steps may settle it later (writes/loss-total.ts).
+ * Why a load's count of lost writes may be incomplete: its keys were written again, its leader could not be read, or a later step may lose
+ * more. The count for the whole run can answer these questions, and writes/loss-total.ts then removes the finding by its code.
  */
 const LOSS_DOUBT_CODES = ['overwritten_loss', 'leader_not_read', 'later_loss'] as const;
 
@@ -42,7 +43,7 @@ export const findingSchema = z.object({
   count: z.int().min(0),
   /** For failed requests, their fraction of all writes or of all reads of the row. */
   share: z.number().optional(),
-  /** For failed writes that only continue those of an earlier row, that row. Its thresholds apply to them, too. */
+  /** Names the previous row of a split load, if these writes failed only because the settings of that row were still in force. */
   continues: z.string().optional(),
   /** For lost writes, how many of them had quorum 0 or came before a forced promotion. */
   unprotected: z.int().min(0).optional(),

@@ -1,6 +1,9 @@
 /**
  * The findings of a load: what speaks against its success (finding.ts). Failed requests and unreliable means belong to a row, and the
  * other findings to the whole load.
+ *
+ * A *caveat* is a reason why the mean latency of a row is not reliable. A finding of the kind `unchecked` is only a remark in the report,
+ * and does not fail the run.
  */
 import { count } from '../../../lib/text.ts';
 import { staleBound } from '../followers/staleness.ts';
@@ -40,6 +43,7 @@ function failedReads(row: Row): Finding[] {
   return row.reads === null ? [] : failedRequests(placeOfRow(row), 'read', row.reads.fails, row.reads.requests);
 }
 
+/** A read is *unjudged* if it missed only writes that may be lost, so that it is unknown whether it was stale. */
 function unjudgedReads(row: Row): Finding[] {
   const bound = staleBound(row.reads?.unjudged);
   return bound === null ? [] : [findingAt(placeOfRow(row), 'unchecked', bound.doubt)];
@@ -55,6 +59,7 @@ function placeOfRow({ load, row }: Row): FindingPlace {
 }
 
 function lostWrites({ name, lastRow }: Load): Finding[] {
+  // An *unprotected* write had quorum 0, or came before a forced promotion. Its loss breaks no promise of the store.
   const { lost = 0, lost_unprotected: unprotected = 0 } = lastRow;
   if (lost === 0) return [];
   const text = `${count(lost, 'acknowledged write')} ${lost === 1 ? 'is' : 'are'} lost`;

@@ -1,6 +1,9 @@
 /**
  * Concludes a run after its last step: collects its *findings* (what speaks against its success), has decide.ts judge them, and words the
  * reason for the verdict.
+ *
+ * An *expectation* is a threshold, such as `failed<5`, with its result. Its *subject* is the row or step to which it applies. A finding of
+ * the kind `unchecked` is only a remark in the report, and does not fail the run.
  */
 import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Run, withLoads } from '../loads.ts';
@@ -39,6 +42,7 @@ type UnconcludedRun = Run<Unconcluded>;
 export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
   const run = withLoads(result);
   const ofLoads = run.loads.flatMap(loadFindings);
+  // True if a load already has a finding with this text, for the same step or row.
   const repeatsLoadFinding = ({ row, text }: Finding): boolean =>
     ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
   const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
@@ -76,7 +80,8 @@ function policyOf(run: UnconcludedRun, accepted: Accepted): Policy {
     // Only `bench` accepts no failures.
     isScenario: accepted.failures,
     acceptsInconclusive: accepted.inconclusive,
-    // A threshold that only a suspension has made false still covers the failed requests. Its own finding makes the run inconclusive.
+    // Suppose the scenario expects `failed<5`, and 20 writes time out only because the machine slept (`was_suspended`). The threshold
+    // counts as met here, so that decide.ts accepts these failed writes. `thresholdFindings` still makes the run inconclusive.
     thresholds: run.expectations.map((each) => resolveThreshold(each.was_suspended ? { ...each, is_met: true } : each, run)),
     disturbedSteps: run.loads.filter(isDisturbed).map(({ name }) => name),
   };
@@ -87,6 +92,7 @@ export function resolveThreshold({ step: subject, threshold, is_met: isMet }: Ex
   if (subject === WHOLE_RUN) return { ...wholeStep(subject), metrics: termsIn(threshold, LOSS_TOTAL_METRICS), isMet };
   const reads = run.stale_reads.find(({ points }) => points.some(({ row }) => row === subject));
   if (reads !== undefined) return { step: reads.name, row: subject, metrics: termsIn(threshold, STALE_METRICS), isMet };
+  // `looked` is the stored name for a comparison of the replicas that is a step of its own, and not the end of a load.
   const isParityStep = run.parity.some(({ step, moment }) => step === subject && moment === 'looked');
   if (isParityStep) return { step: subject, row: subject, metrics: termsIn(threshold, PARITY_METRICS), isMet };
   const load = run.loads.find(({ rows }) => rows.some(({ row }) => row === subject));
@@ -116,13 +122,14 @@ function uncomparedFindings(run: UnconcludedRun, ofThresholds: readonly Finding[
   const steps = run.steps.filter(({ kind, status }) => kind === 'parity' && status === 'done');
   return steps.flatMap(({ step }) => {
     const place = wholeStep(step);
+    // Names the followers that the comparison of this step (stored as `looked`) could not read; null if it read all.
     const omission = uncomparedAt('looked')(scopeOf(place, run));
     if (omission === null || ofThresholds.some((each) => each.step === step && each.kind === 'unchecked')) return [];
     return [findingAt(place, 'unchecked', `the step ${omission}`)];
   });
 }
 
-/** A program that starts with none of the quorums was not measured. */
+/** Returns a finding if the user's own program could not be started with any quorum. `not_set` of a row says why its start failed. */
 function programFindings({ loads }: UnconcludedRun): Finding[] {
   const refusals = loads.map(({ lastRow }) => lastRow.not_set);
   const [first] = refusals;
@@ -132,6 +139,7 @@ function programFindings({ loads }: UnconcludedRun): Finding[] {
 function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun): Finding[] {
   const { metrics, isMet, ...place } = resolveThreshold(expectation, run);
   if (isMet) {
+    // `whyPartial` says what a value leaves out, such as followers that could not be compared.
     const omissions = new Set(metrics.flatMap(({ whyPartial }) => whyPartial?.(scopeOf(place, run)) ?? []));
     return [...omissions].map((omission) => findingAt(place, 'unchecked', `${expectation.threshold} ${omission}`));
   }
@@ -160,7 +168,7 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
   return isMeasured || steps.some(({ status, kind }) => status === 'done' && kind !== 'durability');
 }
 
-/** Like `describeGot`, with the cause of a missing value if the run shows it, and with the reason why a bound misses the threshold. */
+/** Words the measured value of an expectation. Adds the cause of a missing value, or that only a bound of the value is known. */
 export function explainGot(expectation: ExpectationResult, run: UnconcludedRun): string {
   const { metrics, step } = resolveThreshold(expectation, run);
   const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
@@ -184,6 +192,7 @@ function describeSuccess(run: UnconcludedRun): string {
   }
   if (durability !== null) {
     const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);
+    // `alone` has the results of the unsafe promotions.
     const outside = durability.results.filter((row) => row.alone.is_expected === false).map(({ quorum }) => quorum);
     const start = `none of ${safe} safe promotions lost an acknowledged write; for unsafe promotions, the expected percentage of lost writes`;
     if (outside.length === 0) return `${start} lies within the 95 % interval at every quorum`;
@@ -196,6 +205,7 @@ function describeSuccess(run: UnconcludedRun): string {
 
 /** Returns what a run without expectations has checked, as clauses. */
 function passedChecks(run: UnconcludedRun): string[] {
+  // The kinds of the steps that have checked their own result, as a `put` checks that it is acknowledged.
   const kinds = new Set(run.expectations.map((each) => checkingStepOf(each, run)));
   const rows = run.loads.flatMap((load) => load.rows);
   const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);

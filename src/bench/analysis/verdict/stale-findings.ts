@@ -10,6 +10,7 @@ export function staleFindings(step: StaleReads, reads: readonly StaleRead[], dow
   const asked = new Set(reads.map(({ follower }) => follower));
   const answering = new Set(reads.filter(({ isStale }) => isStale !== null).map(({ follower }) => follower));
   const absent = answering.size === 0 ? [] : [...asked].filter((follower) => down.has(follower) && !answering.has(follower)).sort();
+  // The writes belong to the whole step. A *point* has the reads that were sent at one time after their writes, such as 50 ms.
   const findings = failedRequests(wholeStep(name), 'write', failed, writes);
   for (const point of points) {
     const sent = reads.filter(({ afterMs, follower }) => afterMs === point.after_ms && !absent.includes(follower));

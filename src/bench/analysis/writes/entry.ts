@@ -1,4 +1,9 @@
-/** What the ledger records: an entry for each acknowledged write, and a tally for each step. Times are on the clock of the run. */
+/**
+ * What the ledger records: an entry for each acknowledged write, and a tally for each step. Times are on the clock of the run.
+ *
+ * The *ledger* (ledger.ts) finds the acknowledged writes that were lost. For that, kvctl *reads* the leader: it fetches the versions of the
+ * written keys. A *sweep* repeats one load with several values of a parameter, and each of these loads is a *row*.
+ */
 import type { Ms } from '../../../lib/units.ts';
 import type { DumpedRow } from '../../../store/api/api.ts';
 
@@ -11,9 +16,14 @@ export interface LedgerWrite {
   readonly acknowledgedMs: Ms;
   /** The node that acknowledged it. */
   readonly node: string;
-  /** A safe promotion relies on the quorum of the cluster, and a `put` step may ask for a lower one. */
+  /**
+   * The quorum that the write waited for: 0 (`none`), less than that of the cluster (`lower`, which a `put` step may ask for), or that of
+   * the cluster (`full`). A safe promotion guarantees to keep only the last kind.
+   */
   readonly quorum: 'none' | 'lower' | 'full';
-  /** The total of lost writes leaves out the `warmup` of a load, and the writes that fill the keys or warm up the cluster. */
+  /**
+   * `warmup` is a write of a load's own warm-up. `fill` is one that fills the keys or warms up the cluster. Neither is in the run's total.
+   */
   readonly kind: 'put' | 'delete' | 'warmup' | 'fill';
 }
 
@@ -39,10 +49,10 @@ export class StepTally {
   /** Shared by the rows of one sweep. */
   readonly sweep: string;
   acknowledged = 0;
-  /** Its writes that a change of the leader has hit during this step, and in a later step outside of its sweep. */
+  /** The writes of this step that were lost, or became unknown, during this step (`own`), and in a step after its sweep (`later`). */
   readonly own: Fates = { lost: 0, unknown: 0 };
   readonly later: Fates = { lost: 0, unknown: 0 };
-  /** What this row has done to the writes of earlier rows of its sweep. */
+  /** The writes of earlier rows of its sweep that were lost, or became unknown, during this row. */
   readonly ofEarlierRows: Fates = { lost: 0, unknown: 0 };
   /** True from a change of the leader during this step until the next reading. */
   isPending = false;

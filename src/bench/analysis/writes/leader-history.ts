@@ -1,4 +1,9 @@
-/** What has happened to the leader of one cluster, and what that means for a write. Each query is a bisection. */
+/**
+ * What has happened to the leader of one cluster, and what that means for a write. Each query is a bisection.
+ *
+ * A *mark* is an event on the timeline of the run, such as a kill or a promotion. Its `at_ms` is when it was done, and `beginningOf`
+ * returns when it began. A `takeover` is an automatic failover.
+ */
 import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Mark } from '../schemas/result-schema.ts';
@@ -15,7 +20,7 @@ export interface LeaderChange {
 export class LeaderHistory {
   /** The leader was killed, restarted or replaced. */
   readonly changes: LeaderChange[] = [];
-  /** The same without the kills: the moments at which a cluster can go on without a write. */
+  /** The restarts and replacements of the leader. Only after one of these can a cluster continue without a write that it had. */
   readonly successions: LeaderChange[] = [];
   readonly #restarts: Mark[] = [];
   readonly #changesToQuorum0: Mark[] = [];
@@ -54,8 +59,11 @@ export class LeaderHistory {
   }
 
   /**
-   * Returns true if a write was promised protection in a period: it waited for a quorum, which was not lowered to 0 meanwhile, and no
-   * promotion was forced since. Force also gives up the writes that the replaced leader acknowledges before it learns of it.
+   * Returns true if the store has promised to keep the write from `fromMs` to `toMs`. There is no such promise if:
+   * - the write waited for no follower;
+   * - a promotion was forced at `fromMs` or later;
+   * - a leader acknowledged the write while a forced promotion was replacing it, or had replaced it;
+   * - the quorum was lowered to 0 in that period.
    */
   isProtected(write: LedgerWrite, fromMs: Ms, toMs: Ms = Number.POSITIVE_INFINITY): boolean {
     if (write.quorum === 'none' || this.#lastForcedMs >= fromMs) return false;
@@ -71,6 +79,7 @@ export function threatTo({ acknowledgedMs, node }: LedgerWrite, changes: readonl
   const next = countBefore(changes, ({ mark }) => beginningOf(mark) > acknowledgedMs);
   const previous = changes[next - 1];
   if (previous === undefined) return changes[next];
+  // The previous change can still lose the write if it was not done yet, or if the write was acknowledged by a node that it has replaced.
   const isRestarting = previous.mark.kind === 'restart' && previous.mark.at_ms > acknowledgedMs;
   return isRestarting || node !== previous.leader ? previous : changes[next];
 }

@@ -8,6 +8,9 @@
  *
  * The kept writes of a key form a stack. A leader that has a write also has those below it, so a reading looks only at the top. Its
  * cost therefore depends on the keys and on the new writes, and not on the writes that earlier readings have settled.
+ *
+ * A reading is *final* if its leader accepts writes, and so has all that the cluster has. A version has the form `epoch.seq`, and each new
+ * leader begins a new epoch. A *mark* is an event such as a kill. A *step* is a step of the plan, and each row of a sweep is one.
  */
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';

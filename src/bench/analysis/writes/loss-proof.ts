@@ -4,6 +4,9 @@
  * - The leader has overwritten the key, but the snapshot of a promotion lacks the write (snapshot-chain.ts).
  * - There is a write 2.15. kvctl's own nodes continue the sequence numbers in a new epoch, so that leader had only the writes up to 14.
  * - Another write was acknowledged as 1.17 later, as after a restart of all nodes without their data.
+ *
+ * A version has the form `epoch.seq`, and each new leader begins a new epoch. The ledger (ledger.ts) lists the acknowledged writes, and is
+ * *settled* whenever it has judged all of them by the data of a working leader. A write is *recent* if it was acknowledged since then.
  */
 import { isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { StoreTraits } from '../../../databases/traits.ts';
@@ -22,7 +25,7 @@ interface LossEvidence {
   readonly history: LeaderHistory;
   /** Null if the leader could not be read. */
   readonly rows: LeaderRows | null;
-  /** When the ledger was last settled. */
+  /** When the ledger last judged all its writes. */
   readonly settledMs: Ms;
   /** The writes since then, in the order of their acknowledgements. */
   readonly recent: readonly LedgerWrite[];
@@ -79,7 +82,7 @@ export class LossProof {
     if (this.rows === null) return false;
     const row = this.rows.get(write.key);
     if (row !== undefined) return isNewer(write.version, row.version);
-    // Without tombstones, a deleted key has no row either.
+    // The leader has no row for the key. That proves a loss if a delete would have left a row (a tombstone), or if nobody deleted the key.
     return this.#evidence.traits.keepsTombstones || !this.#evidence.mayBeDeleted(write);
   }
 
@@ -114,12 +117,13 @@ export class LossProof {
 
     const ofRecentWrites = this.#firstSeqsSince(sinceMs);
     let firstReused = Number.POSITIVE_INFINITY;
-    // The numbers of a database do not show where a later epoch has continued.
+    // Only kvctl's own nodes continue their numbers in a new epoch. A database (`hasGateway`) does not show where a later epoch began.
     if (!traits.hasGateway) {
       for (const [otherEpoch, seq] of [...this.#firstSeqsOfRows, ...ofRecentWrites])
         if (otherEpoch > epoch) firstReused = Math.min(firstReused, seq);
     }
-    // All recent writes came after a settled one, so in the same epoch they must have higher numbers.
+    // This write is older than all recent writes, so those of its epoch should have higher numbers. If one has the same or a lower number,
+    // a leader has given that number out again.
     if (!isRecent) {
       for (const [otherEpoch, seq] of ofRecentWrites) if (otherEpoch === epoch) firstReused = Math.min(firstReused, seq);
     }

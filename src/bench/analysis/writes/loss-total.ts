@@ -1,4 +1,10 @@
-/** Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts. */
+/**
+ * Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts.
+ *
+ * A *tally* (entry.ts) counts the writes of one step that are lost, or whose fate is unknown. Its part `own` has those that the step lost
+ * itself, `later` those that later steps lost, and `ofEarlierRows` the writes of earlier rows of its sweep that it lost. A *doubt* is a
+ * finding that says why a count may be too low.
+ */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
 import type { Contradiction, LoadLosses, LossTotal, Mark } from '../schemas/result-schema.ts';
@@ -27,7 +33,7 @@ export const LOAD_DOUBTS = {
   unread: { code: 'leader_not_read', doubt: 'whether the leader has all acknowledged writes: it did not respond' },
   later: { code: 'later_loss', doubt: 'whether a later step lost writes of this load' },
 } as const satisfies Record<string, Doubt>;
-/** For each doubt about a load, the part of its losses that settles the doubt if it is exact. */
+/** For each code of a doubt about a load, the part of its tally that the doubt is about. If that part is exact, the doubt is removed. */
 const SETTLING_PARTS = { overwritten_loss: 'own', leader_not_read: 'own', later_loss: 'later' } as const;
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
@@ -71,7 +77,7 @@ export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
   return new Map(parts);
 }
 
-/** Returns the findings without the doubts of loads that the count of all steps has settled, and with the doubt about that count. */
+/** Removes the doubts about loads whose counts have turned out to be exact, and adds a doubt if the total of the run is not exact. */
 export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[] {
   const losses = lossesByStep(audit);
   const open = findings.filter(({ step, code }) => code === undefined || !losses.get(step)?.[SETTLING_PARTS[code]].is_exact);
@@ -84,7 +90,7 @@ function overwrittenDoubt(steps: readonly StepTally[]): Finding[] {
   const unknown = totalOf(steps, 'unknown');
   if (unknown === 0) return [];
   const doubt = `whether the change of the leader lost any of ${count(unknown, 'write')} whose keys were written again`;
-  // All loads draw the same keys, however many there are, so more of them only keep a load from overwriting itself.
+  // More keys make it rarer that a load overwrites its own writes. They do not help against a later load, which draws the same keys.
   const advice = steps.every(({ later }) => later.unknown === 0) ? ': use more `keys`' : '';
   return [runFinding('unchecked', doubt + advice)];
 }

@@ -1,6 +1,12 @@
 /**
- * Asks the ledger which writes the reads of a load should see, and until when (staleness.ts). A write that the last leader has overwritten
- * has survived if it was promised protection, and may be lost otherwise.
+ * Decides which writes the reads of a load should have seen. A read that misses such a write is stale (staleness.ts), unless the write had
+ * been lost by then. So each write that may not have survived gets a `loss`, with the time from which it may be gone.
+ *
+ * The *ledger* (ledger.ts) lists the acknowledged writes, and a *proof* (loss-proof.ts) says which are certainly lost. A *succession* is a
+ * restart or a replacement of the leader, and the *threat* to a write is the first succession that could have lost it.
+ *
+ * If the last leader has overwritten a key, its data do not show whether an earlier write of that key survived. That write counts as having
+ * survived if it was *protected*: it waited for a quorum, and no promotion was forced. Otherwise it may be lost.
  */
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -56,14 +62,15 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
   if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => readable(ledger, entry, beganMs))];
   const changes = history.successions.filter(({ mark }) => beginningOf(mark) >= beganMs);
   const changesMs = changes.map(({ mark }) => beginningOf(mark));
-  // For example, all nodes have restarted without their data.
+  // True if even a write that waited for a quorum is lost, as when all nodes restart without their data. Protection then proves nothing.
   const isPromiseBroken = entries.some((entry) => entry.quorum !== 'none' && proof.isLost(entry));
   const lossOf = (entry: LedgerEntry, isEarlier: boolean): AcknowledgedWrite['loss'] => {
     const threat = threatTo(entry, changes);
     if (threat === undefined) return undefined;
     const threatMs = beginningOf(threat.mark);
     const stored = proof.rows?.get(entry.key)?.version;
-    // Of several changes, any may have lost the write. A write of an earlier step also stands for older ones, which may have survived.
+    // The time of a loss is certain only if no other succession followed. For a write from before the load, the leader must also lack its
+    // key: only the newest earlier write of a key is listed here, and an older one may have survived.
     const isCertain = threatMs === changesMs.at(-1) && !(isEarlier && stored !== undefined);
     if (proof.isLost(entry)) return { fromMs: threatMs - beganMs, isCertain };
     const isPresent = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;

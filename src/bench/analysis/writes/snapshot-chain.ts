@@ -19,6 +19,7 @@ export class SnapshotChain {
   }
 
   add({ epoch, head, rows }: PromotionSnapshot): void {
+    // Redis reports only the newest write that the node had (`head`). Other snapshots list the version of each key (`rows`).
     if (head !== undefined) {
       const headVersion = versionOf(head);
       this.#byEpoch.set(epoch, () => headVersion);

@@ -4,7 +4,7 @@ import type { AtLeader, ClusterWithLeader } from '../../../cluster/admin/at-lead
 import { storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 
-/** No other program is expected to use this name. */
+/** Every key of a benchmark begins with this prefix, which no other program is expected to use. */
 const OWN_PREFIX = 'kvctl_bench_';
 const KEYS_PER_PAGE = 500;
 const CONCURRENT_DELETES = 50;

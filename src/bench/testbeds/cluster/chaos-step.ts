@@ -1,6 +1,10 @@
 /**
  * Runs a chaos test: clients record all their requests while faults happen. Then all faults are undone, and once the replicas are equal,
  * every key is read on every node. At the end the recorded history is judged.
+ *
+ * The *history* lists all requests with their responses, and consistency checkers *judge* it. Reads at followers have their own, *local*
+ * history. The *nemesis* injects the faults. A *takeover* is an automatic failover. *Parity* is the result of comparing the followers with
+ * the leader.
  */
 
 import { readFileSync } from 'node:fs';
@@ -40,6 +44,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     ...step.load,
     leader: () => cluster.leader,
     nodes: cluster.nodes,
+    // Linearizable reads are sent only to kvctl's own nodes, and not to the gateway of a database.
     sendsLinearizableReads: !traitsOf(cluster.store).hasGateway,
     history,
     localHistory,
@@ -53,6 +58,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   let error: unknown = null;
   try {
     parity = await runFaultsAndCompare(context, step, clients, nemesis);
+    // `settleMs` is how long the replicas took to become equal; null if they did not.
     if (parity !== null && !signal.aborted) {
       const areInSync = parity.settleMs !== null;
       await clients.readFinally(areInSync ? cluster.nodes : [cluster.leader]);

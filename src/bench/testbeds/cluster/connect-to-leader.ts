@@ -1,4 +1,9 @@
-/** Connects the load of a row to the leader, also after the leader has changed. */
+/**
+ * Connects the load of a row to the leader, also after the leader has changed.
+ *
+ * `up` has the followers that the leader reaches, with their delays. `step.during` has the actions that are planned during the load. A
+ * `MovingTarget` reconnects all connections of the load to a new leader.
+ */
 
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
@@ -22,8 +27,9 @@ interface LeaderConnection {
 }
 
 /**
- * Returns the settings once the leader reaches every follower that has no fault. Right after a heal or a promotion it reports such a
- * follower as down. The faults of a cluster that was running before are not known, so there nothing is waited for.
+ * Returns the quorum and the delays in force. Right after a heal or a promotion, the leader still reports healthy followers as down, so
+ * this waits until it reaches every follower that has no fault. On a cluster that was already running, kvctl does not know the faults, and
+ * does not wait.
  */
 export function readSettingsWhenConnected(context: StepContext): Promise<RowSettings> {
   const { cluster, control, plan, signal } = context;

@@ -1,6 +1,8 @@
 /**
  * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get` and `del`,
  * `wait`, and `parity`. The results of the comparisons go to the recorder.
+ *
+ * Writes and reads are also passed to the *audit* (write-audit.ts), which finds the lost writes of the run.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -153,6 +155,7 @@ function greatest(values: readonly (number | null)[]): number | null {
 export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
   const { cluster, signal, recorder, control } = context;
   context.progress({ phase: 'settling', text: 'comparing the replicas' });
+  // `gone` names the nodes that a fault keeps from catching up, so that they are not waited for.
   const { rows } = await tryCheckParity(cluster, { withinMs: withinMs ?? 0, signal, gone: control.faults.unableToFollow });
   recorder.recordParity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);

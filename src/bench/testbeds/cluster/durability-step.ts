@@ -7,6 +7,10 @@
  * killed when the response arrives.
  *
  * A trial counts only if the write was acknowledged and n1 ended by itself. Anything else ends the run with an error.
+ *
+ * The `way` of a trial is its kind of promotion. In a `safe` one, the follower first collects the writes of the other nodes. With `alone`,
+ * it is forced to lead with only its own data. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves
+ * the HTTP API for all its nodes.
  */
 
 import { driverOf, observeNodes } from '../../../cluster/drivers/select-driver.ts';
@@ -119,6 +123,7 @@ class Trial {
    */
   async #restoreLeader(promotion: PromoteResponse | null): Promise<boolean | null> {
     this.#reportProgress('starting n1 again');
+    // `missing` names the nodes of a database that need a new copy of the data after the promotion.
     await restartWithFailpoint(this.#context, promotion?.missing ?? []);
     if (promotion === null) return this.#hasWrite(this.#leader, 'committed');
     this.#reportProgress('promoting n1 back');
@@ -152,6 +157,7 @@ class Trial {
   async #areAllInSync(): Promise<boolean> {
     const { client, nodes } = this.#context.cluster;
     const all = await Promise.all(nodes.map(({ url }) => client.status(url)));
+    // `head` is the newest version of the leader. A node has all writes up to its `watermark`.
     const head = all.find(({ node }) => node === this.#leader.id)?.head;
     // `k_min` is the smallest quorum among the writes that some node may still lack.
     return all.every(({ watermark, k_min }) => watermark === head && k_min === this.#planned.quorum);

@@ -1,6 +1,9 @@
 /**
  * Runs after a load on a cluster: judges whether each read was stale, and computes the replication lag of the followers from the polls of
  * the leader, the stale reads and the trace of the writes.
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. A read is
+ * *unjudged* if it missed only writes that may be lost.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -30,8 +33,9 @@ interface FollowerMetrics {
 export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerMetrics {
   const { load, writes, observer, trace } = observed;
   const reads = judgeReads(load.samples, writes);
-  // The trace of a gateway has only estimates.
+  // For a real database, the trace has only estimates, and so proves no lag.
   const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
+  // Events, such as a kill, divide the load into phases. `thinLag` drops samples of a long load, and keeps the peak of each phase.
   const startsMs = eventTimes(recorder.marks.list(nowMs()), load.beganMs);
   const polls = observer.polls(load.activeMs);
   const lag = provenLag({ polls, pollMs: observer.longestIntervalMs, missedByReads: reads.missed, traced, writes, startsMs });

@@ -10,11 +10,14 @@ import { KvClient } from '../../../store/client/kv-client.ts';
 import type { LagPoll } from '../../analysis/followers/proven-lag.ts';
 import { hasFault, type StepContext } from './step-context.ts';
 
-/** A gateway asks all its servers. So that this does not slow the load, the interval grows with the response time, within these limits. */
+/**
+ * For a real database, each poll makes its gateway ask all servers. So that this does not slow the load, the interval between two polls is
+ * this many times the response time, within the limits below.
+ */
 const INTERVAL_PER_RESPONSE_TIME = 50;
 const SHORTEST_INTERVAL_MS: Ms = 100;
 const LONGEST_INTERVAL_MS: Ms = 500;
-/** A longer time between two observations is a gap. */
+/** If two polls are further apart than this, the lag in between is recorded as unknown (null). */
 const GAP_MS: Ms = 1_000;
 
 /** The lag of one follower in one poll. Its time is on the clock of the run. */
@@ -95,6 +98,7 @@ export class LagObserver {
       const lagMs = replica === undefined ? null : knownLagMs(replica);
       const isFaulty = replica?.is_up === false || hasFault(context, node);
       if (atMs - previousMs > GAP_MS) this.#observations.push({ node, atMs: askedMs, lagMs: null, isFaulty });
+      // A new leader that has not reached the follower yet reports no lag for it. The poll then records the epoch of that leader.
       const unreachedIn = replica !== undefined && lagMs === null ? response?.epoch : undefined;
       this.#observations.push({ node, atMs, lagMs: lagMs === null ? null : Math.round(lagMs), unreachedIn, isFaulty });
     }
@@ -102,8 +106,11 @@ export class LagObserver {
 }
 
 /**
- * Ends the observations of a follower with the first one after `endMs` that shows a fault, or from which it stays in sync. If the leader
- * does not respond again, they end with the first one that it has missed.
+ * Drops the polls of a follower that are no longer needed after the load has ended at `endMs`. The last poll that is kept is the first one
+ * after that time for which one of these holds:
+ * - The follower has a fault.
+ * - The follower is in sync, and no later poll shows a lag.
+ * - The lag is unknown, and stays unknown in all later polls.
  */
 export function untilCaughtUp(ofFollower: readonly LagObservation[], endMs: Ms): readonly LagObservation[] {
   const lastBehind = ofFollower.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);

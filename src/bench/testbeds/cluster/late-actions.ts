@@ -8,7 +8,7 @@ import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { type Finding, findingAt, wholeStep } from '../../analysis/verdict/finding.ts';
 import type { MeasureStep, TimedAction } from '../../plan/plan.ts';
 
-/** A fault lasts until another action ends it. */
+/** Returns true for an action whose effect lasts until another action ends it, as a restart ends a kill. */
 function isFault({ action }: TimedAction): boolean {
   return TRAITS[action.kind].endedBy.length > 0;
 }

@@ -2,6 +2,8 @@
  * Measures one row on a cluster of kvctl. `measureRow` connects to the leader, warms up, and sends the load with its planned actions. It
  * then compares the replicas, fetches the leader's *trace* (the delays and acknowledgements of each write), enters the writes in the
  * ledger that counts lost writes, and records the row.
+ *
+ * `step.during` has the planned actions. The *audit* owns the ledger. *Parity* is the result of comparing the followers with the leader.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -26,7 +28,7 @@ import { readStateAfter, reseedAndReadState, type StateBefore, traceSince, withC
 import { forcesQuorum, isBeyondModel, type StepContext } from './step-context.ts';
 import { connectionsFor, prepareForActions, runTimedLoad, type TimedLoad } from './timed-load.ts';
 
-/** What the earlier rows and the warm-up have left for a row. */
+/** What the earlier rows and the warm-up have left for a row. `Filling` says whether its keys must be written again before it. */
 export interface RowPast extends Filling {
   /** The delays before each change that the sweep has made since its previous row. */
   readonly earlierDelays: readonly Delays[];
@@ -62,6 +64,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
   const watching = new AbortController();
   const emptyData = { row: step.step, samples: [], trace: [], lag: [] };
   let connections: LoadConnections | null = null;
+  // The raw data that `finally` stores. Each stage replaces them with more complete ones.
   let dataSoFar: readonly StepData[] = [emptyData];
   try {
     const { connect, leadersSoFar } = await connectToLeader(context, step, settings, watching.signal);
@@ -92,6 +95,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     // An action can replace the leader after the last response.
     const leaders = leadersSoFar();
     const hasNewLeader = (step.during.length > 0 ? leaders : sent.leaders).length > 1;
+    // For notes in the report: the warm-up has filled fewer keys than the load reads, or keys still have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
     const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
     const { row, data } = recordRow(context, step, { ...observed, ...judged, settings, load, keys, leaders, hasNewLeader });

@@ -4,6 +4,11 @@
  *
  * A restarted node can need longer than planned, so faults may meet that the schedule had kept apart. A fault then waits, and is left out
  * in the end, so that never more nodes are away than the schedule allows.
+ *
+ * An *episode* is one fault of the schedule, with its time and its duration. The fault has an action that begins it, and usually one that
+ * ends it. Its *victims* are the nodes that it takes away.
+ *
+ * kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -76,6 +81,7 @@ export class Nemesis {
   async #play(episode: Episode): Promise<void> {
     await this.#sleepUntil(episode.atMs);
     const leader = this.#options.cluster.leader.id;
+    // After a failover, a fault that was planned for the leader must hit the new leader.
     const fault = retargetFault(episode.fault, this.#options.plannedLeader ?? leader, leader);
     const attempt: FaultAttempt = { episode, fault, leader, beganMs: null, endedMs: null, effect: null };
     const obstacle = await this.#untilPossible(fault, episode.atMs + TIMEOUT_MS);
@@ -84,6 +90,7 @@ export class Nemesis {
       return;
     }
     const held = [...fault.victims, ...linksOf(fault)];
+    // Some kinds of faults may be in force only once at a time.
     if (TRAITS[fault.kind].isSingle) held.push(fault.kind);
     for (const name of held) this.#held.add(name);
     this.#inForce.add(episode);
@@ -108,12 +115,14 @@ export class Nemesis {
     if (begun.isObserved) attempt.effect = begun.detail;
     attempt.beganMs = nowMs();
     await this.#sleepUntil(attempt.beganMs + episode.forMs);
-    // Its node may have been told late, or have written nothing before.
+    // No effect may have been seen at the beginning, for example because the node got the fault late. So ask again before it is undone.
     if (attempt.effect === null && (await control.isInForce(fault.begin))) attempt.effect = describeAction(fault.begin);
     if (fault.end !== null) {
       const ended = await this.#perform(fault.end);
+      // Some effects are known only at the end: a heal counts the messages that the partition has dropped.
       if (ended.isObserved && TRAITS[fault.begin.kind].isSeenLate) attempt.effect = ended.detail;
     }
+    // A replica of a database that has diverged from its primary follows again only after a restart.
     const diverged = control.faults.restartableDiverged;
     if (diverged.length > 0) await this.#perform({ kind: 'restart', nodes: diverged.join() });
     attempt.endedMs = nowMs();
@@ -177,6 +186,7 @@ export class Nemesis {
   #obstacleTo(fault: ScheduledFault): string | null {
     const { cluster, control, schedule } = this.#options;
     const { begin, victims } = fault;
+    // `needs` names the node that must be available for this kind of fault: the leader, or the node that it affects.
     const { needs } = TRAITS[begin.kind];
     const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || control.faults.cannotFollow(id));
     const busy = victims.find((id) => away.includes(id));

@@ -18,6 +18,7 @@ import type { StepContext } from './step-context.ts';
  */
 export async function withObservedFaults({ cluster, control, plan }: StepContext, settings: RowSettings): Promise<RowSettings> {
   const { leader, followers, nodes } = cluster;
+  // `cut` has the followers that a partition separates from the leader, and `silent` those that are down or paused.
   const { facts, cut, silent } = settings;
   const isAsPlanned = followers.every(({ id }) => cut.includes(id) === control.settings.isCut(leader.id, id));
   if (plan.testbed.kind === 'temporary' && isAsPlanned) return settings;
@@ -41,6 +42,7 @@ async function observeFaults({ access }: ExperimentCluster, nodes: readonly Node
   ]);
   await client.close();
   const inOrder = nodes.flatMap(({ id }) => statuses.filter(({ node }) => node === id));
+  // A database is *held* if its replicas apply writes only on request (`kvctl exec --hold`).
   const isHeld = statuses.some((status) => status.is_held);
   return describeFaults({ cuts: cutsOf(links), slow_disks: slowDisksOf(inOrder), is_held: isHeld }).join(', ') || null;
 }

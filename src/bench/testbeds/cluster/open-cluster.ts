@@ -35,7 +35,7 @@ export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
   /** The sign-in at a database that the connections of all loads share. */
   readonly session: Session;
-  /** How the nodes run on this machine; `unknown` for those of --leader. */
+  /** How the nodes run on this machine; `unknown` for a remote cluster, which the user has named with --leader. */
   readonly place: 'processes' | 'containers' | 'unknown';
   /**
    * True if another node may lead at any time, because others use the cluster, too, or because its nodes replace a leader by themselves.
@@ -96,6 +96,8 @@ export async function openRunningCluster(
 ): Promise<ExperimentCluster> {
   await waitForOtherBenchmark(cluster, signal, onWait);
   const atLeader = createAtLeader(cluster);
+  // `atLeader` finds the leader, and calls a function with it. The *lease* reserves the cluster for this benchmark, and saves the settings
+  // that its release restores.
   const initial = await atLeader(async (target) => target);
   const lease = await SettingsLease.acquire(cluster, atLeader);
   // Another benchmark has taken the cluster since the wait.

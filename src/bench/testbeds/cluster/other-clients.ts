@@ -1,4 +1,11 @@
-/** Detects what other clients do to a running cluster during a benchmark: their writes, and their changes of its settings. */
+/**
+ * Detects what other clients do to a running cluster during a benchmark: their writes, and their changes of its settings.
+ *
+ * The *lease* is the benchmark's reservation of the cluster, and knows the settings that the benchmark has made. The leader's *trace*
+ * records, for each write and each follower, the simulated delay and the time of the acknowledgement. A *caveat* is a reason why the mean
+ * latency of a row is not reliable. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP
+ * API for all its nodes.
+ */
 import type { SettingsLease } from '../../../cluster/admin/settings-lease.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { LOG_GRACE_MS, waitForLog } from '../../../cluster/parity/log-parity.ts';
@@ -63,7 +70,8 @@ export class OtherClients {
   /** Returns a caveat for each setting with which the row has not run throughout. */
   changesIn({ step, settings, network, trace }: ObservedRow): Caveat[] {
     const planned = step.set.quorum ?? settings.quorum;
-    // The trace of a database lacks the writes of the benchmark.
+    // The trace has the quorum (`need`) of each write. A database has no trace of the benchmark's writes, so there the quorums that users
+    // have set with `kvctl quorum` are taken instead.
     const used = trace.length > 0 ? trace.map(({ need }) => need) : this.#lease.quorumsTypedSince;
     const other = [settings.quorum, ...used].find((quorum) => quorum !== planned);
     this.#isNetworkChanged ||= this.#lease.isNetworkChanged(network);
@@ -79,7 +87,10 @@ export class OtherClients {
     return network.writes_since_seed;
   }
 
-  /** Only the log shows the native clients of a database. An idle database adds a record every few seconds, so one proves nothing. */
+  /**
+   * Returns true if clients write to a database directly. The gateway does not count their writes, which show only in the replication log.
+   * An idle database also adds a record every few seconds, so a follower must be behind again right after it has caught up.
+   */
   async #isLogGrowing(): Promise<boolean> {
     const { client, leader, store } = this.#cluster;
     if (!traitsOf(store).hasGateway) return false;

@@ -7,6 +7,9 @@
  *
  * A row without a lowered delay and without unmeasured writes waits for no follower, because a scenario may want to measure right after
  * its previous step.
+ *
+ * A *sweep* measures several rows that differ in one parameter. A *refill* writes each key again, so that the reads of a row find values of
+ * its own size. The *audit* gets every acknowledged write, to find lost ones later.
  */
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -71,7 +74,8 @@ async function letOlderMessagesLeave(context: StepContext, settings: RowSettings
   const lowered = earlierDelays.flatMap((delays) => [...delays]).filter(isLowered);
   if (lowered.length === 0) return;
   context.progress({ phase: 'settling', text: 'waiting for the messages that have the earlier delay' });
-  // The stream of a database keeps its order, and has messages without data, which no comparison of the replicas shows.
+  // A database (`hasGateway`) replicates in order, so a message with the old delay holds up all later ones. Some of its messages have no
+  // data, and a comparison of the replicas would not show them. So this waits for the longest old delay instead.
   if (traitsOf(context.cluster.store).hasGateway) await sleep(Math.max(...lowered.map(([, delay]) => longestOf(delay))), context.signal);
   else await letFollowersCatchUp(context, settings, new Map(lowered));
 }

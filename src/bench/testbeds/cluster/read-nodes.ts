@@ -52,8 +52,8 @@ async function describeHalted(cluster: Cluster, nodes: readonly NodeAddress[]): 
   const inspected = await inspectNodes(cluster);
   const halted = [];
   for (const { id, process } of inspected) {
-    const isAsked = nodes.some((node) => node.id === id);
-    if (isAsked && (process === 'stopped' || process === 'paused')) halted.push({ id, condition: process });
+    const isAmongNodes = nodes.some((node) => node.id === id);
+    if (isAmongNodes && (process === 'stopped' || process === 'paused')) halted.push({ id, condition: process });
   }
   if (halted.length === 0) return null;
   const finding = halted.map(({ id, condition }) => `${id} is ${stateName(condition)}`).join(', ');

@@ -21,8 +21,9 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
   const progress = (doing: StepProgress): void => {
     if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeFraction) });
   };
-  // The ledger of the run gets the writes of a round as those of a warm-up.
+  // The run's own list of acknowledged writes still gets those of each round, as unmeasured writes that fill the keys.
   const keep = async ({ samples = [] }: StepData): Promise<void> => context.audit.addUnmeasured(context, samples, 'fill');
+  // A round gets a recorder and a ledger of its own, so that its row does not appear in the result.
   const unrecorded = { ...context, recorder: new Recorder(context.plan), audit: new WriteAudit(), keep, warn: () => {}, progress };
   while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
     unrecorded.audit.open(unrecorded);

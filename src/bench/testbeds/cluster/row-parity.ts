@@ -4,6 +4,9 @@
  *
  * The replicas are read at both moments, because only their data show an unreachable node or a wrong value. The first reading is
  * always late, so the leader's trace replaces its counts where it covers the load.
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. To *settle* is
+ * to catch up after the load. `gone` names the nodes that a fault keeps from that, and that are not waited for.
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
@@ -131,6 +134,7 @@ function applyTrace(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: 
   // A follower that has confirmed every write was up long enough, even if it is unreachable now.
   const wasDown = read.status === 'unreachable' && lackedKeys?.length !== 0 && !wentDownLater;
   if (lackedKeys === undefined || read.status === 'mismatch' || wasDown) return row;
+  // A key is missing if the follower has no write of it. If it has one of this load or of an earlier step, the key is only stale.
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
   const missing = lackedKeys.filter(isMissing).length;
   return {

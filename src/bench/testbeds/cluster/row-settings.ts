@@ -73,7 +73,7 @@ export function cutPeers({ nodes }: NetworkResponse): string[] {
 
 /** Returns the delays in force; none if the leader does not respond. */
 export async function readDelays({ client, leader, store }: ExperimentCluster, down: ReadonlySet<string>): Promise<Delays> {
-  // A gateway responds for a database that is down.
+  // A leader that is down cannot be asked, unless it is a database, whose gateway (a process of kvctl) responds for it.
   if (down.has(leader.id) && !traitsOf(store).hasGateway) return new Map();
   const network = await client.network(leader.url).catch(() => null);
   return new Map([...decodeLinks(network?.nodes ?? {})].map(([id, { delay }]) => [id, delay]));

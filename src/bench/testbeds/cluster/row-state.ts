@@ -1,4 +1,9 @@
-/** Reads the state of the cluster right before the load of a row and after it, and says what has changed in between. */
+/**
+ * Reads the state of the cluster right before the load of a row and after it, and says what has changed in between.
+ *
+ * A *row* is the result of one load. A *caveat* is a reason why the mean latency of a row is not reliable. A cluster of a real database has
+ * a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP API for all its nodes.
+ */
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
@@ -61,13 +66,17 @@ export async function reseedAndReadState(context: StepContext, settings: RowSett
 
 /** Asks only nodes that are expected to respond, so that a slow one can be waited for. Of a remote cluster, that is the leader. */
 function fetchStatuses({ cluster, control }: StepContext, { up }: RowSettings): Promise<NodeStatus[]> {
-  const followers = cluster.place === 'unknown' ? [] : cluster.followers.filter(({ id }) => up.has(id));
+  // kvctl does not know where the nodes of a remote cluster (--leader) run.
+  const isRemote = cluster.place === 'unknown';
+  const followers = isRemote ? [] : cluster.followers.filter(({ id }) => up.has(id));
   const nodes = traitsOf(cluster.store).hasGateway ? [] : [cluster.leader, ...followers];
   return askNodes(control.faults.responsive(nodes), { timeoutMs: STATUS_TIMEOUT_MS });
 }
 
+/** Returns the CPU times of this machine; null unless kvctl's own nodes run on it. */
 function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeStatus[]): MachineTimes | null {
-  return place === 'unknown' || statuses.length === 0 ? null : readMachineTimes(statuses);
+  const isRemote = place === 'unknown';
+  return isRemote || statuses.length === 0 ? null : readMachineTimes(statuses);
 }
 
 /** Compares the replicas at once, and again when they are in sync. */
@@ -78,6 +87,7 @@ export async function readStateAfter(
 ): Promise<StateAfter> {
   const { cluster } = context;
   const partitioned = partitionedFollowers(context, step, before);
+  // If the scenario plans actions `during` the load, changes are expected, and give no caveat.
   const unplannedChanges = async (): Promise<readonly Caveat[]> => {
     if (step.during.length > 0) return [];
     if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
@@ -139,8 +149,8 @@ function warnOfUnloggedWrites(context: StepContext, { label }: MeasureStep, befo
 }
 
 /**
- * Returns the traces of all writes after version `since`, or none if the leader no longer has them. Call it when the followers have
- * caught up, so that the traces include late acks.
+ * Returns the leader's record of the delays and acknowledgements of each write after version `since`; none if the leader no longer has it.
+ * Call it when the followers have caught up, so that late acknowledgements are included.
  */
 export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
   return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);

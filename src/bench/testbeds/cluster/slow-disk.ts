@@ -1,4 +1,9 @@
-/** Detects a disk whose syncs slow the writes of a cluster, by the same limit as `kvctl doctor`. */
+/**
+ * Detects a disk whose syncs slow the writes of a cluster, by the same limit as `kvctl doctor`.
+ *
+ * A *caveat* is a reason why the mean latency of a row is not reliable. The *overhead* of a write is its latency without the simulated
+ * delays. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP API for all its nodes.
+ */
 
 import { stateHome } from '../../../cluster/state/paths.ts';
 import { traitsOf, waitsForDriveOn } from '../../../databases/traits.ts';
@@ -17,6 +22,7 @@ export function detectSlowDisk(
   statuses: readonly NodeStatus[],
   { followers, delay }: ClusterFacts,
 ): Caveat | null {
+  // A slow disk matters only if this store, on this operating system, waits for the drive in each write.
   if (!waitsForDriveOn(store, environmentOf()['system'])) return null;
   // A database does not report the duration of its syncs, so its disk is measured directly.
   if (traitsOf(store).hasGateway) return place === 'processes' && isHomeSlow() ? { code: 'slow_disk' } : null;
@@ -30,6 +36,7 @@ export function detectSlowDisk(
   };
 }
 
+/** Measures an fsync in kvctl's state directory. */
 function isHomeSlow(): boolean {
   try {
     return measureFsyncMs(stateHome()) > SLOW_FSYNC_MS;

@@ -1,6 +1,9 @@
 /**
  * Measures stale reads: writes keys at the leader, and reads each at a follower at fixed times after the write was acknowledged. Several
  * writers work at the same time, each with its own keys, so that no later write of a key hides an earlier one.
+ *
+ * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. The expected
+ * fraction of stale reads is computed from it. A *point* is the result of all reads at one of the fixed times.
  */
 
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
@@ -30,6 +33,7 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Returns a sentence about the results, or null if the run was interrupted. */
 export async function runStaleStep(context: StepContext, step: StaleStep): Promise<string | null> {
   const { cluster, control, plan, signal } = context;
+  // The quorum and the delays that are in force before the step.
   const found = await readRowSettings(cluster, control.faults.unavailable);
   const quorum = step.quorum ?? found.quorum;
   const isOfDatabase = traitsOf(cluster.store).hasGateway;
@@ -88,7 +92,9 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   return first?.share == null ? `${answered} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
 }
 
-/** A database tells nothing about a single write, but each of its followers has one delay for all of them. */
+/**
+ * Builds the trace of a write for a database, which records none. Each of its followers has one delay for all writes. `need` is the quorum.
+ */
 function constantTrace(version: string, need: number, up: ReadonlyMap<string, Distribution>): WriteTrace {
   const followers = [...up].map(([id, delay]) => [id, { delayMs: quantileOf(delay, 0.5), sentMs: null, ackedMs: 0 }] as const);
   return { version, need, storedMs: null, followers: Object.fromEntries(followers) };

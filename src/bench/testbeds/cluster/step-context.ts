@@ -26,6 +26,7 @@ export interface StepContext extends PlanRun {
   readonly control: ClusterControl;
   /** Null for a temporary cluster. */
   readonly otherClients: OtherClients | null;
+  /** Gets every acknowledged write, and finds the lost ones. */
   readonly audit: WriteAudit;
 }
 
@@ -62,7 +63,7 @@ export async function runActStep(context: StepContext, { step, action, expected 
 /** Repeats a promotion for `withinMs`, because a node that has just come back may be refused at first. */
 async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<ActionAttempt> {
   const { cluster, control, recorder, signal, nowMs } = context;
-  // The action may end a bad network before its step does.
+  // This action may remove long delays or loss, so the note about them must be made first.
   noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
   const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
@@ -82,7 +83,7 @@ async function explainRefusal({ cluster, control }: StepContext, { nodes: [candi
   return control.faults.explainRefusal(candidate, refusal);
 }
 
-/** The node is down until a restart, as after a kill. */
+/** A promotion can stop the old primary of a database. That node is then down until a restart, so it is recorded like a kill. */
 function recordStoppedPrimary({ plan, recorder, warn }: StepContext, id: string, beganMs: Ms, doneMs: Ms): void {
   recorder.marks.add({ kind: 'kill', text: `${id} stopped`, nodes: [id], beganMs }, doneMs);
   const actions = plan.steps.flatMap((step) => (step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : step.kind));
@@ -99,7 +100,10 @@ const HEARTBEATS_NOT_DELAYED = runFinding(
   'whether this network would cause a failover: heartbeats skip the simulated delays and loss',
 );
 
-/** Adds a note if a real network like the simulated one could keep heartbeats away for the timeout of a failover. */
+/**
+ * Heartbeats skip the simulated delays and loss, so these never cause a failover. Adds a note to the report if they are so bad that a real
+ * network might have caused one. That applies only to kvctl's own nodes, and not to a database (`hasGateway`).
+ */
 export function noteBadNetwork({ cluster: { failoverMs, store, followers }, control, recorder }: StepContext): void {
   if (failoverMs === 0 || traitsOf(store).hasGateway) return;
   const links = followers.flatMap(({ id }) => control.settings.current.links.get(id) ?? []);

@@ -1,6 +1,9 @@
 /**
  * The *testbed* for a cluster of kvctl: it carries out the steps of a plan there, and passes each kind of step to its own file. The
  * cluster is temporary and removed after the run, or it was already running and gets its settings back.
+ *
+ * The *audit* finds the lost writes of the run. A running cluster has a *lease*, which reserves it for this run and saves its settings. A
+ * *sweep* measures several rows, and an `undo` step between two of them undoes the faults of the first.
  */
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
@@ -42,7 +45,7 @@ export class ClusterTestbed implements Testbed {
   #control: ClusterControl | null = null;
   #otherClients: OtherClients | null = null;
   #run: PlanRun | null = null;
-  /** The condition in which the load of the last row began. */
+  /** The settings, the leader and the faults with which the last row began. An `undo` step restores them. */
   #rowStart: ClusterCondition | null = null;
   /** The delays before each change that a sweep has made since its last row. */
   readonly #earlierDelays: Delays[] = [];
@@ -129,6 +132,7 @@ export class ClusterTestbed implements Testbed {
         if (step.set.network?.delay) await this.#rememberDelays(context);
         await applySettings(context, step);
         this.#rowStart = conditionOf(context);
+        // `fillingOf` says whether the keys must be written again before this row.
         const past = { ...fillingOf(context.plan, step), earlierDelays: this.#earlierDelays.splice(0) };
         const row = await measureRow(context, step, past);
         return done(row && `${row.successes} of ${row.requests} writes acknowledged`);

@@ -33,6 +33,8 @@ type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'req
 /** Returns the requests that were made, when all followers have their writes and the delays are as before. */
 export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
   const { plan, signal } = run;
+  // `filledKeys` is the number of keys that are written in turn, so that later reads find values. `keepsDelays` is true if the delays must
+  // not be shortened, because other clients use the cluster.
   const { writes, filledKeys, keepsDelays } = warmUp;
   if (writes === 0) return [];
   run.progress({ phase: 'warmup', done: 0 });

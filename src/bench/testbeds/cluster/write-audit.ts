@@ -7,6 +7,10 @@
  *
  * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
  * the leader collects these.
+ *
+ * A reading is *final* if its leader accepts writes, and so has all that the cluster has. Such a reading *settles* the ledger: each write
+ * is judged as kept, lost or unknown. A *proof* says which writes a reading shows to be lost. A *succession* is a restart or a replacement
+ * of the leader. `lost` is the count of one load, and the *total* is that of the whole scenario.
  */
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../databases/traits.ts';
@@ -127,6 +131,7 @@ export class WriteAudit {
     this.#noteMarks(context);
     const isCounted = countsLost(context, step, hasNewLeader);
     const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
+    // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale.
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
     const needsProof = isCounted || mayMissLoss || ledger.needsReading;
     const proof = needsProof ? ledger.judge(await this.#read(context, isCounted || mayMissLoss)) : null;
@@ -150,6 +155,7 @@ export class WriteAudit {
     const strength = quorum < control.settings.quorum ? 'lower' : 'full';
     ledger.add([{ ...write, version: versionOf(version), quorum: quorum === 0 ? 'none' : strength, acknowledgedMs: nowMs() }], this.#step);
     const isOfReplacedLeader = write.node !== cluster.leader.id;
+    // The new leader may never get this write, so the ledger needs another reading.
     if (isOfReplacedLeader) ledger.addThreat(this.#step);
     this.#isDisturbed ||= ledger.isCountPending;
   }
@@ -225,13 +231,13 @@ export class WriteAudit {
     if (reading !== null) this.#ledger.judge(reading);
   }
 
-  /** @param acceptsAny true if a reading that is not final is better than none */
-  async #read(context: AuditedRun, acceptsAny: boolean): Promise<LeaderSnapshot | null> {
+  /** @param acceptsNonFinal true if a reading that is not final is better than none */
+  async #read(context: AuditedRun, acceptsNonFinal: boolean): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
     // Even without a change, a final reading saves the next one from judging the same writes again.
-    const maySettle = ledger.needsReading || (acceptsAny && countsLossTotal(context));
+    const maySettle = ledger.needsReading || (acceptsNonFinal && countsLossTotal(context));
     const isFinal = maySettle && (await hasFinalLeader(context, ledger));
-    if (!isFinal && !acceptsAny) return null;
+    if (!isFinal && !acceptsNonFinal) return null;
     // The search may have found another leader.
     this.#noteMarks(context);
     const reading = await readLeader(context, ledger, isFinal);

@@ -2,6 +2,9 @@
  * For an existing database: estimates the latency of a setting, such as "wait for 2 of these 3 replicas", from single writes and the time
  * that each replica took to store them. Where this method does not hold, the result is a reason instead of a latency. `npm run bench
  * existing` compares the estimates with real clients.
+ *
+ * The *lag* of a replica is the time that it took to store one write. `untimed` is set if the server shows only whether a replica has a
+ * write, and not since when. It gives the reason. `alwaysWaits` is set if the server makes even kvctl's own writes wait for replicas.
  */
 import type { Setting, SettingLatency } from '../../../databases/advice/topology.ts';
 import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';
@@ -40,6 +43,7 @@ export function estimate(input: EstimateInput, { quorum, replicas }: Setting): S
   const doubts = replicas.map((id) => doubtAboutReplica(id, { ...input, writes }));
   const firstDoubt = doubts.find((doubt) => doubt !== undefined);
   if (firstDoubt === undefined) return { ms };
+  // The times of some replicas are in doubt. The estimate still holds if the other replicas alone would give nearly the same latency.
   const trustedReplicas = replicas.filter((_, index) => doubts[index] === undefined);
   return meanAmong(trustedReplicas) <= MAX_SLOWDOWN * ms ? { ms } : unknownLatency(firstDoubt);
 }
@@ -63,7 +67,8 @@ function doubtAboutReplica(id: string, { database, writes, isConcurrent }: Estim
   }
   if (times.length === 0) return undefined;
   const shortestMs = times.map(({ lagMs }) => lagMs).reduce((a, b) => Math.min(a, b));
-  // An apply delay runs while the primary flushes. So a slow flush shortens one lag, and the others are no stalls.
+  // A replica may apply each write a fixed time after its commit began. If the primary flushes one write slowly, the lag of that write
+  // looks short, and all others would look like stalls. So a stall must also show in the total time of the write.
   const shortestTotalMs = times.map(({ totalMs }) => totalMs).reduce((a, b) => Math.min(a, b));
   const stalls = times.filter(({ lagMs, totalMs }) => lagMs > shortestMs + STALL.ms && totalMs > shortestTotalMs + STALL.ms).length;
   // A stall holds up all writes behind it, so its effect on a mean depends on how many there are.

@@ -1,4 +1,10 @@
-/** Plans the rows of `bench --database` from what kvctl has found on the server, and describes that plan before the run. */
+/**
+ * Plans the rows of `bench --database` from what kvctl has found on the server, and describes that plan before the run.
+ *
+ * `found` has these facts. `topology.present` is the server's own setting of which replicas a commit waits for; it is absent if each write
+ * names its quorum. `alwaysWaits` is set if that setting makes kvctl's writes wait, too. `untimed` is set if the server shows only whether
+ * a replica has a write, and not since when. It gives the reason.
+ */
 import { measuredLevelOf } from '../../../databases/advice/evaluate.ts';
 import type { FoundDatabase } from '../../../databases/existing.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
@@ -100,8 +106,9 @@ export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatab
 }
 
 /**
- * Returns the steps to which a limit applies that names none: those that have its metrics, including the commits of the present setting.
- * @param named the quorums that the user asked for, which fail a limit if they lack its metrics
+ * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics. A metric's `source` says
+ * whether it needs only the counts of the writes, or also the times of real commits.
+ * @param named the quorums that the user asked for. They are always included, and so fail a threshold whose metrics they lack.
  */
 export function subjectsOf(
   found: FoundDatabase,
@@ -123,7 +130,7 @@ export function subjectsOf(
   return steps.filter(({ method }) => method !== 'level').map(({ step }) => step);
 }
 
-/** Returns the limits of the server, and those of the plan. */
+/** Returns sentences on what the run cannot do, because of the server (`limits`) or of the plan. */
 export function remarksOf({ limits }: Pick<FoundDatabase, 'limits'>, { writers, steps }: DatabasePlan): readonly string[] {
   const isReduced = steps.some(({ load }) => load.concurrency < writers);
   return [...limits, ...(isReduced ? ['the run makes one write at a time, because --concurrency applies only with --separate-loads'] : [])];

@@ -1,6 +1,10 @@
 /**
  * Builds `database`, the part of a result that only a run on an existing database has: its replicas, their lags, and the estimated latency
  * of each setting. It runs once, after the last step.
+ *
+ * The *lag* of a replica is the time that it took to store one write. A *setting* is a quorum with the replicas that count for it, and a
+ * *level* is a value of PostgreSQL's `synchronous_commit`. The `review` is the check at the end of the run whether the replicas still
+ * replicate.
  */
 import { settingsOf } from '../../../databases/advice/advise.ts';
 import type { Setting, SettingLatency, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
@@ -21,7 +25,7 @@ import { type DatabasePlan, remarksOf } from './plan.ts';
 
 export type CommitLevelResult = DatabaseResult['commit_levels'][number];
 
-/** Enough for the mean of the model with row locks. */
+/** The number of writes that `rowLocks` simulates, which is enough for a stable mean. */
 const LOCKED_WRITES = 2_000;
 
 /** @param untimed why the times of these commits are left out */
@@ -45,7 +49,7 @@ interface DatabaseObservations extends EstimateInput {
   readonly levels: readonly CommitLevelResult[];
   /** The latency of each quorum, if a write waits for the fastest of all replicas. */
   readonly rows: ReadonlyMap<number, SettingLatency>;
-  /** The ids of the replicas that had the last write which was followed to all of them. Null if none was, as on etcd. */
+  /** The ids of the replicas that stored the last write for which kvctl waited at all replicas. Null if it waited for none, as on etcd. */
   readonly storing: readonly string[] | null;
   /** The replicas that no longer replicated when the run ended. */
   readonly review: Review;
@@ -154,6 +158,7 @@ function completeTopology(
   const zoneField = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
   const observedState = (id: string): Partial<TopologyReplica> => {
     if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
+    // kvctl times its writes only at the replicas of `found`. For any other receiver of the log, only the review shows whether it stores.
     const isFollowed = database.found.replicas.some((each) => each.id === id);
     const isSilent = isFollowed ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id);
     if (isSilent) return { is_silent: true };
@@ -172,6 +177,7 @@ function completeTopology(
  * does.
  */
 function rowLocks(plan: DatabasePlan, rows: DatabaseObservations['rows']): Pick<DatabaseResult, 'row_locks'> {
+  // `LAB_LOAD` is the load that the course's lab prescribes: 10 clients on 10 keys.
   const load = plan.steps[0]?.load ?? LAB_LOAD;
   const writers = Math.max(plan.writers, LAB_LOAD.concurrency);
   const prng = new Prng(plan.seed).fork('load').fork('keys');

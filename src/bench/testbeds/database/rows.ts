@@ -1,6 +1,10 @@
 /**
  * Computes the rows of a run on an existing database: from a load that was sent, or as a *forecast* from single writes that waited for no
  * replica.
+ *
+ * The *lag* of a replica is the time that it took to store one write. `levelLags` are the times until what PostgreSQL's
+ * `synchronous_commit` waits for, and `applyLags` those until a replica applied the write. `untimed` is set if the server shows only
+ * whether a replica has a write, and not since when. It gives the reason. *Parity* says which replicas are in sync.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { type ExternalDatabase, type FoundDatabase, type Lags, WRITE_MS } from '../../../databases/existing.ts';
@@ -56,8 +60,9 @@ export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite
 }
 
 /**
- * A write that a replica has stored, but not applied in time, has not failed. It counts with the timeout as its least time, so that it
- * misses a limit. `estimate` withholds the latency of such a row.
+ * Returns the time of each replica at the level of `synchronous_commit`. If a replica has stored the write but not applied it in time, the
+ * write has not failed. That replica gets the timeout (`WRITE_MS`) as its time, so that a threshold on the latency is missed. The report
+ * shows no latency for such a row (estimate.ts).
  */
 export function withUnappliedAtTimeout(stored: Lags, atLevel: Lags): Lags {
   return new Map([...stored].map(([id, ms]) => [id, atLevel.get(id) ?? (ms === null ? null : WRITE_MS)]));

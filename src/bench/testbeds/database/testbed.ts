@@ -1,6 +1,10 @@
 /**
  * Carries out the steps of a plan on an existing database. Each step sends its writes (writes.ts) by its `MeasuringMethod` (plan.ts), and
  * records a row (rows.ts). Closing the database removes what the run wrote.
+ *
+ * The *lag* of a replica is the time that it took to store one write. A *forecast* is a row that is computed from these lags instead of
+ * being measured. A *level* is a value of PostgreSQL's `synchronous_commit`. `database.unreplicated` is set if a write was not replicated
+ * as the server's settings say, which ends the run.
  */
 
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
@@ -47,7 +51,7 @@ export class DatabaseTestbed implements Testbed {
   /** The longest stall of kvctl during these writes. The estimates of all rows come from them. */
   #observedStallMs: Ms = 0;
   readonly #latencyByQuorum = new Map<number, SettingLatency>();
-  /** The replicas that had the last write which was followed to all of them; null until one was. */
+  /** The replicas that stored the last write for which kvctl waited at all replicas; null until it has waited for one. */
   #storing: readonly string[] | null = null;
   /** The check that the replicas still replicate, which `close` makes. Null until the run may have written, so that none is needed. */
   #review: Review | null = null;
@@ -229,7 +233,9 @@ export class DatabaseTestbed implements Testbed {
     return stored && atLevel ? withUnappliedAtTimeout(stored, atLevel) : stored;
   }
 
-  /** Gives each successful write the next version, because databases have none. */
+  /**
+   * The analysis identifies and orders writes by their versions, which a database does not have. So this numbers them: 1.1, 1.2 and so on.
+   */
   #withVersions(writer: LoadClient): LoadClient {
     return withPut(writer, async (key, valueText) => {
       const response = await writer.put(key, valueText, null);
@@ -282,11 +288,13 @@ export class DatabaseTestbed implements Testbed {
     }
     const { quorum } = step;
     const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
+    // The latency of this quorum comes from real `commits`, from the `lags` of the replicas, or from nothing (`none`).
     const basis = basisOf(found, quorum);
     const estimated = basis === 'commits' ? null : estimate(this.#observation(), { quorum, replicas: found.replicas.map(({ id }) => id) });
     const isWithheld = estimated?.ms === null && summary.successes > 0;
     this.#latencyByQuorum.set(quorum, isWithheld ? estimated : { ms: summary.avg_latency_ms });
-    // A withheld estimate stays in the row until `complete`, so that a replica that stalls still fails a limit.
+    // An estimate is *withheld* if its method does not hold, as when a replica stalls. The row keeps its times until `complete` removes
+    // them, so that such a replica still makes a threshold on the latency fail.
     const row = basis === 'none' ? withoutTimes(summary) : summary;
     const latencies = basis === 'none' ? [] : writeLatencies(samples);
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };

@@ -39,6 +39,7 @@ export function withWrites(context: DatabaseStepContext, writes: number): Databa
 export async function* writeOneByOne({ plan, step, run, signal }: DatabaseStepContext, writer: LoadClient): AsyncGenerator<Sample> {
   const { load } = step;
   const limit = requestLimitOf(run, step);
+  // The mix chooses the key and the value of each request. `limit` ends a load whose samples would not fit into memory.
   const mix = new RequestMix({ label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 }, new Prng(plan.seed).fork('load'));
   const stop = () => void writer.close();
   signal.addEventListener('abort', stop);

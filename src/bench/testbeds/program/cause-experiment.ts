@@ -57,6 +57,7 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
     for (const each of await valuesSeen(api, followers, keys, writing)) seen.add(each);
   }
 
+  // `settle` compares the followers with the leader until they are in sync or stop changing. `settled` is the last comparison.
   const { settled, differences, method } = await settle(lab, writer.writes, signal);
   signal.throwIfAborted();
   const failed = new Set(writer.writes.filter(({ ok }) => !ok).map(({ key }) => key));

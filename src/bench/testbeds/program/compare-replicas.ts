@@ -1,6 +1,8 @@
 /**
  * Compares the followers of the user's own program with its leader, through its HTTP API: the keys of one load, value by value. Every
  * value of a load is different, so a follower's value tells which write it is from.
+ *
+ * The result for one follower is a `ParityRow`. Its `compared_by` is null if the node could not be read.
  */
 import type { ParityReason, ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { namedKeys } from '../../../cluster/model/replica-diff.ts';

@@ -1,4 +1,8 @@
-/** Sends a measured load to the user's own program. */
+/**
+ * Sends a measured load to the user's own program.
+ *
+ * In the code, such a program is called a *lab*.
+ */
 import type { Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
@@ -43,7 +47,8 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
       const answer = await connection.put(key, valueText);
       if (answer.ok) acknowledged += 1;
       else lastFailure = connection.lastReply;
-      // These servers have no versions that a client sees.
+      // The program has no versions, but a comparison of the replicas names writes by them. So the acknowledged writes are numbered in
+      // kvctl's form `epoch.seq`: 1.1, 1.2 and so on.
       const version = answer.ok ? `1.${acknowledged}` : null;
       const { startMs: sentMs, endMs: answeredMs, ok } = answer;
       writes.push({ key: nameOf(key), value: String(JSON.parse(valueText)), version, sentMs, answeredMs, ok });

@@ -1,4 +1,9 @@
-/** Plans the benchmark of the user's own program, as far as that is known before it runs. */
+/**
+ * Plans the benchmark of the user's own program, as far as that is known before it runs.
+ *
+ * In the code, such a program is called a *lab*. A *submission* is a directory with the program, which kvctl builds and starts itself.
+ * After one load, a single client makes a few *single writes*, which show how the leader sends a write to its followers.
+ */
 import type { DelayRange } from '../../../labs/submission/file-settings.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { count, list, visible } from '../../../lib/text.ts';
@@ -39,8 +44,10 @@ export function planLab({ name, isSubmission, followers, quorums, load, seed, de
   const delays = followers.map(() => delay ?? NO_DELAY);
   const singleAt = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
   const steps = quorums.map((quorum): MeasureStep => {
+    // The mean time until `quorum` followers have a write, by their delays alone.
     const modelMs = expectedKth(delays, quorum);
     const writesInTurn = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency) + (quorum === singleAt ? SINGLE_WRITES : 0);
+    // The warm-up and the single writes, and the wait for the slowest follower after the last write.
     const unmeasuredMs = writesInTurn * (WRITE_MS + modelMs) + expectedKth(delays, delays.length) - modelMs;
     return {
       kind: 'measure',

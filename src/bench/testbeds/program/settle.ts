@@ -37,6 +37,7 @@ export async function settle(
   const lastAckMs = lastAckOf(writes);
   // Holds only the first and the latest reading.
   const readings: TimedComparison[] = [];
+  // With `isSettled`, a difference counts as wrong data instead of lag. The times leave out `stillMsBetween`: when the machine slept.
   const read = async (isSettled: boolean): Promise<TimedComparison> => {
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);

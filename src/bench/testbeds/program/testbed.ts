@@ -1,6 +1,8 @@
 /**
  * The *testbed* for the user's own program (a *lab*): it carries out each step of a plan by setting the quorum, sending the load, and
  * comparing the replicas.
+ *
+ * A *submission* is a directory with the program, which kvctl builds and starts itself.
  */
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { repeatAfterSuspension } from '../../../io/suspension.ts';
@@ -69,6 +71,8 @@ export class LabTestbed implements Testbed {
     const row = set.ok ? await this.#measure(step, run) : this.#recordQuorumRejected(step, run, set.message);
     if (row === null) return null;
     if (row.successes > 0) await this.#investigate(step, run);
+    // Each new row can change which rows are reliable. The first check asks whether the latencies show that the quorums were in force, and
+    // the second whether a row is far above the curve that the rows fit.
     run.recorder.reviseRows(step, ({ results }) => judgedByEffect(this.#labResult(), results));
     run.recorder.reviseRows(step, (sweep: BenchResult) => judgedByCurve(this.#labResult(), sweep));
     return { isMet: true, detail: row.not_set ?? `${row.successes} of ${row.requests} writes acknowledged` };
@@ -127,7 +131,10 @@ export class LabTestbed implements Testbed {
     }
   }
 
-  /** One experiment is enough, except that missing writes usually depend on whether the quorum includes all followers. */
+  /**
+   * Returns true if kvctl should make more writes to find out why followers stay different (cause-experiment.ts). One such experiment is
+   * usually enough. But whether writes go missing often depends on whether the quorum is *full*: whether it includes all followers.
+   */
   #needsExperiment(quorum: number): boolean {
     const { length: followers } = this.#lab.servers.followers;
     // A second experiment is made if the first had the full quorum, or if it found missing writes and this is the full quorum.
@@ -174,6 +181,7 @@ export class LabTestbed implements Testbed {
     });
     const latencies = acknowledged.map(latencyOf);
     const row: RowValues = { ...summary, ...(method === null ? {} : { parity_method: method }) };
+    // A comparison has an entry for the leader only if the leader could not be read.
     const endedWithoutLeader = replicas.atLastAck.some(({ node }) => node === facts.leader);
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs, endedWithoutLeader });
     await run.keep({ row: step.step, samples: outcome.samples });

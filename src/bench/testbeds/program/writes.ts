@@ -1,4 +1,8 @@
-/** Sends writes that are not part of a measured load to the user's own program. */
+/**
+ * Sends writes that are not part of a measured load to the user's own program.
+ *
+ * In the code, such a program is called a *lab*.
+ */
 import { randomBytes } from 'node:crypto';
 import { Api, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
@@ -8,6 +12,10 @@ export interface LabWrite {
   /** The name of the key at the servers. */
   readonly key: string;
   readonly value: string;
+  /**
+   * The program has no versions, but a comparison of the replicas names writes by them. So the acknowledged writes are numbered in kvctl's
+   * form `epoch.seq`: 1.1, 1.2 and so on. Null if the write failed.
+   */
   readonly version: string | null;
   readonly sentMs: number;
   readonly answeredMs: number;
@@ -42,6 +50,7 @@ export class LabWriter {
     const ok = outcome === 'success';
     if (ok) this.#acknowledged += 1;
     else this.lastFailure = reply;
+    // The version is made up; see `LabWrite.version`.
     const write = { key, value, version: ok ? `1.${this.#acknowledged}` : null, sentMs, answeredMs, ok };
     this.writes.push(write);
     return write;
