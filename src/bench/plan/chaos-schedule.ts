@@ -7,6 +7,8 @@
  *   writes, and the test would only wait.
  * - A node has one fault at a time.
  * - Every fault ends before the run does.
+ *
+ * A node is *away* while it is dead, paused or cut off. An *episode* is one fault with its start time and its duration.
  */
 
 import { type Action, describeAction, type FaultKind, TRAITS } from '../../cluster/model/action.ts';
@@ -147,6 +149,8 @@ class SchedulePlanner {
   }
 
   #drawEpisode(kind: FaultKind, atMs: Ms, remainingMs: Ms): Episode {
+    // The trait `chaos` says how long a kind of fault lasts: `away` while nodes are away, `setting` while a setting is changed, and `once`
+    // for no time, as a promotion does.
     const { chaos } = TRAITS[kind];
     // A failover takes up to twice `failoverMs`. With outages of up to three times that, about half of the leader's outages cause one.
     const away = { ...OUTAGE_MS, max: Math.max(OUTAGE_MS.max, 3 * this.#options.failoverMs) };
@@ -218,6 +222,7 @@ class SchedulePlanner {
   }
 
   #isPossible(kind: FaultKind, atMs: Ms): boolean {
+    // A fault that only changes a setting takes no node away. It must merely not overlap with another fault of its kind.
     if (TRAITS[kind].chaos === 'setting') {
       return !this.#planned.some((each) => each.fault.kind === kind && endOf(each) >= atMs);
     }
@@ -264,8 +269,8 @@ class SchedulePlanner {
   }
 
   /**
-   * Returns a quorum other than that of the run. It is at most one larger than what can be met during every fault, because with a
-   * larger one nearly all writes would time out.
+   * Returns a quorum other than that of the run. With 5 nodes, 2 may be away, so quorum 2 can be met during every fault. The drawn quorum
+   * is at most one larger, here 3, because with a still larger one nearly all writes would time out.
    */
   #drawQuorum(): number {
     const { nodes, quorum } = this.#options;

@@ -1,6 +1,9 @@
 /**
  * Makes the plans of the commands `bench`, `bench --durability` and `chaos` from their options, and describes those of `bench` to people.
  * Plans of scenario files are made in scenario/plan-scenario.ts.
+ *
+ * A *store* is what keeps the data: kvctl's own nodes, or a database, which is also called an *engine*. A *row* is one measured load.
+ * `expectedKth(delays, k)` is the mean time until the k-th fastest follower has a write.
  */
 
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
@@ -139,13 +142,17 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
   return ok({ ...planner.finish(spec.seed), ...BENCH_IDENTITY, expectations: [], accepted: ACCEPT_NOTHING });
 }
 
-/** Succeeds with the actions of a row of `bench`, which has none. */
+/**
+ * Checks the nodes of `--read-from`. A success has an empty list, because `prepare` must return the actions during a load, and `bench` has
+ * none.
+ */
 function checkReads(planner: Planner, { readFrom }: LoadOptions): Result<[]> {
   const checked = planner.checkReadNodes(readFrom);
   return checked.ok ? ok([]) : fail(`--read-from: ${checked.message}`);
 }
 
 const BENCH_IDENTITY = { kind: 'bench', name: 'bench', why: '' } as const;
+/** The verdict of the run tolerates neither failed requests nor unreliable rows. */
 const ACCEPT_NOTHING = { failures: false, inconclusive: false } as const;
 
 /**
@@ -293,6 +300,7 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   if (failoverMs > 0 && promotesAlone)
     return fail('--gather: expected all with --failover, which never promotes a follower without syncing');
   const kinds = faults ?? possible;
+  // With some databases, a promotion stops the old leader, which can rejoin only with a new copy of the data.
   const rejoinOptions = traitsOf(spec.store).copiesOldLeader
     ? { returnMs: REJOIN_WITH_COPY_MS, endsOldLeader: true }
     : { returnMs: REJOIN_MS[spec.target] };
@@ -322,7 +330,8 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
     expectedMs: forMs,
   });
   const accepted = { failures: true, inconclusive: false };
-  const useless = failoverMs === 0 ? null : failoverWarning(quorum, followers);
-  const warnings = useless === null ? {} : { warnings: [useless] };
+  // The plan gets a warning if, with this quorum and these followers, writes could not go on without the leader.
+  const warning = failoverMs === 0 ? null : failoverWarning(quorum, followers);
+  const warnings = warning === null ? {} : { warnings: [warning] };
   return ok({ ...planner.finish(seed), kind: 'chaos', name: 'chaos', why: '', expectations: [], accepted, ...warnings });
 }

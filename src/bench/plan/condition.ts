@@ -21,13 +21,13 @@ export interface ClusterCondition {
 export type RestoreStage = (now: ClusterCondition, wanted: ClusterCondition) => readonly Action[];
 
 /**
- * Brings the nodes back. A restart waits for replication, so the delays are restored before it. That needs a running leader, so
- * `setNetwork` is tried again after the restart.
+ * The first stages bring the nodes back. A restart waits for replication, so the delays are restored before it. Only a running leader can
+ * change the delays, so `setNetwork` is tried again after the restart, in case the leader was down.
  */
 export const REPAIR_STAGES: readonly RestoreStage[] = [heal, resume, setNetwork, restart, setNetwork, setDisks];
-/** Needs a leader. The old primary of some databases is down after a promotion. */
+/** The second stages restore the leader and its quorum. With some databases, a promotion stops the old leader, so a restart follows it. */
 export const LEADER_STAGES: readonly RestoreStage[] = [promote, restart, setQuorum];
-/** Comes last, because the other stages may need these nodes and links. */
+/** The last stages inject the faults of the wanted condition. The earlier stages may need these nodes and links. */
 export const FAULT_STAGES: readonly RestoreStage[] = [partition, pause, kill];
 
 /** Returns the kinds of actions that are needed to get from one condition to the other. */
@@ -67,7 +67,7 @@ export function whyInapplicable(
   }
 }
 
-/** A promotion needs the links of the wanted leader, so all are healed for it. */
+/** Heals all links if one is cut that should not be. If the leader must change, no link stays cut, because the promotion needs them. */
 function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const kept = new Set(now.leader === wanted.leader ? cutLinks(wanted.settings) : []);
   return cutLinks(now.settings).some((link) => !kept.has(link)) ? [{ kind: 'heal', groups: [] }] : [];
@@ -80,6 +80,7 @@ function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
 function partition(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const ids = idsOf(wanted);
   const peersOf = (id: string): string[] => ids.filter((other) => isCut(wanted.settings, id, other));
+  // `peersOf` gives the nodes from which a node must be cut off. Two nodes are on the same side if these sets are equal.
   const sides = groupNodes(ids, peersOf, (a, b) => new Set(a).symmetricDifference(new Set(b)).size === 0);
   sides.sort((a, b) => a.nodes.length - b.nodes.length);
   const actions: Action[] = [];
@@ -141,8 +142,12 @@ function setDisks(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   });
 }
 
-function onNodes(kind: 'kill' | 'pause' | 'resume' | 'restart', condition: ClusterCondition, isMeant: (id: string) => boolean): Action[] {
-  const ids = idsOf(condition).filter(isMeant);
+function onNodes(
+  kind: 'kill' | 'pause' | 'resume' | 'restart',
+  condition: ClusterCondition,
+  isSelected: (id: string) => boolean,
+): Action[] {
+  const ids = idsOf(condition).filter(isSelected);
   return ids.length === 0 ? [] : [{ kind, nodes: ids.join(',') }];
 }
 

@@ -1,4 +1,7 @@
-/** Predicts that a database of kvctl will refuse connections, because each client of a load has its own. */
+/**
+ * Warns if a database that kvctl starts will refuse connections. Each client of a load has its own connection to the database. The
+ * *gateway*, which is kvctl's process in front of the database, needs some too, and with some databases so does each replica.
+ */
 import { traitsOf } from '../../databases/traits.ts';
 import { MEASURED_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { connectionsOf } from './load.ts';
@@ -14,6 +17,7 @@ export function connectionLimitWarnings(plan: ExperimentPlan): string[] {
     if (store === undefined) continue;
     const { title, maxConnections, countsReplicaConnections } = traitsOf(store);
     if (maxConnections === null) continue;
+    // `modelMs` is the predicted latency of a write. At a fixed rate, slower writes need more connections.
     const clients = Math.max(...rows.map(({ load, modelMs }) => connectionsOf(load, modelMs ?? 0)));
     const replicas = countsReplicaConnections ? Math.max(...rows.map((row) => followersOfRow(plan, row))) : 0;
     if (clients + GATEWAY_CONNECTIONS + replicas <= maxConnections) continue;

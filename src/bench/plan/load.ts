@@ -5,6 +5,9 @@
  *
  * The executors have the names and the behaviour of those of the load generator k6. What k6 calls virtual users are requests in flight
  * here (`concurrency`), and what it calls iterations are writes. Source: https://grafana.com/docs/k6/latest/using-k6/scenarios/executors/
+ *
+ * An *executor* is the rule by which a load sends its requests. In its name, `vus` stands for virtual users, and `arrival-rate` for an open
+ * loop. A *ramping* executor moves the concurrency or the rate linearly to the target of each *stage*.
  */
 
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -76,7 +79,10 @@ export function isOpenLoop({ executor }: Pick<LoadOptions, 'executor'>): boolean
   return executor === 'constant-arrival-rate' || executor === 'ramping-arrival-rate';
 }
 
-/** Returns a warning if the clients of a closed loop both write and read at chosen nodes. `rate` is the name of that setting. */
+/**
+ * Warns of a closed loop that reads at other nodes than the leader. The same clients serve all nodes, so sooner or later all of them wait
+ * for a paused node. `rate` is the name of the setting that makes the loop open, for the message.
+ */
 export function sharedClientWarnings(load: LoadOptions, rate: string): string[] {
   if (load.readFrom === AT_LEADER || isOpenLoop(load)) return [];
   return [`without ${rate}, a paused or slow node can capture all clients, and so stop the requests to the other nodes`];

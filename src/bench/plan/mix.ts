@@ -64,8 +64,9 @@ export class RequestMix {
 }
 
 /**
- * Returns one of `key0` to `key<count-1>`, all with the same probability. If there are fewer keys than requests in flight, writes of the
- * same key are concurrent.
+ * Returns one of `key0` to `key<count-1>`, all with the same probability. `keys` is the random generator; its `fork` gives a generator that
+ * depends only on the seed and the given name, here the index. If there are fewer keys than requests in flight, writes of the same key are
+ * concurrent.
  */
 export function keyOf(index: number, count: number, keys: Prng): string {
   return keyNamed(keys.fork(`${index}`).int(count));

@@ -54,8 +54,10 @@ export class Pacer {
   next(nowMs: Ms): Pace {
     const { rate, writes, durationMs, isWrite, advanceOf } = this.#spec;
     const turnMs = rate === null ? nowMs : intendedStart(rate, this.#sent);
-    // The turn of a request decides, so an open loop sends all requests that belong to its duration, however late.
+    // The *turn* of a request is its regular time: i / rate in an open loop. The load ends by the turn and not by the clock, so an open
+    // loop sends all requests that belong to its duration, however late.
     if (this.#written >= (writes ?? Infinity) || turnMs >= (durationMs ?? Infinity)) return { kind: 'done' };
+    // A request may be due before its turn: with an advance of 0.25, request 10 is due at the time of position 9.75.
     const position = Math.max(0, this.#sent - (advanceOf?.(this.#sent) ?? 0));
     const intendedMs = rate === null ? nowMs : intendedStart(rate, position);
     if (intendedMs > nowMs) return { kind: 'wait', ms: intendedMs - nowMs };

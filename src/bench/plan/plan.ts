@@ -2,6 +2,9 @@
  * The plan of a run, as plain data: on which cluster it runs, which steps it takes in which order, and what it is expected to show. A
  * plan is made before anything is started, so that it can be printed, and tested without a cluster. command-plans.ts makes the plans of
  * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and execute/execute-plan.ts executes them.
+ *
+ * A *row* is one measured load, and a *sweep* is a table of rows that differ in one parameter, such as the quorum. A *selector* is a text
+ * that names nodes, such as `n2,n3` or `followers`. A *series* is the repeated runs of `--runs`.
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
@@ -133,7 +136,10 @@ export function changesSettings({ kind }: Action): boolean {
   return kind === 'quorum' || kind === 'network';
 }
 
-/** Names the segment of a split load that begins at this time: its `value` is like `3s`, and its `row` like `ramp from=3s`. */
+/**
+ * A load whose quorum or network changes on the way is split into *segments*, one for each period between two changes. Names the segment
+ * that begins at this time: its `value` is like `3s`, and its `row` like `ramp from=3s`.
+ */
 export function nameSegment(step: string, fromMs: Ms): { readonly row: string; readonly value: string } {
   const value = fromMs % 1000 === 0 ? `${fromMs / 1000}s` : `${fromMs}ms`;
   return { row: `${step} from=${value}`, value };
@@ -336,7 +342,7 @@ export function formatEstimate(ms: Ms): string {
   return seconds < 60 ? `${seconds} s` : formatMs(seconds * 1000);
 }
 
-/** A comparison of engines has the kind of a scenario, too. */
+/** Returns true for the plan of a scenario file. `bench` with several engines has the kind `run`, too, but is no scenario. */
 export function isScenario({ kind, comparesEngines }: ExperimentPlan): boolean {
   return kind === 'run' && !comparesEngines;
 }

@@ -4,6 +4,9 @@
  * Mistakes in nodes, quorums and delays are refused here, before anything starts. The planner applies each action to its own prediction of
  * the cluster. So the estimate of a load knows the delays, quorums and faults of the earlier steps, and an action that cannot apply, such
  * as `resume` of a node that is not paused, gets a warning.
+ *
+ * A *row* is one measured load. The *condition* of the cluster is its settings, its leader and its unavailable nodes. The *settling* time
+ * is how long the slowest follower needs to receive a write. A store with `hasGateway` is a database, and not kvctl's own nodes.
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
@@ -77,7 +80,10 @@ export class Planner {
   #store: MeasuredStore;
   /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
   #setupSteps: number | null = null;
-  /** The election timeout of the plan, if the first cluster has another one. */
+  /**
+   * The election timeout that the plan began with. It is set only if `rebuild` has replaced the first cluster by one with another timeout,
+   * so that later clusters return to the original one.
+   */
   #plannedFailover: Pick<RebuildStep, 'failoverMs'> = {};
 
   /** The delays `delay` are set on a running cluster before the first step; null leaves its delays as they are. */
@@ -155,7 +161,8 @@ export class Planner {
       this.#apply(action);
     }
     const delayMs = this.latencyMs(this.quorum);
-    // After an automatic failover, the leader and thus the delays are unknown.
+    // The latency can be predicted only if enough followers can acknowledge, and if the leader is up. Otherwise an automatic failover may
+    // choose another leader, whose delays are unknown.
     const isPredictable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
     const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isPredictable ? delayMs : null };
     const timeout = isPredictable ? { timeout: this.#timeout() } : {};
@@ -262,6 +269,7 @@ export class Planner {
 
   /** Fails if the action names a node, or a quorum, that this cluster does not have. */
   check(action: Action): Result<unknown> {
+    // Actions such as `slow-disk` need the fault injection that only kvctl's own nodes have.
     if (TRAITS[action.kind].needsInjection) {
       const builtinStores = `(store ${BUILTIN_STORES.join(' or ')})`;
       if (traitsOf(this.#store).hasGateway)
@@ -384,7 +392,8 @@ export class Planner {
   /** Warns of a fault that begins after its load. An action that ends a fault, such as `restart`, may come later. */
   #warnIfLate({ atMs, action }: TimedAction, load: LoadOptions): void {
     const endMs = durationOf(load);
-    if (endMs !== null && atMs > endMs && TRAITS[action.kind].endedBy.length > 0)
+    const beginsFault = TRAITS[action.kind].endedBy.length > 0;
+    if (endMs !== null && atMs > endMs && beginsFault)
       this.#warnings.push(`"${describeAction(action)}" at ${formatMs(atMs)} comes after the load, which ends at ${formatMs(endMs)}`);
   }
 
@@ -445,7 +454,10 @@ export class Planner {
     this.#leader = candidate;
   }
 
-  /** Any fault of the leader or its links may cause a failover. One that isolates the leader needs a failover that works. */
+  /**
+   * With automatic failover, any fault of the leader or of its links may change the leader, which is unknown from then on. If the leader is
+   * down or cut off from all followers, a failover is necessary. The plan then gets a warning if writes could not go on without the leader.
+   */
   #predictFailover(): void {
     const { followers } = this;
     const cutOff = followers.filter((id) => this.#settings.cut.get(`${this.#leader} ${id}`));

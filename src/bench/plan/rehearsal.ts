@@ -5,6 +5,9 @@
  *
  * A round is a whole row, with the change of the settings before it, and the comparison and the trace after it. When these happen for
  * the first time, V8 discards code that it has optimised for writes.
+ *
+ * A row is one measured load, and its `modelMs` is the latency that the simulated delays alone predict. The row is *dominated by overhead*
+ * if that latency is less than what kvctl itself adds to a write. Only such rows need a rehearsal.
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -30,8 +33,9 @@ const STEADY_ROUNDS = 3;
 const MIN_GAIN = 1.03;
 
 /**
- * Returns null if these rows of a cluster need none. A rehearsal has at most as many writes as the rows that need it.
- * @param keys of the first part of the warm-up
+ * Returns null if none of these rows, which run on one cluster, needs a rehearsal. A rehearsal has at most as many writes as the rows that
+ * need it.
+ * @param keys the number of keys that the first part of the warm-up writes
  */
 export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehearsal | null {
   const dominated = rows.filter((row) => isDominatedByOverhead(row) && plannedWrites(row) > 0);

@@ -1,6 +1,7 @@
 /**
- * Limits the loads that end by time, because a run keeps each request in memory until its report is written, and `kvctl report` reads all of
- * them again. These loads share one limit in equal parts, so that the rows of a sweep stay comparable.
+ * Limits the requests of *timed* loads, which end after a duration. A run keeps each request in memory until its report is written, and
+ * `kvctl report` reads all of them again. The timed loads of a run share one limit in equal parts, so that the rows of a sweep stay
+ * comparable: of 3,000,000 requests, each of five loads gets 600,000.
  */
 import { durationOf, expectedRequests } from './load.ts';
 import { type ExperimentPlan, type MeasureStep, rowsOf } from './plan.ts';

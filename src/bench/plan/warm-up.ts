@@ -53,7 +53,8 @@ const MAX_FILL = { keys: 1_500, bytes: 256 * 2 ** 20 } as const;
 /** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
 export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = null): WarmUpPlan {
   const { testbed, steps, initialWarmUp } = plan;
-  // A cluster that other clients use must keep its delays even if this process is killed.
+  // Other clients may use a running cluster, so it must keep its delays even if this process is killed. A database (`hasGateway`) keeps its
+  // delays, too.
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
   const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
@@ -78,6 +79,7 @@ function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], 
   const { initialWarmUp } = plan;
   const readKeys = Math.max(0, ...rows.filter(reads).map(({ load }) => load.keys));
   const refillSizes = rows.filter((row) => needsRefill(plan, row)).map(({ load }) => load.valueBytes);
+  // If the user has chosen the number of warm-up writes, only the refills count against the limit on bytes.
   const sizes = initialWarmUp === undefined ? [ofWarmUp.valueBytes, ...refillSizes] : refillSizes;
   const fittingKeys = Math.floor(MAX_FILL.bytes / Math.max(0, ...sizes));
   return Math.min(readKeys, initialWarmUp ?? MAX_FILL.keys, fittingKeys);
@@ -125,6 +127,9 @@ function describeLaterRuns(plan: ClusterExperiment, runs: number): string {
   return writes === 0 ? ' in run 1' : ` in run 1, then ${writes} per run`;
 }
 
+/**
+ * Returns the rows that run on the cluster that `rebuild` starts, or with null on the first one. A step of the kind `cluster` replaces it.
+ */
 function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
   const later = steps.slice(steps.findIndex(({ step }) => step === rebuild?.step) + 1);
   const next = later.findIndex(({ kind }) => kind === 'cluster');

@@ -1,4 +1,9 @@
-/** Words the conditions of a measurement, such as the followers and the delays, for titles and for the small print of charts. */
+/**
+ * Words the conditions of a measurement, such as the followers and the delays, for titles and for the small print of charts.
+ *
+ * A *sweep* (`BenchResult`) is a table of measured rows that differ in one parameter. Each row has *conditions*: the settings and faults
+ * under which it ran, as texts by name. A condition belongs either to the cluster or to the load.
+ */
 
 import { list } from '../../lib/text.ts';
 import {
@@ -95,6 +100,7 @@ function describeWithAmount(conditions: Conditions, [sweep, otherSweep]: readonl
   const phrases = describeConditions(conditions);
   if (sweep === undefined || !AMOUNTS.some((name) => conditions[name])) return phrases;
   if (otherSweep !== undefined) return phrases.with(0, `${phrases[0]} per load`);
+  // The rows of a split sweep are the segments of a single load.
   if (sweep.sweep.values.length === 1 || sweep.is_split) return phrases;
   return phrases.with(0, `${phrases[0]} per ${sweep.sweep.parameter === 'quorum' ? 'quorum' : 'row'}`);
 }

@@ -15,7 +15,9 @@ export function classify({ kind, compares_engines, sweeps, chaos, durability, da
   if (chaos !== null) return { kind: 'chaos', chaos };
   if (durability !== null) return { kind: 'durability', durability };
   if (database !== undefined) return { kind: 'database', database };
+  // `lab` is the stored name for the data about a user's own program.
   if (lab !== undefined) return { kind: 'program', lab };
   if (kind === 'bench') return { kind: 'bench' };
+  // The remaining runs have the stored kind `run`. A comparison of engines has one sweep for each engine, with that engine's name.
   return compares_engines ? { kind: 'engines', names: sweeps.map(({ name }) => name) } : { kind: 'scenario' };
 }

@@ -1,4 +1,10 @@
-/** The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare/runs.ts decides what counts as a change. */
+/**
+ * The tables of `kvctl compare`, and the sentences that it ends with. analysis/compare/runs.ts decides what counts as a change.
+ *
+ * It compares run `a` with run `b`. A `MetricComparison` is one metric (stored as `figure`) of one row, such as the mean at quorum 3, with
+ * its `change` from a to b. The unit `share` is a fraction, which is shown in %. An *observation* is a difference that is only reported,
+ * with both values. A *limit* is the largest change that the user allows.
+ */
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare/limits.ts';
 import { OBSERVED_METRICS, type ObservedDifference, type ObservedValue } from '../analysis/compare/observations.ts';

@@ -1,6 +1,9 @@
 /**
  * The report of a run as a document. Each kind of run builds one (kinds/), and the terminal, Markdown and the web page only lay it out
  * (formats/), so all three show the same tables and sentences.
+ *
+ * A document has, in this order: the headline, the *parts*, the *summary*, and the *sections*, which a web page folds away. All three
+ * consist of *blocks*, such as a table or a chart.
  */
 import type { Judgement } from '../../history/judgement.ts';
 import type { Chart } from './charts/chart.ts';
@@ -11,11 +14,11 @@ export interface ReportDocument {
   readonly title: string;
   readonly headline: Headline;
   /**
-   * Where a terminal shows the headline; pages begin with it. At the end it stays in view. `verdict` means that the verdict is the
-   * headline, so each format shows only one of them.
+   * Where a terminal shows the headline: at the `top`, or at the `end`, where it stays in view. Pages always begin with it. `verdict` means
+   * that the headline says the same as the verdict, so each format shows only one of the two.
    */
   readonly headlineAt: 'top' | 'end' | 'verdict';
-  /** The questions that the report of one sweep answers; other reports have none. */
+  /** The report of a single sweep has a part for each question, such as "Do the replicas match the leader?". Other reports have none. */
   readonly parts: readonly ReportPart[];
   /** What else was measured. It follows the parts, and needs no click either. */
   readonly summary: readonly Block[];
@@ -92,7 +95,7 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
 
 /** Returns all charts, the main one first. */
 export function chartsOf(document: ReportDocument): readonly Chart[] {
-  // Only the charts above the sections need their variant for wide screens.
+  // Only the charts above the sections need `large`, their variant for wide screens.
   const inSections = document.sections.flatMap(({ blocks }) => chartsIn(blocks));
   const shown = [...chartsIn(mainBlocks(document)), ...inSections.map(({ large: _, ...chart }) => chart)];
   const others: Chart[] = [];

@@ -1,6 +1,10 @@
 /**
  * The results of a durability run, in which leaders are killed after they acknowledged a write: as a table, as a sentence, and as a chart
  * of lost writes against latency. In the results, `alone` stands for the unsafe promotion, and `safe` for the safe one.
+ *
+ * An unsafe promotion makes a follower the leader with only its own data. A safe one first collects missing writes from the other
+ * followers, and is refused if a write could still be lost. `share` is the fraction of the trials that lost their write, and `expected` is
+ * the fraction that theory predicts. `held_by` is the mean number of followers that had the write.
  */
 
 import { count } from '../../lib/text.ts';
@@ -41,7 +45,10 @@ export function durabilityTable({ results }: DurabilityResult): Table {
   return tableOf(COLUMNS, results, notes);
 }
 
-/** Returns true if the restarted leader is known to have had the write after each refused promotion. A missing write is a violation. */
+/**
+ * After a refused promotion, the trial restarts the old leader. If that leader lacks the write, the row gets the verdict `violation`.
+ * Returns true if none of these rows has that verdict.
+ */
 function hadLeaderEveryWrite(refusedRows: readonly DurabilityRow[]): boolean {
   return refusedRows.every(({ verdict }) => verdict !== 'violation');
 }

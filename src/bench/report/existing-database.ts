@@ -1,4 +1,10 @@
-/** The parts of a report that only an existing database has: its replicas, and how its values were measured. */
+/**
+ * The parts of a report that only an existing database has: its replicas, and how its values were measured.
+ *
+ * An existing database is one that the user runs, and whose settings kvctl does not change. A *forecast* is the latency of a quorum as
+ * computed from the times of the replicas. A *level* is a value of PostgreSQL's `synchronous_commit`. `Advice` evaluates the `present`
+ * replication setting of the server, and the other possible ones.
+ */
 
 import { measuredLevelOf } from '../../databases/advice/evaluate.ts';
 import type { Advice } from '../../databases/advice/topology.ts';
@@ -49,7 +55,7 @@ const COMPARED_COLUMNS: readonly ColumnDefinition<ForecastComparison>[] = [
 ];
 
 /** The largest difference at which a forecast counts as right. */
-const CLOSE = 0.1;
+const MAX_FORECAST_ERROR = 0.1;
 
 function forecastError({ forecast_ms: forecast, waited_ms: waited }: ForecastComparison): number {
   return Math.abs(forecast - waited) / waited;
@@ -73,7 +79,7 @@ export function databaseTables({ replicas, commit_levels: levels, compared }: Da
 }
 
 export function explainDatabase({ compared, limits }: DatabaseResult): readonly string[] {
-  const far = compared.filter((row) => forecastError(row) > CLOSE).map(({ quorum }) => quorum);
+  const far = compared.filter((row) => forecastError(row) > MAX_FORECAST_ERROR).map(({ quorum }) => quorum);
   return [
     ...(far.length === 0 ? [] : [`At ${quorums(far)} the forecast differs from the measurement by more than 10 %.`]),
     ...limits.map((text) => `${capitalised(text)}.`),
@@ -87,7 +93,9 @@ export function explainDatabase({ compared, limits }: DatabaseResult): readonly 
 export function estimatedQuorums({ database, sweeps: [sweep] }: Pick<RunResult, 'database' | 'sweeps'>): readonly number[] {
   if (database === undefined || sweep === undefined) return [];
   const { namesReplicas, withoutQuorum } = traitsOf(sweep.cluster.store);
+  // Only a database whose settings name the replicas that count, as PostgreSQL's do, has estimates.
   if (!namesReplicas) return [];
+  // A server that `waits for a time` makes each write wait for its configured number of replicas. Elsewhere the writes ran at quorum 0.
   const measuredQuorum = withoutQuorum === 'waits for a time' ? (database.waits_for ?? 0) : 0;
   const withLatency = sweep.results.filter((row) => row.avg_latency_ms !== null);
   return withLatency.map(({ quorum }) => quorum).filter((quorum) => quorum !== measuredQuorum);
@@ -122,6 +130,7 @@ export function databaseHeadline(
       'Commits hang now: none with the present settings returned during the run.',
       'Repair the replicas that they wait for, or choose a setting without them, which gives up their copies.',
     ]);
+  // If the advice has evaluated the present setting, `described` has its latency already.
   const took = advice?.present ? null : existingLatency(database, sweep)(setting).ms;
   const isBusy = sweep.results.some(({ caveats }) => caveats.some(({ code }) => code === 'machine_busy'));
   const busy = isBusy ? ['This machine was busy, so these times may be too high.'] : [];

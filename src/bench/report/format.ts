@@ -46,7 +46,7 @@ export function durationText(timeMs: number): string {
   return timeMs < 1000 ? `${Math.round(timeMs)} ms` : `${tenths(timeMs)} s`;
 }
 
-/** Formats a number of stale reads. With unjudged reads, it is a lower bound. */
+/** Formats a number of stale reads. It is a lower bound if there are `unjudged` reads, which missed a write that may have been lost. */
 export function staleText(stale: number, unjudged?: number): string {
   return withBound(`${stale}`, staleBound(unjudged));
 }
@@ -56,7 +56,7 @@ function lagWithAway(peak: PeakLag): string | null {
   return peak.away === undefined || !peak.max_ms ? lagText(peak) : `${lagText(peak)} (${peak.node}, ${peak.away})`;
 }
 
-/** Adds the follower, unless none lagged. */
+/** Formats the greatest lag with its follower, like `120 ms, n3`. The follower is left out if the lag is 0 or unknown. */
 export function lagWithNode(peak: PeakLag | undefined): string | null {
   if (peak === undefined) return null;
   return peak.max_ms && peak.away === undefined ? `${lagText(peak)}, ${peak.node}` : lagWithAway(peak);

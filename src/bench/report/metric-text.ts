@@ -16,6 +16,7 @@ const SMALLEST_SHOWN_FRACTION = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
 export function valueText({ unit, isLatency }: ReportedMetric, { value, bound }: ShownValue): string {
+  // The unit `share` is a fraction from 0 to 1. A bound is a lower one, so for a tiny fraction only "more than 0" is known.
   if (unit === 'share' && value > 0 && value < SMALLEST_SHOWN_FRACTION) return bound === null ? '<0.1 %' : '>0 %';
   if (unit === 'share') return withBound(percent(value), bound);
   if (unit === 'ms') return withBound(isLatency ? latencyText(value) : durationText(value), bound);

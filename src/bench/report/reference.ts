@@ -22,6 +22,7 @@ export function startText(startedAt: string): string {
   return startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC');
 }
 
+/** Returns a note on the settings of a running cluster that the command would not repeat; null if there are none. */
 function unrepeatedSettingsNote({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
   return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
 }

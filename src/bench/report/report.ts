@@ -1,4 +1,9 @@
-/** Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has. */
+/**
+ * Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has.
+ *
+ * The *kind* is the command that made the run, such as `chaos`. The stored field `answer` has two meanings: that of a run is its headline,
+ * and that of a sweep is what each quorum costs and protects. A *parity* table shows which followers were in sync with the leader.
+ */
 
 import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/schemas/result-schema.ts';
@@ -26,10 +31,12 @@ export function documentOf(input: ReportInput): ReportDocument {
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   // With many followers, the main parity table only sums them up. A section then has a column for each.
   const tableByFollower = hasManyFollowers(result) ? parityTable(result, true) : null;
+  // `isWhole` makes a narrow terminal split the table instead of leaving out followers.
   const byFollower = titledBlocks(tableByFollower).map((block) => ({ ...block, isWhole: true }));
   const details: readonly ReportSection[] = [...sections, { title: 'Parity of each follower', level: 'detail', blocks: byFollower }];
   return {
     ...others,
+    // Every summary ends with the list of what the run did not check.
     summary: [...others.summary, ...uncheckedBlocks(result)],
     headline,
     headlineAt,

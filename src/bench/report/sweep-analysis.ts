@@ -3,6 +3,9 @@
  * contradicts the text beside it.
  *
  * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
+ *
+ * A *sweep* has one row for each value of a parameter, usually the quorum. The *noise* is the 95 % interval of a difference. The *model* is
+ * the mean latency that the simulated delays predict. A row whose `verdict` is not `ok` has an unreliable mean.
  */
 
 import { NEARLY_EQUAL } from '../analysis/metrics/noise.ts';

@@ -3,6 +3,9 @@
  * file has the names of these parameters, the order of the rows, and their positions on an axis.
  *
  * The values are unique: a second row with the value 5 is named `5 (2)`.
+ *
+ * A `BenchResult` is one sweep. Its `results` are the rows, and its field `sweep` has the swept `parameter`, the `values`, and in `fixed`
+ * the values of the other parameters that the same step sweeps.
  */
 
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
@@ -115,7 +118,10 @@ function numberRepetitions(values: readonly string[]): string[] {
   });
 }
 
-/** Returns false for a single load, which results store as a sweep of one quorum, or of its segments. */
+/**
+ * Returns false for a single load. Results store it as a sweep of one quorum. If its settings changed on the way, they store it as a
+ * *split* sweep, with a row for each period between two changes.
+ */
 export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
   return !isSplit && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
 }

@@ -1,6 +1,10 @@
 /**
  * Words the stored verdict of a run and its findings, which are the observations that decide the exit code, such as failed writes or a
  * missed threshold. Nothing is decided here.
+ *
+ * A *threshold* is a condition such as `lost==0`, and an *expectation* is a threshold applied to one row or step. It is *stated* if the
+ * user wrote it, unlike the own check of a step. A metric *covers* a kind of finding if a threshold on it makes that finding expected:
+ * `failed>0` covers failed writes. The *deciding* findings are those of the worst kind that the user has not accepted.
  */
 import { count, list } from '../../lib/text.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
@@ -127,6 +131,7 @@ function hasReasonsOfFailures({ kind, database, lab, sweeps }: RunResult): boole
 /** Missed thresholds, unreliable means and the failed writes of a benchmark are only counted, because the report lists them above. */
 function shownReason(result: RunResult): string {
   const deciding = decidingFindings(result.findings ?? []);
+  // A comparison of engines is stored with the kind of a scenario, `run`.
   const isScenario = result.kind === 'run' && !result.compares_engines;
   switch (deciding[0]?.kind) {
     case 'missed_threshold':
@@ -161,7 +166,8 @@ export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]):
 
 /** Returns what the exit code does not cover. Equal lines of several rows are merged. */
 export function uncheckedLines({ findings = [], expectations }: RunResult): string[] {
-  // If kvctl was suspended during a row, its missed threshold has that reason, and nothing was assumed about the speed of the machine.
+  // A `slow_machine` finding says that a missed threshold was put down to the speed of the machine. It is left out if kvctl was suspended
+  // during that row, as by Ctrl-Z, because the suspension is then the reason.
   const wasSuspended = ({ kind, row }: Finding): boolean =>
     kind === 'slow_machine' && expectations.some((each) => each.step === row && each.was_suspended);
   const others = findings.filter((finding) => !wasSuspended(finding));

@@ -16,7 +16,7 @@ import { readDocument } from './reader.ts';
 export const SERIES_FILE = 'series.json';
 const seriesSchema = z.object({ runs: z.array(z.string().regex(/^[^/\\.][^/\\]*$/, 'expected the name of a directory')).min(1) });
 
-/** Has only what tells runs apart, so that a run of another format has it, too. */
+/** The few fields of outcome.json that a list of runs needs. They can also be read from a run whose format this version refuses. */
 const outcomeSchema = z.object({
   started_at: z.string(),
   ending: z.string(),
@@ -58,7 +58,8 @@ export async function contentsOf(dir: string): Promise<FolderContents> {
 export function currentSeries({ run, series }: FolderContents): FoundSeries | null {
   if (run === null || series === null) return series;
   const runStartedAt = run.outcome?.started_at;
-  // Without `runs`, a numbered directory may be a single run that the user has put there.
+  // Only the run of a series records `runs`, the value of `--runs`. A numbered directory without it may be a single run that the user has
+  // put there.
   const isNewer = ({ outcome }: FoundRun): boolean =>
     outcome?.runs !== undefined && runStartedAt !== undefined && outcome.started_at > runStartedAt;
   return [...series.runs.values()].filter(hasMeasured).some(isNewer) ? series : null;

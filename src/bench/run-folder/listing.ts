@@ -1,4 +1,8 @@
-/** Lists the runs and the series of a directory, without reading their results. */
+/**
+ * Lists the runs and the series of a directory, without reading their results.
+ *
+ * A *series* is the repeated runs of `--runs N`. A folder can hold both a run and a series, and then *stands for* the newer one.
+ */
 
 import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -56,6 +60,7 @@ function describeRun({ dir, outcome }: FoundRun): ListedResult {
 }
 
 function describeSeries(dir: string, { runs: found, lastNumber, plannedRuns }: FoundSeries): ListedResult {
+  // Runs above `lastNumber` are left over from an earlier, longer series in the same folder.
   const runs = [...found].filter(([number]) => number <= lastNumber).map(([, run]) => describeRun(run));
   const abnormalEnding = runs.find(({ ending }) => ending !== 'complete')?.ending;
   const command = runs[0]?.command ?? null;

@@ -30,12 +30,18 @@ export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun)
   if (parameter === 'store' && row.value !== sweep.cluster.store) conditions.store = undefined;
   // A row recorded only the delays of the followers that the leader reached. So if a node was down, its delay is unknown.
   const wereAllReached = state.down === null && state.faults === null;
+  // The sweep has the delay of its first row. A row with another delay needs its own.
   const hasOtherDelay = run.target !== 'running' && row.delay !== sweep.results[0]?.delay;
   if (hasOtherDelay) conditions.delay = wereAllReached ? delayCondition(row.delay) : undefined;
   if (run.database !== undefined || run.lab?.has_known_delays === false) conditions.delay = undefined;
   return conditions;
 }
 
+/**
+ * Returns the conditions that can change during a run: the nodes that were down, other faults, and the packet loss. `lab` is present for a
+ * user's own program, and `cluster_settings` are those that the run found on a running cluster. For a running cluster without them, all is
+ * unknown.
+ */
 function inferState(row: OlderRow, sweep: OlderSweep, { target, marks, cluster_settings: found, lab }: OlderRun): Conditions {
   if (lab !== undefined) return { program: lab.name };
   if (found !== undefined) return foundConditions(found);

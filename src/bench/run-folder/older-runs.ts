@@ -1,6 +1,9 @@
 /**
  * Upgrades the `summary.json` of any release to today's, when it is read. Older releases kept some facts only within names and sentences,
  * or in their plan. The patterns here describe those files, so they do not change with the wording of this version.
+ *
+ * A *sweep* is a table of measured rows. A load is *split* if its settings changed on the way, and then has a row for each segment. A
+ * *mark* is an event such as `kill n2`, a *caveat* is a reason why a mean is not reliable, and `lab` is present for a user's own program.
  */
 import { z } from 'zod';
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';
@@ -83,6 +86,7 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
 /** `answer` is what each quorum of a sweep costs and protects. Adds the rules of the store, the recommendation, and a database's advice. */
 function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResult, placement: Placement): QuorumTradeoffs {
   const store = stored.store ?? cluster.store;
+  // `successor` is `any` if the store can promote a follower without a majority.
   const { successor, withoutQuorum } = traitsOf(store);
   const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };

@@ -29,7 +29,7 @@ import { PAGE_BEGIN } from '../report/formats/html.ts';
 
 const STDIN = 0;
 const READER_POLL_MS = 50;
-/** See src/pages/build.ts. */
+/** The first bytes of the playground page, which src/pages/build.ts writes. */
 const PLAYGROUND_BEGIN = '<!doctype html>\n<!-- kvctl playground -->';
 
 /**
@@ -95,7 +95,7 @@ async function writePipe(expected: string, pipe: string, text: string, signal: A
   });
 }
 
-/** The files of a report and of its run that an unrelated directory may hold, too, by directory. */
+/** The files that a report writes, by subdirectory. Their names are so common that the user may have files with the same names. */
 const REPORT_FILES: readonly (readonly [directory: string, names: RegExp])[] = [
   ['.', /^(report\.html|summary\.(csv|md)|requests\.csv)$/],
   ['charts', /\.(svg|png|vl\.json)$/],

@@ -71,7 +71,10 @@ export async function findRun(text: string | undefined): Promise<string> {
   );
 }
 
-/** Returns the run that ended last with a result, for a file system without links; null if there is none, or if it was deleted. */
+/**
+ * Finds the last run if `runs/latest` does not lead to a directory. If the link is broken, it looks for the name of its target in `runs/`.
+ * On a file system without links, it takes the run that ended last with a result. Returns null if there is no such run.
+ */
 async function newestRun(): Promise<string | null> {
   const names = await readdir(RUNS).catch((): string[] => []);
   if (names.includes('latest')) {
@@ -105,7 +108,8 @@ export async function readRun(dir: string): Promise<SavedRun> {
   const lag = Map.groupBy(await readRecords(dir, RUN_FILES.lag, rowLagSchema, remarks), ({ row }) => row);
   // No report needs the plan, so a damaged one is no error.
   const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
-  // A run of an older version, or one that was killed, has no stored tradeoffs, timelines and headline, so they are computed here.
+  // A run of an older version, or one that was killed, lacks some derived results, so they are computed here: which lagging followers were
+  // down or cut off (away), what each quorum costs and protects (tradeoffs), the phases of each load (timelines), and the headline.
   const withTradeoffs = addTradeoffs(addAwayFollowers(upgraded), samples);
   const result = withHeadline(addTimelines(withTradeoffs, samples, lag));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);

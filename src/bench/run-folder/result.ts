@@ -1,4 +1,9 @@
-/** Reads the result of a folder: one run, or the runs of a series. contents.ts decides which of the two it is. */
+/**
+ * Reads the result of a folder: one run, or the runs of a series. contents.ts decides which of the two it is.
+ *
+ * A *series* is the repeated runs of `--runs N`, which are numbered from 1. If a folder holds both a run and a series, the newer one
+ * counts.
+ */
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -15,7 +20,7 @@ export interface SavedResult {
   readonly runs: readonly [SavedRun, ...SavedRun[]];
   /** The value of `--runs`. It is higher than the length of `runs` if a series ended early. */
   readonly plannedRuns: number;
-  /** See `FoundSeries`. */
+  /** For directories that the user has numbered, the first number that is missing, such as 3 for 1, 2 and 4; otherwise null. */
   readonly missingNumber: number | null;
   /** The series to which a single run belongs. Its `dir` is null if no folder stands for it. */
   readonly partOf: { readonly dir: string | null; readonly plannedRuns: number } | null;
@@ -68,6 +73,7 @@ async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult
   const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir)];
   for (const laterDir of laterDirs) runs.push(await readRun(laterDir));
   const ofRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
+  // Runs above `lastNumber` are left over from an earlier, longer series in the same folder.
   const surplus = measured.filter(([number, run]) => number > lastNumber && run.dir !== firstDir);
   const leftOut = surplus.map(([number]) => `run ${number} is left out, because only ${plannedRuns} runs were planned`);
   const remarks = [...ofRuns, ...leftOut, ...conditionRemarks(runs)];

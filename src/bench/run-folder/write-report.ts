@@ -70,7 +70,8 @@ export async function paintCharts(
   const failures = hasPng
     ? []
     : ['the pictures are SVG, not PNG: @resvg/resvg-js lacks its part for this machine, which npm installs with --include=optional'];
-  // The web page shows a chart as smaller pictures, and an overview shares these with its panels. Each picture is drawn once.
+  // Besides its file, a chart has variants for the web page: small pictures (`onPage`), and a `large` one. An overview shares its small
+  // pictures with the charts of its panels, so this set makes sure that each is drawn only once.
   const drawn = new Set<string>();
   const paint = async ({ name, spec, onPage = [], large }: Chart): Promise<(readonly [name: string, svg: string])[]> => {
     const svg = await renderSvg(spec);
@@ -145,7 +146,10 @@ function distributionOf(row: Row, samples: readonly Sample[]): LatencyDistributi
   return { row: row.row, latencies, modelCdf: modelCdfOf(row) };
 }
 
-/** Returns the distribution whose mean is the row's `model_ms`. */
+/**
+ * Returns the distribution of the latency that the simulated delays predict: at quorum k, that of the k-th smallest delay. Its mean is the
+ * row's `model_ms`.
+ */
 function modelCdfOf(row: Row): LatencyDistribution['modelCdf'] {
   if (row.model_ms === null) return null;
   const delays = listDelays(recordedDelays(row.delay), followersOf(row));

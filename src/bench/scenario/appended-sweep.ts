@@ -8,6 +8,7 @@
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { judge, namesIn, type Threshold, termsIn } from '../analysis/metrics/threshold.ts';
 
+/** The metrics of the amount of writes: all writes, the successful ones, and the writes per second. */
 const AMOUNTS = ['n', 'ok', 'rate'];
 
 /** Returns true if a threshold that `--set` gives to `all` does not apply to the step. */
@@ -16,7 +17,7 @@ export function isExemptFromAll(scenario: string, step: string, threshold: Thres
   if (!isAppended) return false;
   if (isMetWithoutFailures(threshold)) return false;
   const { left, operator } = threshold.comparison;
-  // In `100<mean`, the limit stands on the left.
+  // In `100<mean`, the limit stands on the left. A side is a limit if it has only numbers and `model`, the predicted latency.
   const isLimitOnLeft = namesIn(left).every((name) => name === 'model');
   const isLowerLimit = operator.startsWith(isLimitOnLeft ? '<' : '>');
   const limitsAmount = termsIn(threshold.text, ROW_METRICS).some(({ names }) => AMOUNTS.includes(names[0]));

@@ -10,7 +10,9 @@ import { list } from '../../lib/text.ts';
 import { type LoadedScenario, loadScenario } from './loader.ts';
 
 const DIRECTORY = 'scenarios';
-/** More than the longest text that is parsed (overrides.ts), whose message tells how long that is. */
+/**
+ * The most that is read. The YAML parser has a lower limit, so a file that is somewhat too long gets its message, which names that limit.
+ */
 const MAX_BYTES = 2 ** 20;
 /** The JSON schema with which editors complete and check scenario files. */
 export const SCENARIO_SCHEMA = join(packageRoot, DIRECTORY, 'scenario.schema.json');

@@ -73,6 +73,7 @@ const EXAMPLES: ReadonlyMap<string, string> = new Map([
 export function exampleAt(path: readonly (string | number)[]): string {
   const pattern = path.map((member) => (typeof member === 'number' ? '*' : member)).join('.');
   if (path.length === 2 && path[0] === 'expect') return '; for example `all: [failed==0]`';
+  // An action within `during` has the same example as a step of that kind.
   const example = EXAMPLES.get(pattern.replace('during.*.', ''));
   return example === undefined ? '' : `; for example \`${path.at(-1)}: ${example}\``;
 }

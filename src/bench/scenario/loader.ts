@@ -1,4 +1,9 @@
-/** Parses the text of a scenario file and checks it. Every mistake is reported with its path, its line and what was expected. */
+/**
+ * Parses the text of a scenario file and checks it. Every mistake is reported with its path, its line and what was expected.
+ *
+ * The zod schema of schema.ts finds *issues*, and this file turns them into *mistakes*, which are worded for the user. A *path* is a place
+ * in the file, such as `['steps', 2, 'kill']`. A *form* is one of the alternatives that the schema allows at a place.
+ */
 
 import type { z } from 'zod';
 import { explainRefusedSettings } from '../../cluster/spec/spec.ts';
@@ -41,8 +46,8 @@ const WITH_FIELDS: z.core.ParseContext<Issue> = {
  * mistake.
  */
 export function loadScenario(text: string, overrides: readonly string[] = []): Result<LoadedScenario> {
-  // A file may excuse a slow machine for its own thresholds, but not for those that `--set` adds. This override comes first, so that the
-  // user can turn the excuse on again.
+  // With `accept_slow_machine: true`, a file allows a slow machine to miss its thresholds. That must not hold for thresholds that `--set`
+  // adds, so it is turned off. This override comes first, so that the user can turn it on again.
   const setsThresholds = overrides.some((override) => /^expect *[.=]/.test(override.trimStart()));
   const read = readSource(text, setsThresholds ? ['accept_slow_machine=false', ...overrides] : overrides);
   if (!read.ok) return read;
@@ -50,7 +55,7 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const normalized = withUsualSpelling(withoutEmptySections(withoutExtensions(source.data), source));
   const parsed = scenarioSchema.safeParse(normalized, WITH_FIELDS);
   const ofSchema = parsed.success ? [] : explainIssues(parsed.error.issues, source);
-  const mistakes = [...ofSchema, ...lostSelectors(source)];
+  const mistakes = [...ofSchema, ...protoSelectorMistakes(source)];
   if (parsed.success && mistakes.length === 0) return toLoadedScenario(parsed.data, source);
   return fail(formatMistakes(mistakes, source));
 }
@@ -67,6 +72,7 @@ function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<Loaded
   if (why !== undefined && description !== '' && isInFile(['why']) === isInFile(['description']))
     return fail(`${where(['why'])}: expected either description or why, got both`);
   const usesWhy = why !== undefined && isInFile(['description']);
+  // YAML reads `value: 1.10` as the number 1.1, so the step would write another text than the file shows.
   const changedValues = source.respelledNumbers().filter(({ path }) => path[0] === 'steps' && path.includes('value'));
   const warnings = changedValues.map(
     ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
@@ -234,7 +240,7 @@ function misfit(branch: readonly Issue[]): number {
 }
 
 /** Finds an expectation named `__proto__`. zod drops this name silently, and an expectation that is never judged would seem to be met. */
-function lostSelectors({ data }: YamlSource): FileMistake[] {
+function protoSelectorMistakes({ data }: YamlSource): FileMistake[] {
   const expect = valueAt(data, ['expect']);
   const isLost = typeof expect === 'object' && expect !== null && Object.hasOwn(expect, '__proto__');
   return isLost ? [{ path: ['expect', '__proto__'], message: 'expected a selector, got "__proto__"' }] : [];

@@ -49,7 +49,7 @@ const SECTIONS: readonly (readonly string[])[] = [
   ['steps', '*', 'get', 'expect'],
   ['steps', '*', 'del', 'expect'],
 ];
-/** A load cannot be absent, because it is what its step does. Without entries, it has the defaults. */
+/** An empty `load:` is not left out, because its step would then do nothing. It becomes `{}`, a load with the defaults. */
 const LOAD = ['steps', '*', 'load'];
 const DEEPEST_SECTION = Math.max(...SECTIONS.map(({ length }) => length));
 

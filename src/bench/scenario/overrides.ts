@@ -7,7 +7,8 @@ import { STEP_KINDS } from './schema.ts';
 /** Parses the text and applies `overrides`, texts like `path=value`, one after the other. Fails with a message that names the line. */
 export function readSource(text: string, overrides: readonly string[]): Result<YamlSource> {
   return readYaml(text, (document) => {
-    // What a field like `x-load` holds is there for its aliases, so it is changed before each of them gets a copy of its own.
+    // A field like `x-load` holds a YAML anchor that several steps use by an alias. `--set x-load.writes=20` must change all these steps,
+    // so it is applied before each alias is replaced by a copy.
     const shared = overrides.filter((override) => override.trimStart().startsWith('x-'));
     const others = overrides.filter((override) => !shared.includes(override));
     const changed = applyOverrides(document, shared);
@@ -58,6 +59,7 @@ function applyOverride(document: Document, text: string): Result<null> {
     path.push(place);
   }
   const node = document.createNode(value.value.toJS());
+  // `source` is the value as the user typed it. Below, the new value takes over the anchor of the old one, so that aliases still find it.
   if (isScalar(node)) node.source = valueText.trim();
   const before = document.getIn(path, true);
   if ((isCollection(before) || isScalar(before)) && before.anchor !== undefined) node.anchor = before.anchor;
@@ -97,7 +99,7 @@ function hasPath(data: unknown, segments: readonly string[]): boolean {
   return true;
 }
 
-/** Returns the index of the item that `field` names by its index or, for a step, by its name. Returns null if there is none. */
+/** Returns the index of the item that `segment` names by its index or, for a step, by its name. Returns null if there is none. */
 function indexIn(items: readonly unknown[], segment: string): number | null {
   const index = /^\d+$/.test(segment) ? Number(segment) : stepNames(items).indexOf(segment);
   return index >= 0 && index < items.length ? index : null;

@@ -97,7 +97,7 @@ class ScenarioPlanner {
   #initial: ClusterCondition;
   #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
   /** Names the step that has set the quorum in force; empty for the first quorum of a cluster. */
-  #inherited: Pick<MeasureStep, 'quorumFrom'> = {};
+  #quorumOrigin: Pick<MeasureStep, 'quorumFrom'> = {};
 
   constructor(file: LoadedScenario, options: SpecOptions) {
     const { scenario } = file;
@@ -119,7 +119,7 @@ class ScenarioPlanner {
     this.#scenario.steps.forEach((step, index) => {
       this.#planStep(step, this.#stepNames[index] as string, ['steps', index]);
       for (const warning of this.#planner.takeWarnings()) this.#warn(['steps', index], warning);
-      if (setsQuorum(step)) this.#inherited = { quorumFrom: this.#stepNames[index] as string };
+      if (setsQuorum(step)) this.#quorumOrigin = { quorumFrom: this.#stepNames[index] as string };
     });
     const bound = bindExpectations(this.#file, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
@@ -194,7 +194,7 @@ class ScenarioPlanner {
     const sweep = {
       name,
       parameter: isSplit ? 'from' : 'quorum',
-      rows: [{ ...row, isSplit, ...(wanted === undefined && this.#inherited) }],
+      rows: [{ ...row, isSplit, ...(wanted === undefined && this.#quorumOrigin) }],
       isInForce: true,
       prepare: () => ok(during),
     } as const;
@@ -203,6 +203,7 @@ class ScenarioPlanner {
     if (!isSplit) return;
     for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
       const { row: subject, value } = nameSegment(name, fromMs);
+      // Thresholds can also refer to each period, which is a target of the kind `part`.
       this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelectors: [`from=${value}`] });
     }
   }
@@ -244,7 +245,7 @@ class ScenarioPlanner {
     const keepsQuorum = ['quorum', ...CLUSTER_PARAMETERS].every((parameter) => !(parameter in values));
     const load = this.#loadOf(withParameters(config.load, values), path);
     this.#expectationTargets.push({ subject: step, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
-    return { step, ...(keepsQuorum && this.#inherited), label: words.join(', '), load };
+    return { step, ...(keepsQuorum && this.#quorumOrigin), label: words.join(', '), load };
   }
 
   /** Plans what precedes a row: another cluster, or else the undoing of the previous row's actions. Returns the row's own actions. */
@@ -299,7 +300,7 @@ class ScenarioPlanner {
     const store = (values.store ?? this.#store) as StoreName;
     this.#warnOfDiscardedSteps(path);
     this.#store = store;
-    this.#inherited = {};
+    this.#quorumOrigin = {};
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
     const configuredQuorum = this.#scenario.cluster.quorum;
     const wanted = Math.min(configuredQuorum ?? DEFAULT_QUORUM, quorumLimit(store, followers).most);
@@ -322,6 +323,10 @@ class ScenarioPlanner {
     this.#warn(path, `the run will fail: expected a failover from 100ms to 10m, or off, got ${failover}`);
   }
 
+  /**
+   * A new cluster has none of the faults and settings of earlier steps. Warns of the steps whose effect is still in force, such as a `kill`
+   * without a `restart`.
+   */
   #warnOfDiscardedSteps(path: Path): void {
     const inForce = kindsBetween(this.#initial, this.#planner.condition);
     const names = this.#actionSteps.flatMap(({ name, kind }) => (inForce.has(kind) ? [`"${name}"`] : []));
@@ -339,7 +344,7 @@ class ScenarioPlanner {
     if (!this.#warnings.includes(warning)) this.#warnings.push(warning);
   }
 
-  /** A single quorum is not part of the names of its results. */
+  /** Plans one step for each quorum. With a list or a range of quorums, the names of the results include it, as in `quorum=2`. */
   #planStaleReads(config: ConfigOf<'stale-reads'>, name: string, path: Path): void {
     const { writes, keys = STALE_KEYS, nodes = 'followers', after = ['0ms'] } = config;
     const afterMs = after.map(msOf).sort((a, b) => a - b);

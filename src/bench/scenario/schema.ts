@@ -85,6 +85,7 @@ const percentage = z
   .string()
   .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, EXPECTED_SHARE)
   .transform((text) => Number(`${Number.parseFloat(text)}e-2`));
+/** A fraction, written as `0.1` or as `10%`. */
 const share = z.union([z.number().min(0).max(1), percentage]);
 /** As with `--failover`, off and 0 mean that only a step promotes. */
 const failover = z.union([duration, z.literal(['off', 0]).transform(() => '0ms')]);
@@ -299,6 +300,7 @@ export const STEPS = {
 
 export const STEP_KINDS = Object.keys(STEPS) as (keyof typeof STEPS)[];
 
+/** A step that is only the word `parity`, without a colon. */
 const bareParity = z.literal('parity').transform((): z.infer<typeof STEPS.parity> => ({ parity: 'now' }));
 
 const setting = z.union([z.string(), z.number()]).optional();

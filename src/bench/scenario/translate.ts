@@ -86,6 +86,8 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     settings: Object.fromEntries(Object.entries(nodeSettings).map(([name, value]) => [name, `${value}`])),
   };
   try {
+    // `parseTemporarySpec` lets kvctl's own nodes skip fsync by default. A sweep of stores does not use it, so that all stores sync their
+    // files.
     const comparesStores = scenario.steps.some((step) => 'sweep' in step && step.sweep?.store !== undefined);
     return comparesStores ? parseSpec(input) : parseTemporarySpec(input);
   } catch (error) {
@@ -263,6 +265,7 @@ type BindResult =
   | { readonly ok: true; readonly expectations: readonly Expectation[]; readonly warnings: readonly string[] }
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
+/** The metrics that thresholds can name, by the kind of result. `lossTotal` is the number of lost writes of the whole run. */
 const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   row: ROW_METRICS,
   part: ROW_METRICS,
@@ -303,6 +306,7 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
         if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
         const { value } = threshold;
         for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);
+        // One step of the scenario `lab-4` is exempt from some thresholds of `--set expect.all`; appended-sweep.ts says why.
         if (isSetForAll && isExemptFromAll(file.scenario.name, step, value)) {
           warnings.add(`${value.text} applies only to the first sweep; set expect.${step} for the second`);
           continue;

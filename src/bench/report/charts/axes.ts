@@ -6,8 +6,8 @@ import { onAxis, SIZE, UPRIGHT_TITLE } from './chart.ts';
 const MAX_BAR_FRACTION = 0.9;
 
 /**
- * Returns the width of the bars: `bandFraction` of their band, but with fewer than five bars no wider than five bars would be on a plot of the
- * usual width.
+ * Returns the width of the bars. Each bar has a *band*, its equal part of the horizontal axis, and fills `bandFraction` of it. Few bars, or
+ * a wide plot, would make the bars very broad, so none is wider than five bars would be on a plot of the usual width.
  */
 export function barWidth(rows: readonly SweptRow[], bandFraction: number, width: number): Readonly<Record<string, unknown>> {
   return { width: { band: bandFraction * Math.min(1, (rows.length / 5) * (SIZE.width / width)) } };
@@ -60,10 +60,11 @@ export function ticksTo(top: number): readonly number[] {
 
 /**
  * Returns positions for labels beside points of a vertical axis. They are between 0 and `top`, at least `gap` apart, in the order of the
- * values, and as near to them as possible by least squares. All numbers are in units of the axis. Takes O(n log n).
+ * values, and as near to them as possible by least squares. With a gap of 10, the values 50 and 52 get 46 and 56. All numbers are in units
+ * of the axis. Takes O(n log n).
  *
- * Subtracting i gaps from the i-th position leaves only the constraint on the order, so this is an isotonic regression, solved by the pool
- * adjacent violators algorithm.
+ * It first subtracts i gaps from the i-th lowest value, so that the results only have to ascend. Neighbours that descend are merged into a
+ * *pool*, whose members all get their mean (isotonic regression by "pool adjacent violators"). Then the gaps are added again.
  */
 export function spreadLabels(values: readonly number[], gap: number, top: number): number[] {
   const order = values.map((value, index) => ({ value, index })).sort((a, b) => a.value - b.value);

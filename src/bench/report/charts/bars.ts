@@ -1,4 +1,9 @@
-/** The bar charts of a sweep: one metric of each row, and the state of the replicas at the last acknowledgement. */
+/**
+ * The bar charts of a sweep: one metric of each row, and the state of the replicas at the last acknowledgement.
+ *
+ * A sweep has one row for each value of a parameter. `facts.rows` are all its rows, and `facts.measured` those in which a write succeeded.
+ * *Parity* says which followers have the same data as the leader.
+ */
 
 import { capitalised } from '../../../lib/text.ts';
 import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
@@ -19,6 +24,7 @@ const MIN_WORDED_BAR = 66;
 
 export function barsPanel(facts: SweepFacts, metric: ReportedMetric): Panel {
   const bars = facts.rows.map((row) => rowBar(row, metric));
+  // A point has a `mark` if its value is not reliable.
   const caveat = facts.rows.some((row) => metricPoint(row, metric)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
   return {
     title: `${metric.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
@@ -50,9 +56,9 @@ export function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[]
   const { top, encoding: y } = fromZeroWithLabelRoom(heights, title, 'height');
   const haveTextsRoom = haveRoom(bars, facts, size, top);
   // If the texts have no room, only the cross stays. Without it, a row in which every write failed would look like a measured 0.
-  const signs = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
+  const withoutWords = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
   return {
-    data: { values: haveTextsRoom ? bars : signs },
+    data: { values: haveTextsRoom ? bars : withoutWords },
     encoding: { x: sweptBands(facts, size.width).encoding, y, color: COLOR },
     layer: [
       { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, size.width) } },
@@ -160,7 +166,10 @@ function stackedBars(facts: SweepFacts, size: PlotSize, segments: readonly BarSe
   };
 }
 
-/** Says when the followers were compared. Without a trace, they were read after the load. */
+/**
+ * Says when the followers were compared. The leader's trace, which records each acknowledgement of a follower, gives the exact state.
+ * Without a trace, the followers were read after the load.
+ */
 function parityMoment({ rows }: SweepFacts): string {
   const isExact = rows.every(({ successes, parity_method: method }) => successes === 0 || method?.source === 'trace');
   return isExact ? 'when the last write was acknowledged' : 'when they were read after the last write';

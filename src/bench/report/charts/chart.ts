@@ -3,6 +3,9 @@
  *
  * The colours are those of M. Okabe and K. Ito (Color Universal Design, 2008), which can be told apart with all common forms of colour
  * blindness. No information is given by colour alone.
+ *
+ * A `Panel` is a plot that has no size yet. A `Chart` is one or several panels as an image file. A `Picture` is a variant of a panel for
+ * the web page of the report.
  */
 /** A vega-lite 6 specification as plain JSON, which includes its data. */
 export type ChartSpec = Readonly<Record<string, unknown>>;
@@ -112,7 +115,7 @@ export const UPRIGHT_TITLE = {
   titleY: -8,
 } as const;
 
-/** Encodings for data with the fields `text` and `color`, which is a colour itself. */
+/** Encodings for data with the field `text`, or with the field `color`, whose value is a colour such as `#0072B2`. */
 export const TEXT = { text: { field: 'text', type: 'nominal' } } as const;
 export const COLOR = { field: 'color', type: 'nominal', scale: null } as const;
 

@@ -37,7 +37,9 @@ export interface ChartCurve {
   readonly color: string;
   /** Points in the order of the axis. A series without points is not drawn. */
   readonly points: readonly ChartPoint[];
-  /** `plain` is `thin` without points. */
+  /**
+   * `strong`, `thin` and `faint` are lines with points; `plain` and `dashed` are lines without points; `rings` are points without a line.
+   */
   readonly style: 'strong' | 'thin' | 'plain' | 'faint' | 'dashed' | 'rings';
 }
 
@@ -51,7 +53,7 @@ const STROKE = {
 /** With more points than this, their values would hide the line. */
 const MAX_LABELLED = 8;
 /** A curve that falls by less than this fraction of the axis counts as flat. */
-const FLAT = 0.02;
+const MAX_FLAT_FALL = 0.02;
 /** A point below this fraction of the axis has its label right above it. */
 const AT_FOOT = 0.07;
 /** Distance between the baselines of two labels, in px. */
@@ -198,7 +200,7 @@ function offsetsFor(point: ChartPoint, next: ChartPoint, top: number, width: num
   const left = { dx: -width - 2, dy: -19 };
   const middle = { dx: -10, dy: -22 };
   if (point.y < top * AT_FOOT) return [middle, left, right];
-  const isFalling = next.y < point.y - top * FLAT;
+  const isFalling = next.y < point.y - top * MAX_FLAT_FALL;
   return isFalling ? [right, middle, left] : [left, middle, right];
 }
 

@@ -24,9 +24,11 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     style: 'strong',
     points: meanPoints(measured),
   }));
+  // The model is the latency that the simulated delays alone predict. The line is that of the first database.
   const model = latencyPoints(first.measured, (row) => row.model_ms);
   const all: ChartCurve[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.y)))}`).join('; ');
+  // A point has a `mark` if its mean is not reliable.
   const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
   const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;
   return chart('engines', {

@@ -29,7 +29,10 @@ export function overlap(a: LabelBox, b: LabelBox): boolean {
   return sharesColumns && a.top < b.top + b.height && b.top < a.top + a.height;
 }
 
-/** Returns false if the label would reach the labels of the vertical axis. Those end 6 px before the plot, and a box is generous. */
+/**
+ * Returns false if the label would reach the labels of the vertical axis. Those end 6 px left of the plot. A box is wider than its text, so
+ * it may begin up to 8 px left of the plot.
+ */
 export function isRightOfAxis({ left }: LabelBox): boolean {
   return left >= -8;
 }

@@ -1,6 +1,8 @@
 /**
  * Histograms of the write latencies, one per row of the sweep, with an outline of what the delays alone predict. The prediction uses the
  * same bins, because a constant delay has no density that could be drawn as a curve.
+ *
+ * That prediction is called the *model*. The histograms are stacked below each other in one plot, and each is called a row.
  */
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
@@ -55,6 +57,7 @@ export function latencyDistribution(facts: SweepFacts, distributions: readonly L
   if (filled.length === 0) return null;
   // The slowest hundredth does not determine the scale. Otherwise a single stall of a second would press all other writes into one bin.
   const p99s = filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99));
+  // The latency that the horizontal axis must reach.
   const reach = Math.max(...p99s) * 1.02;
   const hasManyWrites = filled.some(({ latencies }) => latencies.length >= MANY_WRITES);
   const binWidthMs = roundUp(reach / (hasManyWrites ? BINS.many : BINS.few));
@@ -114,6 +117,8 @@ function buildHistogram(
 function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
   const top = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
   const hasMeans = height / rows.length >= MIN_ROW_WITH_MEAN;
+  // In units of the vertical axis, on which a row is 1 high: `foot` is the room below the lowest row, and `fill` the height of a row's
+  // highest bar.
   const foot = (FOOT * rows.length) / (height - FOOT);
   const fill = 1 - ((hasMeans ? FOOT : GAP) * rows.length) / (height - FOOT);
   const baseOf = (i: number) => rows.length - 1 - i;

@@ -1,4 +1,10 @@
-/** The line chart of latency against the write quorum, or against another parameter of a sweep. */
+/**
+ * The line chart of latency against the write quorum, or against another parameter of a sweep.
+ *
+ * The leader draws a random delay for each write and follower. The *model* (`model_ms`) is the mean latency that the configured delays
+ * predict, and the *floor* (`floor_ms`) is what the delays cost that this run drew. A row whose `verdict` is not `ok` has an unreliable
+ * mean.
+ */
 
 import { isDisturbed } from '../../analysis/loads.ts';
 import { halfInterval } from '../../analysis/rows/row-values.ts';
@@ -79,6 +85,7 @@ function percentileCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
 }
 
 export function modelCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
+  // A database may keep a table row locked while a commit waits. `row_locks_ms` is the predicted wait for such locks.
   const withLocks = latencyPoints(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
   return [
     { label: 'model', color: COLORS.model, style: 'dashed', points: latencyPoints(rows, (row) => row.model_ms) },

@@ -1,4 +1,8 @@
-/** Draws lines against a swept parameter, with their intervals, their values and the marks of failed writes. */
+/**
+ * Draws lines against a swept parameter, with their intervals, their values and the marks of failed writes.
+ *
+ * A *strong* line is a main result, and a *faint* line is background, such as a single run behind the mean of several runs.
+ */
 
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { fromZero } from './axes.ts';
@@ -50,6 +54,7 @@ export function failureLegend({ rows }: SweepFacts): string[] {
 
 /** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
 function failureMarks(failing: SweepFacts['rows'], { toPx: placeOf }: SweptAxis): ChartSpec {
+  // The field `ms` is the vertical position of a mark, and `dx` moves its text away from the labels of the vertical axis.
   const worded = failing.map(({ x, fails, requests }) => {
     const text = `× ${fails === requests ? 'all' : fails} failed`;
     const centred = centredBox(text, placeOf(x));

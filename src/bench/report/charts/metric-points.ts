@@ -11,7 +11,9 @@ import type { ChartPoint } from './curves.ts';
 export function metricPoint(row: SweptRow, metric: ReportedMetric): ChartPoint | null {
   const measured = metric.read(toMeasurement(row));
   if (measured === null) return null;
+  // The unit `share` is a fraction from 0 to 1.
   const y = metric.unit === 'share' ? 100 * measured.value : measured.value;
+  // `isOpen` says that the value is only a lower bound.
   return { x: row.x, y, isOpen: measured.bound !== null, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
 }
 
@@ -19,6 +21,7 @@ export function metricPoint(row: SweptRow, metric: ReportedMetric): ChartPoint |
 export function metricNote(row: SweptRow, metric: ReportedMetric): string | null {
   if (metric !== REPORTED_METRICS.lag) return null;
   const { lag } = toMeasurement(row);
+  // `away` says that the follower was down or cut off. It is absent for a follower that was only slow.
   if (lag?.max_ms == null || lag.away === undefined) return null;
   return `${lag.node}, ${lag.away}`;
 }

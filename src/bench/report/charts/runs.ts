@@ -1,6 +1,8 @@
 /**
  * Line charts of sweeps of one parameter, with a panel for each metric. A series (`bench --runs`) repeats a sweep; its chart has the single
  * runs as faint curves behind the pooled ones.
+ *
+ * *Pooled* rows combine the values of all runs. A panel is one plot of a chart, and a point with a `mark` has an unreliable value.
  */
 
 import { list } from '../../../lib/text.ts';
@@ -51,7 +53,8 @@ export function chartOfPanels(name: string, title: string, panels: readonly Pane
   const caption = panels[0]?.subtitle.slice(0, 1) ?? [];
   const legends = panels.flatMap((panel) => panel.subtitle.slice(1).flatMap((legend) => legend.split(' · ')));
   const subtitle = [...caption, ...new Set(legends)].join(' · ');
-  // The caption is text of the page already.
+  // The web page shows each panel as a small picture of its own (`onPage`) in place of the combined chart. These pictures leave out the
+  // caption, which the page has as text already.
   const onPage = panels.flatMap(
     (panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }, height).onPage ?? [],
   );

@@ -1,4 +1,7 @@
-/** Shortens the labels of one chart so that they stay distinct. */
+/**
+ * Shortens the labels of one chart so that they stay distinct. With room for 16 characters, `delay n2=10,n3=10,n4=50 ms` and `delay
+ * n2=10,n3=10,n4=90 ms` become `delay …n4=50 ms` and `delay …n4=90 ms`.
+ */
 import { short } from '../format.ts';
 
 /** A part ends with a space, a comma, or the hyphen of a name. */

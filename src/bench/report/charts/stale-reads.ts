@@ -1,4 +1,10 @@
-/** The charts of stale reads: the fraction of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum. */
+/**
+ * The charts of stale reads: the fraction of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum.
+ *
+ * A `StalePoint` counts the reads that were planned `after_ms` after the acknowledgement; `sent_ms` is when they were really sent. Its
+ * `share` is the fraction of stale reads, which is null if no read was answered. Its `model` is the fraction that the simulated delays
+ * predict.
+ */
 import { list } from '../../../lib/text.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { ms, numberText, slug } from '../format.ts';
@@ -90,6 +96,7 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
   const series: ChartCurve[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
   const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
   const top = Math.min(1, roundUp(highest));
+  // The data of all curves name their vertical field `ms`, even if it is a fraction, as here.
   const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
   const places = points.map(({ x }) => x);
   const described = byLabel.map(([label, ofLabel]) => `${label}: ${ofLabel.map(describePoint).join(', ')}`);

@@ -1,4 +1,9 @@
-/** The charts of a sweep: an overview, and each of its panels as a chart of its own. */
+/**
+ * The charts of a sweep: an overview, and each of its panels as a chart of its own.
+ *
+ * A sweep has one measured row for each value of a parameter, such as the quorum. A panel is one plot. The *model* is the latency that the
+ * simulated delays predict. In file names, `gap` stands for an outage of writes.
+ */
 
 import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -61,7 +66,8 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   const single = panels.map((each) => chart(...each));
   const model = meanVsModel(facts);
   if (model !== null) single.splice(1, 0, chart(`${prefix}model`, model));
-  // The workload is text of the page already.
+  // The web page shows the small pictures of the single charts (`onPage`) in place of the overview. They leave out the first line of their
+  // subtitle, the workload, which the page has as text already.
   const onPage = single.flatMap((each) => each.onPage ?? []).map((picture) => ({ ...picture, subtitle: picture.subtitle.slice(1) }));
   return [{ ...overview, onPage }, ...single];
 }

@@ -1,4 +1,9 @@
-/** The horizontal axis of a sweep: where its values lie, and which of them get a label. */
+/**
+ * The horizontal axis of a sweep: where its values lie, and which of them get a label.
+ *
+ * A sweep has one row for each value of a parameter, and `x` is that value: a number, or a text such as `0-100`. The `pitch` is the
+ * distance between two neighbouring values in px.
+ */
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import { type ChartSpec, SIZE, wrapToWidth } from './chart.ts';
@@ -75,10 +80,14 @@ function ascending(numbers: readonly number[]): number[] {
   return [...new Set(numbers)].sort((a, b) => a - b);
 }
 
-/** Returns true if a linear scale keeps these ascending numbers apart. It ignores the width, so that all sizes of a chart have one scale. */
+/**
+ * Returns true if a linear scale keeps these ascending numbers apart, as it does for 1, 2 and 4, but not for 1, 2 and 100. It ignores the
+ * real width of the plot, so that all sizes of a chart have one scale.
+ */
 function areSpread(numbers: readonly number[]): boolean {
   const gaps = numbers.slice(1).map((value, index) => value - (numbers[index] as number));
   if (gaps.length === 0) return true;
+  // The smallest gap as a fraction of the whole range. `evenness` is its ratio to the mean gap, which is 1 for evenly spaced numbers.
   const fraction = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
   const evenness = fraction * gaps.length;
   const smallestPx = (fraction * SIZE.width) / (1 + 2 * MARGIN);
@@ -106,8 +115,8 @@ function logarithmicScale(values: readonly number[]): Scale {
   return { spec: { type: 'log', domain: [from, to], nice: false }, toFraction: (value) => Math.log(value / from) / Math.log(to / from) };
 }
 
-function numberAxis(values: readonly number[], { spec, toFraction: shareOf }: Scale, title: string | string[], width: number): SweptAxis {
-  const placeOf = (value: AxisValue): number => shareOf(Number(value)) * width;
+function numberAxis(values: readonly number[], { spec, toFraction }: Scale, title: string | string[], width: number): SweptAxis {
+  const placeOf = (value: AxisValue): number => toFraction(Number(value)) * width;
   const axis = { ...numberLabels(values, placeOf), title };
   return { encoding: { field: 'x', type: 'quantitative', scale: spec, axis }, toPx: placeOf };
 }

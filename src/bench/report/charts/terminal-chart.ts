@@ -4,6 +4,8 @@
  *
  *   quorum 1           ╶◆●─╴
  *   quorum 2                     ╶◆●──╴
+ *
+ * The model (◆) is the value that the simulated delays predict, and ● is the measured one.
  */
 import { visible } from '../../../lib/text.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';

@@ -3,6 +3,9 @@
  * each kind of mark gets its own lanes, with its name at the left.
  *
  * A `Mark` is an action or a fault of the run. The field `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
+ *
+ * A *lane* is one horizontal line of the strip. Marks that would overlap go into different lanes. A fault lasts from `at_ms` to `until_ms`;
+ * for an action without a duration, `until_ms` is null.
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
@@ -64,6 +67,7 @@ export function markStrip(result: Run, scale: TimeScale): MarkStrip {
 
 /** Leaves out the actions that only end a fault, because the end of its bar shows them. A crowded kind has no labels. */
 function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
+  // A recovery is an action that ends a fault at that fault's `until_ms`, as `restart` ends `kill`.
   const isRecovery = ({ kind, at_ms: atMs, until_ms: untilMs }: Mark): boolean =>
     untilMs === null &&
     marks.some((fault) => fault.until_ms === atMs && TRAITS[fault.kind as MarkKind]?.endedBy.includes(kind as MarkKind));

@@ -2,6 +2,9 @@
  * The chart of a whole run over time: the latency of every request at the time when it was to start, with what was done to the cluster.
  *
  * A failed request has no latency. It is shown as a cross in a row above the others, or as a triangle if it is unreplicated.
+ *
+ * An *unreplicated* write is one that a database has committed without the copies that its quorum asks for. A *mark* of the run is an event
+ * such as `kill n2`.
  */
 
 import { count } from '../../../lib/text.ts';
@@ -51,7 +54,10 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
   return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, strip === null ? views : [strip, ...views]) };
 }
 
-/** The chart has the writes of the loads, and not those of other steps. */
+/**
+ * Returns three counts of lost writes for each load: those that it lost itself, those that later steps lost, and those of earlier loads
+ * that it destroyed. Writes of other steps are left out, because the chart does not have them.
+ */
 function lossesOfLoads({ loads }: Run): (LossCount | undefined)[] {
   return loads.flatMap(({ lastRow }) => [lostIn(lastRow), lastRow.lost_writes?.later, lastRow.lost_writes?.of_earlier_rows]);
 }

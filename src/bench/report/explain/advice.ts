@@ -1,6 +1,10 @@
 /**
  * The advice for a database in words. The sentences state what a setting guarantees when a commit returns. None of them promises
  * anything about a failover, which kvctl neither performs nor sees there.
+ *
+ * A *setting* says for how many of which replicas a commit waits. An `Evaluation` is a setting with its latency (`ms`), the number of
+ * `copies` of a write, and how many replicas may be down. The `Topology` describes the primary and its replicas. A *zone* is a group of
+ * nodes that can fail together, and a *manager* is a failover manager that runs the server.
  */
 import { isConnected, leavesZone, membersOf } from '../../../databases/advice/evaluate.ts';
 import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
@@ -21,6 +25,7 @@ export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis
   const { advice, source, quorums, store = 'sqlite' } = answer;
   if (advice === undefined) return [];
   const { quorum } = chosen.setting;
+  // `is_doubted` marks a mean that is not reliable.
   const isExact = source === 'measured' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
   const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
   return [
@@ -69,6 +74,7 @@ const STAGES: Readonly<Record<string, string>> = { remote_write: 'received', rem
 
 /** For example `1 of near (n2) and far (n3) has stored it`. */
 function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: Topology): string {
+  // An ordered setting waits for the first connected replicas of its list, and not for the fastest.
   const { quorum, level = '', is_ordered: isOrdered } = setting;
   const awaited = membersOf(setting, topology);
   const { isDurable, withoutQuorum } = traitsOf(store);
@@ -86,6 +92,7 @@ function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const awaited = membersOf(setting, topology);
   const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
+  // A silent replica is connected, but has not stored the writes of the run.
   const areAllUp = awaited.every((replica) => isConnected(replica) && !replica.is_silent);
   const someAreDown = (number: number): string => `${number} ${areAllUp ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
   const consequence = withoutQuorumClause(store, topology);

@@ -1,4 +1,9 @@
-/** Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store. */
+/**
+ * Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store.
+ *
+ * The *model* (`model_ms`) is the latency that the simulated delays alone predict. `row_locks_ms` is the predicted wait of a write for a
+ * locked table row. A measured row whose `verdict` is not `ok` has an unreliable mean.
+ */
 
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { list } from '../../../lib/text.ts';
@@ -18,6 +23,7 @@ export function explainRowLocks({ measured, result, name }: SweepFacts): string 
   );
 }
 
+/** Returns the fixed remarks that the description of a database has about its unexpected behaviour; null if it has none. */
 export function explainSurprises({ result }: SweepFacts): string | null {
   const surprises = descriptorOf(result.cluster.store)?.report.surprises ?? [];
   return surprises.length === 0 ? null : surprises.join(' ');

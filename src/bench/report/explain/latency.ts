@@ -1,4 +1,15 @@
-/** Sentences about latency: the conclusion of a sweep, and why the latency rises with the quorum. */
+/**
+ * Sentences about latency: the conclusion of a sweep, and why the latency rises with the quorum.
+ *
+ * They word the `SweepFacts` of sweep-analysis.ts:
+ * - `measured` are the rows in which a write succeeded. `compared` are those of them with a reliable mean, or all if fewer than two have
+ *   one.
+ * - `ends` are the rows of the lowest and the highest quorum. `changeMs` is the difference of their means, and `noiseMs` its uncertainty.
+ * - `trend` is the direction of that change; it is `undecided` if the noise is too large to tell.
+ * - `exception` is a pair of neighbouring rows that contradicts the trend.
+ *
+ * The *model* is the latency that the simulated delays predict, and the *overhead* is what a write took beyond its delays.
+ */
 
 import { capitalised, count } from '../../../lib/text.ts';
 import { totalOf } from '../../analysis/loads.ts';

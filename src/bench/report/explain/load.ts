@@ -1,4 +1,9 @@
-/** Sentences about the load: why writes failed, and which rows cannot be trusted. */
+/**
+ * Sentences about the load: why writes failed, and which rows cannot be trusted.
+ *
+ * A row is one measured load, and its `errors` count the failed writes by their error code. A *caveat* is a reason why its mean is not
+ * reliable.
+ */
 import { capitalised, count, list, oneLine } from '../../../lib/text.ts';
 import { isDisturbed, totalOf } from '../../analysis/loads.ts';
 import { describeLongDelay } from '../../analysis/quorums/quorum-timeout.ts';
@@ -55,6 +60,7 @@ function quoteServer(rows: SweepFacts['rows'], code: string): string | null {
 /** Returns null unless the same cause explains all rows that missed their quorum. */
 function whyQuorumWasMissed(rows: SweepFacts['rows']): string | null {
   const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
+  // Each of these three functions returns its cause as a clause, or null if that cause does not explain the row.
   const causes = new Set(missed.map((row) => missingFollowers(row) ?? suspension(row) ?? longDelay(row, missed)));
   return causes.size === 1 ? ([...causes][0] ?? null) : null;
 }
@@ -66,6 +72,7 @@ function missingFollowers(row: Row): string | null {
   return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
 }
 
+/** kvctl is suspended if its process does not run for a while, as after Ctrl-Z. The writes that wait meanwhile can time out. */
 function suspension({ fails, suspended_fails: suspended }: Row): string | null {
   return suspended === fails ? 'they timed out while kvctl was suspended' : null;
 }

@@ -9,20 +9,20 @@ import { lacksSlowWrites, samplingErrors } from '../../analysis/rows/sampling.ts
 import { latencyText, ms, msRange } from '../format.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 
-/** A row draws delays this many standard errors from the model with about one seed in 80. */
-const RARE_ERRORS = 2.5;
+/** The floor of a row is more than this many standard errors from the model with only about one seed in 80. */
+const RARE_STANDARD_ERRORS = 2.5;
 
 /** Returns a line about the first row that drew rare delays, if there is one. `remedy` is what draws other delays. */
 export function explainChance({ measured, name }: SweepFacts, remedy: string): string[] {
-  const row = measured.find((each) => samplingErrors(each) > RARE_ERRORS);
+  const row = measured.find((each) => samplingErrors(each) > RARE_STANDARD_ERRORS);
   if (row?.model_ms == null || row.floor_ms === null) return [];
   const length = row.floor_ms > row.model_ms ? 'long' : 'short';
   return [`${capitalised(name([row]))} drew ${length} delays by chance: the model expects ${latencyText(row.model_ms)}. Try ${remedy}.`];
 }
 
 /**
- * Splits the distance of the means from the model into the sampling of the delays and the overhead, with the values of the row in
- * which one of the two is largest. Nothing is said if a mean lacks the longest delays.
+ * Splits the distance between mean and model into sampling and overhead. It gives the values of the row in which one of the two is largest.
+ * Returns null if a row does not allow this split, for example because its slowest writes are missing from its mean.
  */
 export function explainOverhead({ measured, name, result, isQuorumSweep }: SweepFacts): string | null {
   const parts = measured.flatMap((row) => {

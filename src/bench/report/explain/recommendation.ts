@@ -1,6 +1,10 @@
 /**
  * Words the recommended quorum of a sweep. The analysis has chosen it, and `answer` is its stored list of what each quorum costs and
  * protects. The table beside these sentences has the values of all quorums.
+ *
+ * In an entry of that list, `ms` is the mean latency, `is_doubted` marks it as unreliable, and `more` is its increase over the quorum
+ * before. Only a database has `answer.advice`, which evaluates its replication settings. A *zone* is a group of nodes that can fail
+ * together.
  */
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
@@ -14,8 +18,8 @@ type ExplainedQuorum = QuorumTradeoffs['quorums'][number];
 /** A quorum with what it costs more than the one before. */
 type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum['more']> };
 
-/** One follower is named if it makes a step this many times as expensive as all others. */
-const EXPENSIVE = 1.5;
+/** A slow follower is named if the increase to its quorum is this many times as large as every other increase. */
+const OUTSTANDING_INCREASE = 1.5;
 const CONDITION = ', if a follower is promoted when the leader fails';
 
 /** Returns true if a terminal shows the recommendation without --wide: for zones, and to explain the choice in a table of settings. */
@@ -77,7 +81,8 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   if (survived(best) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
   if (rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0))
     return `With all followers up, quorum ${best} is the lowest that survives ${failures}${CONDITION}.`;
-  // The chosen quorum may be a higher one that was equally fast. This is the one that protection alone asks for.
+  // `alike` are the lower quorums that survive as many failures as the chosen one, and are hardly faster. So `first` is the quorum that
+  // protection alone asks for.
   const first = alike[0] ?? chosen;
   const isChosenForZone =
     zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best;
@@ -90,13 +95,13 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   return `Recommended: quorum ${best}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}${CONDITION}.`;
 }
 
-/** Names the follower that makes one step far more expensive than all others. */
+/** Names the follower that makes one quorum far slower than the one before, as with means of 10, 12 and 400 ms at quorums 1 to 3. */
 export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string[] {
   if (answer === undefined || answer.followers === 1) return [];
   const steps = answer.quorums.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
   if (first === undefined || first.waits_for == null || !isSlower(first)) return [];
-  const isOutstanding = second === undefined || first.more.ms > EXPENSIVE * second.more.ms;
+  const isOutstanding = second === undefined || first.more.ms > OUTSTANDING_INCREASE * second.more.ms;
   return isOutstanding ? [`At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.`] : [];
 }
 

@@ -14,7 +14,7 @@ export function explainSteps(result: RunResult): readonly string[] {
   return [explainFailedSteps(result), explainSkippedSteps(result)].filter((sentence) => sentence !== null);
 }
 
-/** The verdict of the run reports an interruption. */
+/** Leaves out a step that was only interrupted, because the verdict of the run reports that. */
 function explainFailedSteps({ steps }: RunResult): string | null {
   const failed = steps.filter((step) => step.status === 'failed' && step.detail !== INTERRUPTED);
   if (failed.length === 0) return null;

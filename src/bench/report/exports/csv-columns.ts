@@ -1,6 +1,9 @@
 /**
- * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so the three lists here never change. The
- * column of any other metric follows all columns of the file.
+ * The columns of a row of a load in CSV and NDJSON. Programs read columns by their position, so `WRITE_COLUMNS`, `READ_COLUMNS` and
+ * `APPENDED_COLUMNS` never change. The column of any other metric comes at the end of a line.
+ *
+ * `metrics(…)` looks metrics up by their names in thresholds, and each metric knows the name of its column. docs/run-files.md explains the
+ * columns.
  */
 import type { Bound } from '../../analysis/metrics/bound.ts';
 import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
@@ -66,10 +69,15 @@ const OTHER_METRICS = ROW_METRICS.filter((definition) => definition.column && !P
 
 /** Returns the columns that follow all others. */
 export function lastColumns(result: RunResult): CsvColumn[] {
+  // Only a scenario has these columns. A comparison of engines is stored with the same kind, `run`.
   const hasLossTotal = result.kind === 'run' && !result.compares_engines;
   return [...APPENDED_COLUMNS, ...(hasLossTotal ? lossColumns(result) : []), ...OTHER_METRICS];
 }
 
+/**
+ * A load has three counts of lost writes: those that it lost itself (`own`), those that `later` steps lost, and those `of_earlier_rows`
+ * that it destroyed. A count that is not exact is a lower bound.
+ */
 function lossColumns(result: RunResult): CsvColumn[] {
   const ofLoad = (['own', 'later', 'of_earlier_rows'] as const).flatMap((part): CsvColumn[] => [
     { column: `lost_${part}`, value: ({ row }) => row.lost_writes?.[part].lost ?? null },

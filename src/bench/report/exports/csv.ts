@@ -1,4 +1,9 @@
-/** Flattens the result of a run into rows for summary.csv, requests.csv, `-o csv` and `-o ndjson`. */
+/**
+ * Flattens the result of a run into rows for summary.csv, requests.csv, `-o csv` and `-o ndjson`.
+ *
+ * The names of the columns are stored names, which docs/run-files.md explains. `share` is a fraction, `alone` stands for an unsafe
+ * promotion, and a *mark* is an event such as `kill n2`. The kind `run` is a scenario, unless the run compares engines.
+ */
 
 import { columnsOf } from '../../../lib/csv.ts';
 import type { BenchResult, Parameter, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -44,6 +49,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
   });
   // The fields that are named here and not used are left out of the records.
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
+  // `is_undisturbed` means that no leader was killed, restarted or replaced after a write.
   const hasLossTotal = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
     ...tagRecords('row', sweepRows(result)),
@@ -158,6 +164,7 @@ function writeCells(result: BenchResult, row: SweptRow): FlatRow {
 /** What a write costs more than with the quorum before, if the sweep compares several. */
 function increaseCells({ answer }: BenchResult, quorum: number): FlatRow {
   if (answer === undefined) return {};
+  // `answer` has what each quorum costs, and `more` is the increase of the mean latency.
   const more = answer.quorums.find((each) => each.quorum === quorum)?.more ?? null;
   return { more_ms: more?.ms ?? null, more_ci95_low_ms: more?.ci95_ms?.[0] ?? null, more_ci95_high_ms: more?.ci95_ms?.[1] ?? null };
 }

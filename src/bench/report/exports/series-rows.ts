@@ -1,5 +1,8 @@
 /**
  * The rows of a series (`bench --runs`) in CSV, NDJSON and JSON. Programs read columns by their position, so a new field goes to the end.
+ *
+ * A series repeats the same sweep. A `PooledRow` combines one row of that sweep, such as quorum 3, over all runs. Its *spread* also lists
+ * the mean latency of each run. *Parity* counts the followers that were in sync with the leader.
  */
 
 import { greatestLag, lagBound } from '../../analysis/followers/lag.ts';
@@ -66,6 +69,7 @@ function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): Serie
   const hasMeans = meansMs.length > 0;
   const reads = row?.reads;
   const lag = greatestLag(row?.lag);
+  // The fields that are only lower bounds. The stale reads are if some reads were `unjudged`: the write that they missed may be lost.
   const bounded: (keyof SeriesRow)[] = [];
   if (staleBound(reads?.unjudged) !== null) bounded.push('reads_stale', 'stale_share');
   if (lagBound(lag) !== null) bounded.push('lag_max_ms');

@@ -74,8 +74,9 @@ function inline(svg: string, name: string): string {
 }
 
 /**
- * Returns a table with its notes. On a phone, a wide table shows only its brief columns until the reader selects all; then each
- * row is a list with headings. If no column is brief, it always shows the list.
+ * Returns a table with its notes. A *brief* column is one that is important enough for a phone. There, a table with many columns shows only
+ * the brief ones until the reader selects "All columns"; then each row becomes a list with headings. If no column is brief, a phone always
+ * shows these lists.
  */
 export function table({ columns, rows, notes, chosenRow }: Table, caption: string, className = ''): string {
   const hasManyColumns = columns.length > NARROW_COLUMNS;

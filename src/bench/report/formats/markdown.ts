@@ -1,4 +1,8 @@
-/** Lays out a report as GitHub's Markdown. With `isWide`, tables have all their columns, and not only the main ones. */
+/**
+ * Lays out a report as GitHub's Markdown. With `isWide`, tables have all their columns, and not only the main ones.
+ *
+ * In this file, a *part* is one paragraph of Markdown, such as a heading or a table, and the parameter `level` is the `##` of a heading.
+ */
 import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
 import { markdownText } from '../../../lib/text.ts';
 import { type Block, mainBlocks, type ReportDocument } from '../document.ts';
@@ -26,6 +30,7 @@ export function reportMarkdown(document: ReportDocument, isWide: boolean): strin
 export function screenMarkdown(document: ReportDocument, isWide: boolean): string {
   const partsOf = (blocks: readonly Block[], level: string): string[] =>
     blocks.flatMap((block) => (block.kind === 'charts' ? [] : blockParts(block, level, isWide)));
+  // A section is either a `detail` or a `reference`, which a terminal never shows.
   const details = document.sections.filter(({ level }) => isWide && level === 'detail');
   return [
     ...openingParts(document),
@@ -39,6 +44,7 @@ function openingParts({ headline: { text, reason } }: ReportDocument): string[] 
   return [`# ${markdownText(text)}`, ...(reason === '' ? [] : [markdownText(reason)])];
 }
 
+/** Returns the advice and the verdict. The verdict is left out if the headline says the same (`headlineAt` is `verdict`). */
 function closingParts({ advice, verdict, headlineAt }: ReportDocument): string[] {
   return [...advice, ...(verdict === null || headlineAt === 'verdict' ? [] : [verdict.text])].map(markdownText);
 }

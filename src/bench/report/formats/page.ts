@@ -1,4 +1,10 @@
-/** Lays out a report as one web page. */
+/**
+ * Lays out a report as one web page.
+ *
+ * The page has the headline, the *parts* (each answers one question about a sweep), the *summary*, and then folded *sections*. A chart has
+ * variants for the page: `large` for a wide screen, and `onPage`, which is one small picture for each of its panels. The `answer` of a
+ * table is the note that states its result.
+ */
 import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
@@ -18,6 +24,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));
+  // `isAdviceAsked` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
   const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceAsked;
   const layout = parts.length > 0 || isSplit(summary) ? ' split' : '';
   return page(headline.text, [

@@ -1,4 +1,14 @@
-/** Words for the headline how the metrics of one experiment, such as a sweep, differ. A sentence says what followed what, and claims no cause. */
+/**
+ * Words for the headline how the metrics of one experiment, such as a sweep, differ. A sentence says what followed what, and claims no
+ * cause.
+ *
+ * A *measurement* is a load or a phase of a load, and its *place* says where in the run it was made. A *series* is measurements that differ
+ * in only one thing. A metric can differ within a series in two ways:
+ * - *Changes* are differences between one phase or load and the next: "rises from 128 ms to 762 ms after "kill n2"".
+ * - *Levels* divide the rows of a sweep into low, middle and high ones: "is 100 ms at quorum 1, and 700 ms at quorum 2".
+ *
+ * A value with a `bound` is only a lower limit. A fraction has `counts`: its `hits`, such as stale reads, among its `trials`.
+ */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
@@ -73,9 +83,10 @@ function describeSubject(name: ReportedMetricName, { measurements }: LoadExperim
 }
 
 /**
- * Gives the values of the first series. If the metric changes over time in other rows, too, it names them, because a reader would otherwise
- * assume that they stay the same. It does not name the other phases in which rows differ: "the rows differ after "heal all"" would read
- * as an effect of that event.
+ * Words the differences along one variable. A sweep with `kill n2` in each load has one series of phases for each quorum. The sentence
+ * gives the values of the first series, and a second sentence names the other quorums at which the metric changes, too.
+ *
+ * Levels get no such second sentence, because "the rows also differ after "heal all"" would read as an effect of that event.
  */
 function describeDifferences(name: ReportedMetricName, [first, ...others]: ParallelDifferences, experiment: LoadExperiment): Statement[] {
   const describeShared = ({ series }: SeriesDifference): string => describePlaceIn(experiment, sharedPlace(series));
@@ -141,6 +152,7 @@ function joinClauses(clauses: readonly string[]): string {
 /** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
 function describeValues(metric: NamedMetric, experiment: LoadExperiment): string {
   const { name, values, isDiffering } = metric;
+  // A metric that counts requests, such as the failed writes, has a `countText`, and is given as one total.
   if (REPORTED_METRICS[name].countText !== undefined) return describeTotal(metric, experiment);
   const subject = describeSubject(name, experiment);
   const { lowest, highest } = findExtremes(values);
@@ -173,10 +185,11 @@ function describeNumber(some: number, all: number): string {
 }
 
 /** Adds up the failed or stale requests, like `7 of 55 reads were stale`. */
-function describeTotal({ name, values: readings, isDiffering }: NamedMetric, experiment: LoadExperiment): string {
-  // If all failures are clearly in one measurement that has no neighbour, a total would spread them over the others.
-  const affected = readings.filter(({ value, bound }) => value > 0 || bound !== null);
-  const values = isDiffering && affected.length === 1 ? affected : readings;
+function describeTotal({ name, values: allValues, isDiffering }: NamedMetric, experiment: LoadExperiment): string {
+  // If only one measurement has such requests, and it differs from the others, the sentence is about that one alone. A total would spread
+  // them over all measurements.
+  const affected = allValues.filter(({ value, bound }) => value > 0 || bound !== null);
+  const values = isDiffering && affected.length === 1 ? affected : allValues;
   const total = addCounts(values);
   const isBound = values.some(({ bound }) => bound !== null);
   const place = describeCommonPlace(values, experiment);

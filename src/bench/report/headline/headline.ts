@@ -1,6 +1,9 @@
 /**
  * The headline of a scenario: its failure, or else the claim of its file, or else how its measurements differ. Lost writes and outages
  * are named in each case.
+ *
+ * The *claim* is the sentence in the field `shows` of the scenario file. An *experiment* is measurements that can be compared, such as the
+ * loads of one sweep. The *focus* is the experiment that the headline is about. Loads are *steady* if nothing happened during them.
  */
 
 import { count } from '../../../lib/text.ts';
@@ -59,7 +62,10 @@ export function namedMetricNames(experiment: LoadExperiment): ReportedMetricName
   return chooseMetrics(experiment).map(({ name }) => name);
 }
 
-/** A sweep of the quorum without failures has a model of its latency, and so a finer test than other experiments. */
+/**
+ * Returns true for a steady sweep of the quorum without failures. It gets the sentences of `bench`, which compare the latencies with those
+ * that the delays predict.
+ */
 function isLikeBench(experiment: LoadExperiment): boolean {
   return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(isFailure);
 }
@@ -97,6 +103,7 @@ function explainWorst(name: ReportedMetricName, loads: LabelledLoads): string[] 
 /** For a scenario without measurements. */
 function explainSteps({ steps }: Run): string[] {
   const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
+  // A `get` step has a `contradiction` if its response contradicts an acknowledged write.
   const missing = reads.filter(({ contradiction }) => contradiction !== undefined);
   if (missing.length > 0) return [`${missing.length} of ${count(reads.length, 'read')} missed an acknowledged write.`];
   return steps.length === 0 ? [] : ['The scenario ran to its end.'];

@@ -1,4 +1,10 @@
-/** Chooses the experiment and the metrics that the headline is about. The first plot and the optional columns show the same ones. */
+/**
+ * Chooses the experiment and the metrics that the headline is about. The first plot and the optional columns show the same ones.
+ *
+ * An *experiment* is measurements that can be compared, such as the loads of one sweep. A metric is *notable* if it shows a failure, if it
+ * differs between the measurements, or if the run was set up to measure it. `hasBadValue` is true if a metric that counts something bad,
+ * such as failed writes, is above 0.
+ */
 
 import {
   REPORTED_METRIC_NAMES,
@@ -30,9 +36,9 @@ export function chooseMetrics({ measurements }: LoadExperiment): NamedMetric[] {
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
   const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
-  const failures = metrics.filter(({ hasBadValue: isHarmful }) => isHarmful);
-  const differing = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length > 0);
-  const unchanged = metrics.filter(({ hasBadValue: isHarmful, differences }) => !isHarmful && differences.length === 0);
+  const failures = metrics.filter(({ hasBadValue }) => hasBadValue);
+  const differing = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length > 0);
+  const unchanged = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length === 0);
   // Beside failures or an outage, a steady latency of the remaining writes would only reassure falsely.
   const shownUnchanged = notable.some(isFailure) ? [] : unchanged;
   return limitComparisons([...failures, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
@@ -50,13 +56,16 @@ function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
 }
 
 /** Returns true if requests failed, or if writes had an outage. */
-export function isFailure({ name, hasBadValue: isHarmful }: ComparedMetric<PlacedMeasurement>): boolean {
-  return isHarmful && name !== 'stale' && name !== 'lost';
+export function isFailure({ name, hasBadValue }: ComparedMetric<PlacedMeasurement>): boolean {
+  return hasBadValue && name !== 'stale' && name !== 'lost';
 }
 
-/** The lag of a follower that is away only says how much time has passed. The table has it, with a note. */
-function isElapsedTime({ name, values: readings }: ComparedMetric<PlacedMeasurement>): boolean {
-  return name === 'lag' && readings.some(({ measurement }) => measurement.lag?.away !== undefined);
+/**
+ * Returns true for the lag if a follower was down or cut off (`away`). Such a lag only says how much time has passed. The table has it,
+ * with a note.
+ */
+function isElapsedTime({ name, values }: ComparedMetric<PlacedMeasurement>): boolean {
+  return name === 'lag' && values.some(({ measurement }) => measurement.lag?.away !== undefined);
 }
 
 /** Returns the experiment with the gravest failure, or else the first one in which a metric differs. Null if nothing was measured. */
@@ -83,6 +92,7 @@ export function findWorst(name: ReportedMetricName, experiments: readonly LoadEx
   let worst: LoadExperiment | undefined;
   let greatest = 0;
   for (const experiment of experiments) {
+    // A mirror is a metric that only repeats another one here, as failed writes do in a load with an outage.
     if (metric.isMirror?.(experiment.measurements)) continue;
     const highest = Math.max(0, ...readMetricValues(metric, experiment.measurements).map(({ value }) => value));
     if (highest > greatest) {
@@ -93,7 +103,10 @@ export function findWorst(name: ReportedMetricName, experiments: readonly LoadEx
   return worst;
 }
 
-/** A scenario with a sweep is usually about this sweep, and a lone load usually only prepares another step. */
+/**
+ * Returns 0 for the kind of experiment that a scenario is most likely about, and higher numbers for the others. The order is: a sweep,
+ * loads with events, several single loads, a `stale-reads` step, and a lone load, which usually only prepares another step.
+ */
 function rankByDesign({ loads }: LoadExperiment): number {
   if (loads.some(({ sweep }) => isSwept(sweep))) return 0;
   if (!areSteady(loads)) return 1;

@@ -1,4 +1,10 @@
-/** Words the outages of all steps. One outage does not show how much the next one would differ, so no sentence ranks them. */
+/**
+ * Words the outages of all steps. One outage does not show how much the next one would differ, so no sentence ranks them.
+ *
+ * An *outage* is a time in which writes were due and none succeeded. Events such as `kill n1` divide a load into *phases*. `ended_in` is
+ * the phase in which an outage ended; it is null if the outage lasted until the end of its load. The name of a step is empty if no other
+ * step has a load.
+ */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { durationText, rangeText } from '../format.ts';
@@ -38,7 +44,7 @@ function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
   });
 }
 
-/** The length of such an outage only says how long its load was. A load has at most one. */
+/** Words outages that lasted until the end of their loads. It gives no length, which would only say how long the load was. */
 function describeUnended(outages: readonly ShownOutage[], loadCount: number): string {
   const start = joinWords(['writes did not resume', commonTime(outages)]);
   if (loadCount === 1) return `${start} before the load ended`;

@@ -1,4 +1,9 @@
-/** Words where measurements were made, like `at quorum 2`, `in "crash"` or `after "kill n2"`. */
+/**
+ * Words where measurements were made, like `at quorum 2`, `in "crash"` or `after "kill n2"`.
+ *
+ * The *place* of a measurement is its step, its swept values, the `events` of its load so far (null for a whole load), and for a
+ * `stale-reads` step the time after the acknowledgement. A *series* is measurements that differ in only one of these, its `variable`.
+ */
 
 import { count, list } from '../../../lib/text.ts';
 import { quorums } from '../format.ts';
@@ -7,7 +12,7 @@ import { type MeasurementPlace, type PlacedMeasurement, sweptValue } from '../lo
 import { nameValues } from '../sweep.ts';
 import { type MeasurementSeries, withoutVariable } from './series.ts';
 
-/** A sentence counts longer lists. The table has all their items. */
+/** A sentence lists at most this many items, and otherwise gives only their number. The table has all items. */
 export const MAX_LISTED = 4;
 
 /** Leaves out the step if its name is empty. The result is empty for the only load of a run. */

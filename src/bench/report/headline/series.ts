@@ -6,6 +6,9 @@
  *   quorum 1     128   →   762    →   711
  *                 │         │          │
  *   quorum 2     140   →   790    →   805
+ *
+ * The *place* of a measurement says where in the run it was made: its `step`, its `swept` values, the `events` before its phase, and the
+ * time of its reads (`afterMs`). Measurements form a series if their places are equal once the variable is removed.
  */
 
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';

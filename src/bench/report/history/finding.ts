@@ -1,6 +1,10 @@
 /**
  * The sentence that the page of a judged history begins with: which client got a wrong answer. It names one only if no order of the
  * operations makes the answer right.
+ *
+ * A *history* is the recorded operations of all clients. A *violation* is some operations on one key that a consistency check has rejected.
+ * Of an operation, `f` is the kind (`cas` is compare-and-set). `call` and `end` are the positions of its beginning and its end in the order
+ * of all events; `end` is null if it may still take effect.
  */
 import type { Judgement, ShownOperation, ShownViolation } from '../../../history/judgement.ts';
 import { visible } from '../../../lib/text.ts';
@@ -61,7 +65,7 @@ function isReadBeforeWrite({ value, end }: ShownOperation, operations: readonly 
 function findWriteInterval(value: string, operations: readonly ShownOperation[]): { readonly call: number; readonly end: number } | null {
   const writers = operations.filter((each) => each.f !== 'read' && each.value === value);
   const [writer] = writers;
-  // Without a writer, only the absence at the beginning can be read.
+  // Every key is absent at first, which a read returns as `null`. That value counts as written before all operations.
   if (writer === undefined) return value === 'null' ? { call: -1, end: -1 } : null;
   return writers.length === 1 && writer.f === 'write' ? { call: writer.call, end: writer.end ?? Number.POSITIVE_INFINITY } : null;
 }

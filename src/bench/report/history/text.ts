@@ -1,4 +1,10 @@
-/** Texts about a judged history: names of violations, the table of the judges, and timelines for the terminal. */
+/**
+ * Texts about a judged history: names of violations, the table of the judges, and timelines for the terminal.
+ *
+ * A *history* is the recorded operations of all clients, and a *judge* is one consistency check of it. The *nemesis* is what injects the
+ * faults. Of an operation, `f` is the kind, and the outcome `info` means that it is unknown whether it took effect. `call` and `end` are
+ * its positions among the *moments*, which are all calls and completions in their order.
+ */
 
 import type { Judgement, JudgeName, JudgeRow, ShownOperation, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { displayWidth } from '../../../io/display-width.ts';
@@ -6,7 +12,7 @@ import { count, jsonStart, visible } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 
-const BROKEN: Readonly<Record<JudgeName, string>> = {
+const VIOLATION_PHRASES: Readonly<Record<JudgeName, string>> = {
   linearizability: 'is not linearizable',
   zones: 'is not linearizable, by its zones',
   'read-your-writes': 'breaks read your writes',
@@ -22,7 +28,7 @@ export function violationTitle({ judge, key, operations, ops, is_smallest: isSma
   const some = `${count === 1 ? 'this' : 'these'} ${count} of its ${ops} operations`;
   const evidence = count === ops ? all : some;
   const remark = isSmallest ? '' : ' (perhaps fewer would; time ran out)';
-  return `key ${visible(JSON.stringify(key))} ${BROKEN[judge]}: ${evidence} show${count === 1 ? 's' : ''} it${remark}`;
+  return `key ${visible(JSON.stringify(key))} ${VIOLATION_PHRASES[judge]}: ${evidence} show${count === 1 ? 's' : ''} it${remark}`;
 }
 
 /** Returns the last event of the nemesis before the violation, or null if there is none. */

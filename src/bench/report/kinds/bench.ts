@@ -1,4 +1,9 @@
-/** The report of `bench` on a cluster that kvctl has started. */
+/**
+ * The report of `bench` on a cluster that kvctl has started.
+ *
+ * The run has one *sweep*: a measured row for each quorum, or for each number of followers. Its report has two *parts*, about the latency
+ * and about the replicas, and then *sections* with details.
+ */
 
 import { sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -36,8 +41,8 @@ export function benchReport(result: Run): ReportKind {
   const loads = labelledLoads(result);
   const headline = headlineFrom(explainOnlyReads(loads) ?? explainSweep(sweep, loads));
   const body = (input: RunInput): ReportBody => {
-    const frame = bodyWithoutMeasurements(result);
-    return sweep === undefined ? frame : { ...frame, ...measuredContent(input, sweep, loads) };
+    const emptyBody = bodyWithoutMeasurements(result);
+    return sweep === undefined ? emptyBody : { ...emptyBody, ...measuredContent(input, sweep, loads) };
   };
   return { headline, body };
 }
@@ -66,15 +71,18 @@ function measuredContent(
   loads: readonly LabelledLoad[],
 ): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections' | 'fileCharts'> {
   const { result } = input;
+  // `answer` is the stored list of what each quorum costs and protects.
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
   const latencyChart = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
+  // `changesChart` shows the metrics of the headline. It is null for a sweep of the quorum.
   const firstChart = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? latencyChart) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
   const comparesSettings = answer !== undefined && hasSettingsTable(answer);
   const sentences = [...explainChance(analyseSweep(sweep), '--runs 5'), ...explainDetails(sweep)];
   const legend = [...quorumLegend(sweep), ...distortionNotes(result)];
   const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
+  // The table gets further columns for the metrics that differ between the loads (`notable`), and for those in the headline (`named`).
   const notable = loads.length > 1 ? notableNames(loads) : [];
   const named = sweep.sweep.parameter === 'quorum' ? [] : namedMetricNames(sweepExperiment(loads));
   const writes = latencyTable(sweep, { marks: result.marks, showsProtection: !comparesSettings, showsReads: true, notable, named, legend });
@@ -87,6 +95,7 @@ function measuredContent(
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),
+      // The section about replication messages that arrived out of order.
       raceSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [firstChart] }),
       ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),

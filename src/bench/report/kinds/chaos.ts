@@ -22,6 +22,7 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
   const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement }];
   return {
     title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${describeConditions(networkConditions(chaos)).join(', ')}`,
+    // The headline says the same as the verdict, so only one of them is shown.
     headlineAt: 'verdict',
     summary: [
       ...judged,
@@ -43,6 +44,7 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
 }
 
 function faultLines({ marks }: RunResult, { faults }: ChaosResult): string[] {
+  // A mark is an event of the run, and `takeover` is an automatic failover.
   const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
   const withoutEffect = faults.filter((fault) => !fault.took_effect);
   const lines = withoutEffect.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`);
@@ -51,6 +53,7 @@ function faultLines({ marks }: RunResult, { faults }: ChaosResult): string[] {
 }
 
 function replicaLines({ parity }: RunResult, { local_reads: local, settle_ms: settleMs }: ChaosResult): string[] {
+  // `parity` has the comparisons of the replicas with the leader. `settle_ms` is how long they took to become equal after the last fault.
   const replicas = parity.at(-1)?.rows.map(({ node, status }) => `${node} ${status}`) ?? [];
   const settled = settleMs === null ? '' : ` (equal ${formatMs(settleMs)} after healing)`;
   const lines: string[] = [];

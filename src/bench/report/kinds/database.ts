@@ -1,4 +1,9 @@
-/** The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table. */
+/**
+ * The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table.
+ *
+ * kvctl changes no setting of this database, so the latencies of quorums at which it could not write are *estimates*. The `advice`
+ * evaluates the present replication setting and the other possible ones. *Parity* says which replicas were in sync.
+ */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import { existingAdvice } from '../../analysis/quorums/advice.ts';
@@ -34,6 +39,7 @@ const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas,
 export function databaseReport(result: RunResult, database: DatabaseResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   const advice = sweep && existingAdvice(database, sweep);
+  // Null unless the run made only reads.
   const ofReads = explainOnlyReads(labelledLoads(withLoads(result)));
   const headline =
     sweep === undefined
@@ -52,7 +58,7 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
   const firstChart = sweep === undefined ? null : mainChart(input, sweep);
   const settings = advice === undefined ? [] : candidateBlocks(advice, store);
   const estimated = estimatedQuorums(result);
-  // The table of the settings has these notes, if there is one.
+  // The notes explain estimated and missing latencies. They are shown only without a table of the settings, which has them already.
   const reasonsForUnknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
   const notes = [
     ...(estimated.length === 0 ? [] : [estimateNote(store)]),
@@ -91,6 +97,7 @@ function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[
       ? ''
       : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
   const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
+  // Puts a mark before each estimated mean. The first cell of a row is its quorum.
   const mean = table.columns.findIndex(({ heading }) => heading === 'mean');
   const rows = table.rows.map((row) => (estimated.includes(Number(row[0])) ? row.with(mean, `${ESTIMATE_MARK}${row[mean]}`) : row));
   return titledBlocks({ title, table: { ...table, rows } });

@@ -22,6 +22,7 @@ function durabilityBody(result: RunResult, durability: DurabilityResult): Report
     headlineAt: 'top',
     summary: durability.results.length === 0 ? textBlocks('No trial was made.') : [...chart, table],
     verdict: verdictLine(result),
+    // The circumstances are the small print of the report. They name the store only if its nodes did not sync their files.
     circumstances: [...storage, ...clusterCircumstances(result)],
     sections: [],
     method: { ...DURABILITY_TERMS, ...TIME_TERMS },

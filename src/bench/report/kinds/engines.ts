@@ -1,4 +1,7 @@
-/** The report of `bench` with several engines. */
+/**
+ * The report of `bench` with several engines, such as PostgreSQL and Redis. Each engine has one *sweep*, with a measured row for each
+ * quorum. The *compared* sweeps are those in which a write succeeded; there are none unless at least two engines have one.
+ */
 
 import { list } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -36,9 +39,11 @@ function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
   return {
     title: `What a write quorum costs on ${list(names)}`,
     summary: [
+      // `readsTradeoff` is the chart of latency and stale reads. It is null unless the loads read at followers.
       ...chartBlocks([readsTradeoff(result, compared), enginesChart(compared)]),
       ...(isOnlyReads ? [] : titledBlocks(...latencies)),
       ...readsBlocks(result),
+      // Whether the followers were in sync, and then any keys that were wrong and not only behind.
       ...parityBlocks(result),
       ...titledBlocks(mismatchTable(result)),
       ...expectationBlocks(result),
@@ -48,6 +53,7 @@ function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
     sections: [
       { title: 'Percentiles and throughput', level: 'detail', blocks: compared.length > 0 ? titledBlocks(loadsTable(measured)) : [] },
       ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: [] })),
+      // The section about replication messages that arrived out of order.
       raceSection(result),
       expectationSection(result),
     ],

@@ -1,4 +1,9 @@
-/** What a kind of run contributes to its report, and the parts that all kinds share. */
+/**
+ * What a kind of run contributes to its report, and the parts that all kinds share.
+ *
+ * A *threshold* is a condition such as `mean<200`. An *expectation* is one threshold applied to one *subject*, which is a row or a step,
+ * and whose name is stored as `step`. `got` is the value that was measured; it is null if there is none.
+ */
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { Metric } from '../../analysis/metrics/metric.ts';
@@ -52,9 +57,11 @@ export function expectationBlocks(run: Run, { listsMet = true } = {}): Block[] {
       lines.push(expectation.is_inconclusive ? { text: `? ${text}`, tone: 'doubtful' } : { text: `✗ ${text}`, tone: 'bad' });
     }
   }
+  // The kind `run` is a scenario. A metric's `needs` says what a scenario must do to measure it.
   const unmeasured = run.kind === 'run' ? missed.flatMap((expectation) => unmeasuredMetrics(expectation, run)) : [];
   for (const { names, needs } of new Set(unmeasured))
     if (needs !== undefined) lines.push({ text: `\`${names[0]}\` needs ${needs}`, tone: 'doubtful' });
+  // Without thresholds of the user, the list has only the checks that steps make themselves, such as the response of a `get`.
   const title = statedExpectations(run).length === 0 ? 'Checks of the steps' : 'Expectations';
   return lines.length === 0 ? [] : [{ kind: 'list', title, lines }];
 }
@@ -73,6 +80,7 @@ function unmeasuredMetrics(expectation: ExpectationResult, run: Run): readonly M
 function subjectsText(expectations: readonly ExpectationResult[], { steps }: Run): string {
   const [first, second] = expectations;
   if (first !== undefined && second === undefined) return `${first.step}: got ${describeGot(first)}`;
+  // A step of the kind `measure` is a row.
   const isSingleStep = (name: string): boolean => steps.some(({ step, kind }) => step === name && kind !== 'measure');
   const byNoun = Map.groupBy(expectations, ({ step }) => (isSingleStep(step) ? 'step' : 'row'));
   return [...byNoun].map(([noun, { length }]) => count(length, noun)).join(' and ');

@@ -1,4 +1,9 @@
-/** The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep. */
+/**
+ * The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep.
+ *
+ * A *sweep* has one measured row for each value of a parameter. *Parity* is the comparison of the followers' data with the leader's. The
+ * names of a sweep's chart files begin with a *prefix* if the run has several sweeps.
+ */
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -26,12 +31,16 @@ function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult):
   return sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
 }
 
-/** The charts of a scenario's unnamed first sweep keep their files when a second sweep is appended, because scripts rely on the names. */
+/**
+ * Returns the charts of a scenario's first sweep once more, without a prefix. A scenario with one unnamed sweep has the file `overview`. A
+ * second sweep would rename it to `sweep-overview`, and break the scripts that read it.
+ */
 export function unprefixedCharts({ result, distributions }: RunInput): (Chart | null)[] {
   const [first] = result.sweeps;
   if (first?.name !== 'sweep' || first.results.length < 2 || chartPrefix(result, first) === '') return [];
-  const race = totalReordering(first.results) === null ? null : raceChart(first, '');
-  return [...sweepCharts(first, distributions.get(first.name) ?? []), race];
+  // `raceChart` is the chart of the replication messages that arrived out of order.
+  const reordering = totalReordering(first.results) === null ? null : raceChart(first, '');
+  return [...sweepCharts(first, distributions.get(first.name) ?? []), reordering];
 }
 
 /** Returns the chart of the sweep's main metric; for a single load, that of its distribution. */
@@ -62,10 +71,13 @@ export function readsTradeoff(result: RunResult, [first, ...others]: readonly Be
  * because no follower may be left out.
  */
 export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTable(result)): Block[] {
-  const doAllStepsMatch = result.parity.every(({ moment, rows }) => moment !== 'looked' || rows.every(hasCaughtUp));
-  // A match is in the notes of the table of loads, or else among the responses of a scenario that measures nothing.
-  const isMatchShown = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
-  const ofSteps = doAllStepsMatch && isMatchShown ? null : parityStepsTable(result);
+  // A comparison that a `parity` step has made is stored with the moment `looked`.
+  const stepComparisons = result.parity.filter(({ moment }) => moment === 'looked');
+  const areAllStepsInSync = stepComparisons.every(({ rows }) => rows.every(hasCaughtUp));
+  // If all followers were in sync at these steps, the steps need no table, provided that the report says so elsewhere. It does in the notes
+  // of `ofLoads`, and in the list of responses that a scenario without measurements gets.
+  const isOutcomeShownElsewhere = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
+  const ofSteps = areAllStepsInSync && isOutcomeShownElsewhere ? null : parityStepsTable(result);
   return titledBlocks(ofLoads, ofSteps).map((block) => ({ ...block, isWhole: true }));
 }
 
@@ -75,12 +87,12 @@ export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTa
  */
 export function raceSection(result: Run, { isExplained = false } = {}): ReportSection {
   const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
-  const race = totalReordering(result.sweeps.flatMap(({ results }) => results));
+  const reordering = totalReordering(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
     { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
     ...chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]),
   ]);
-  const explanation = race === null ? [] : textBlocks(isExplained ? null : explainRace(race), explainWrongValues(race));
+  const explanation = reordering === null ? [] : textBlocks(isExplained ? null : explainRace(reordering), explainWrongValues(reordering));
   return {
     title: 'Messages that arrived out of order',
     level: 'detail',
@@ -96,6 +108,7 @@ interface SweepDetails {
 }
 
 export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): ReportSection {
+  // `onPage` are the small pictures in which the web page shows a chart. The overview must not repeat those of a shown chart either.
   const names = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
   const charts = chartsOfSweep(input, sweep)
     .filter(({ name }) => !names.has(name))

@@ -14,7 +14,8 @@ import { parityBlocks } from './loads.ts';
 /** `latency` has the plot and the tables of the first part. A run without followers has no second part. */
 export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): ReportPart[] {
   const isRiseExplained = explainRise(analyseSweep(sweep)) !== null;
-  const race = totalReordering(sweep.results);
+  // The counts of replication messages that arrived out of order, which `explainRace` words; null if none did.
+  const reordering = totalReordering(sweep.results);
   const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';
   const parts: ReportPart[] = [
     {
@@ -24,7 +25,7 @@ export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Bl
     },
     {
       title: 'Do the replicas match the leader?',
-      explanation: [explainLag(result), race && explainRace(race)].filter((text) => text !== null),
+      explanation: [explainLag(result), reordering && explainRace(reordering)].filter((text) => text !== null),
       blocks: [...parityBlocks(result), ...titledBlocks(mismatchTable(result))],
     },
   ];

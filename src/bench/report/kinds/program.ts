@@ -1,4 +1,9 @@
-/** The report of `bench` on a user's own program. */
+/**
+ * The report of `bench` on a user's own program.
+ *
+ * `lab` is the stored name for the data about that program. The run has one *sweep*, with a row for each quorum; `sweep` is undefined if no
+ * row was measured. A *difference* is a key whose value on a follower stayed different from the leader's.
+ */
 import type { Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
@@ -16,6 +21,7 @@ import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } fr
 
 export function programReport(result: Run, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);
+  // Null unless the run made only reads.
   const ofReads = explainOnlyReads(labelledLoads(result));
   const headline = sweep !== undefined && ofReads === null ? labHeadline(lab, sweep) : headlineFrom(ofReads ?? []);
   return { headline, body: (input) => programBody(input, lab) };

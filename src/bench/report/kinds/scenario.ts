@@ -1,4 +1,10 @@
-/** Arranges the report of `run`. headline/ makes its headline, and loads/ its verdict and its first charts and tables. */
+/**
+ * Arranges the report of `run`. headline/ makes its headline, and loads/ its verdict and its first charts and tables.
+ *
+ * A *sweep* has one load for each value of a parameter. A load has a `timeline` if events such as `kill n2` have divided it into phases;
+ * otherwise it is *steady*. *Parity* is the comparison of the followers with the leader, and `raceSection` is about replication messages
+ * that arrived out of order. `fileCharts` get their files even if the report does not show them.
+ */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
@@ -160,6 +166,7 @@ function paritySection(ofLoads: TitledTable | null, result: RunResult): ReportSe
 
 function percentilesSection(result: RunResult, loads: readonly LabelledLoad[]): ReportSection {
   const sweeps = measuredSweeps(result).filter(({ results }) => !results.every(hasOnlyReads));
+  // The first table of a single steady sweep has the percentiles already, unless p99 is `thin`: based on too few writes.
   const areInFirstTable = onlySteadySweep(loads)?.results.every(({ thin }) => !thin.includes('p99_latency_ms')) ?? false;
   const table = sweeps.length === 0 || areInFirstTable ? null : loadsTable(sweeps, { marks: result.marks });
   return { title: 'Percentiles and throughput', level: 'detail', blocks: titledBlocks(table) };

@@ -1,4 +1,9 @@
-/** The report of `bench --runs`. It is made from the results of the runs, which keep their own reports. */
+/**
+ * The report of `bench --runs`. It is made from the results of the runs, which keep their own reports.
+ *
+ * The repeated runs are called a *series*. Its *pooled* sweeps combine each row, such as quorum 3, over all runs. There is one pooled sweep
+ * for each engine. A *violation* is lost or wrong data, and replaces the usual headline.
+ */
 
 import { count } from '../../../lib/text.ts';
 import { sharedConditions } from '../../analysis/conditions.ts';
@@ -95,7 +100,10 @@ function lossesOfRuns(results: readonly RunResult[]): string[] {
   return [`Acknowledged writes were lost in ${runs} of ${count(results.length, 'run')}, ${total} in all.`];
 }
 
-/** The interval of two or three runs is very wide. A trend that each run shows by itself holds nevertheless. */
+/**
+ * Says how the latency changes with the quorum. The pooled interval of two or three runs is very wide, so the pooled trend is often
+ * `undecided`. If every complete run shows the same trend by itself, that trend is stated nevertheless.
+ */
 function explainTrend(pooled: BenchResult, results: readonly RunResult[]): readonly string[] {
   if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
   const facts = analyseSweep(pooled);

@@ -28,6 +28,7 @@ export function curvesPanel(loads: readonly LabelledLoad[], metric: ReportedMetr
   const curves = sweepCurves(loads, metric);
   const rows = axisRows(curves);
   const points = curves.flatMap((curve) => curve.points.map((point) => ({ ...point, color: curve.color })));
+  // A point `isOpen` if its value is only a lower bound, and it has a `mark` if its value is not reliable.
   const lowerBounds = points.filter(({ isOpen }) => isOpen);
   const unreliable = points.filter(({ mark }) => mark);
   const failing = curves.flatMap((curve) => curve.rows).filter(hasFailures);
@@ -105,6 +106,7 @@ function hasFailures({ fails }: SweptRow): boolean {
 
 /** Marks the rows in which writes failed. Crosses at the same position are stacked on the axis. */
 function crosses(curves: readonly SweepCurve[]): ChartSpec[] {
+  // The field `ms` is the vertical position, whatever the metric is.
   const failed = curves.flatMap(({ rows, color }) => rows.filter(hasFailures).map(({ x }) => ({ x, ms: 0, color })));
   const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
   const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));

@@ -1,6 +1,10 @@
 /**
  * Divides the measurements of a run into experiments. An experiment is a sweep, a load with phases, single loads that follow each other,
  * or a `stale-reads` step. The headline compares only within one experiment, because two of them may differ in everything.
+ *
+ * Events such as `kill n2` divide a load into *phases*, which are stored in its `timeline`. A load without events is *steady*. A *single*
+ * load is a steady one that belongs to no sweep. The *conditions* of a load are the settings and faults under which it ran. `load.sweep`
+ * exists for every load, because a single load is stored as a sweep of one row.
  */
 
 import { type ConditionName, differingConditions } from '../../analysis/conditions.ts';
@@ -58,6 +62,7 @@ export function groupComparableLoads(loads: LabelledLoads): LabelledLoad[][] {
 /** Two single loads are no neighbours if a sweep or a load with phases ran between them. */
 function splitAtOtherLoads(group: LabelledLoads, all: LabelledLoads): LabelledLoads[] {
   if (!group.every(isSingleLoad)) return [group];
+  // Counts the loads before this one that are not in the group. Neighbours have the same count.
   const otherLoadsBefore = (load: LabelledLoad): number => all.indexOf(load) - group.indexOf(load);
   return [...Map.groupBy(group, otherLoadsBefore).values()];
 }

@@ -1,6 +1,10 @@
 /**
  * Chooses the table and the charts with which the report of a scenario begins. `focus` is the experiment that the headline is about, such
  * as one sweep; its chart comes first, because the terminal names that file.
+ *
+ * A load has a `timeline` if events such as `kill n2` happened during it; otherwise it is *steady*. There are three kinds of charts: the
+ * *changes* chart compares the loads of the focus by the metrics of the headline, a *timeline* chart draws loads over time, and the steady
+ * loads get charts of their latency and their stale reads.
  */
 
 import type { Run } from '../../analysis/loads.ts';
@@ -50,6 +54,7 @@ function loadCharts({ result, requests, lag }: RunInput, loads: readonly Labelle
     ...others,
   ];
   const ofFocus = all.filter((drawn) => drawn.loads.some(isCompared));
+  // The set puts the charts of the focus first, and keeps each chart once.
   return [...new Set([...ofFocus, ...all])].map(({ chart }) => chart);
 }
 
@@ -113,6 +118,7 @@ function loadsWithTimeline(loads: readonly LabelledLoad[], focus: LoadExperiment
 /** Says where the quorum of a failed load came from. */
 function inheritedQuorumNotes({ sweeps }: RunResult): string[] {
   const rows = sweeps.flatMap(({ results }) => results);
+  // `quorum_from` names the earlier step that has set the quorum of a row.
   const inherited = rows.filter(({ quorum_from: from, errors }) => from !== undefined && errors?.['quorum_not_met']);
   return inherited.map(
     ({ row, quorum, quorum_from: from }) => `Load "${row}" ran at quorum ${quorum}, which step "${from}" left in force.`,

@@ -1,4 +1,9 @@
-/** The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`. */
+/**
+ * The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`.
+ *
+ * A `LagSample` is the lag of one follower at one time. If `lagMs` is null, the lag was unknown, and the line has a *gap*. A *piece* is the
+ * part of a line between two gaps.
+ */
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';

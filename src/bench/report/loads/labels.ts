@@ -1,4 +1,10 @@
-/** Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline. */
+/**
+ * Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline.
+ *
+ * The *conditions* of a load are the settings and faults under which it ran, such as its delay and the nodes that were down. Every load has
+ * a `sweep`, because a single load is stored as a sweep of one row. `sweep.sweep` has the swept `parameter`, and in `fixed` the values of
+ * the other parameters that the same step sweeps.
+ */
 
 import { list } from '../../../lib/text.ts';
 import {
@@ -69,7 +75,7 @@ export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: 
   return [{ heading: 'load', value: (row) => loadOf(row).step }, ...columns];
 }
 
-/** A table shows the writes that were sent, and has a line for each action. */
+/** These conditions need no column: a table shows the number of writes that were sent, and has a line for each action. */
 const SHOWN_ELSEWHERE: readonly ConditionName[] = [...AMOUNTS, 'actions'];
 
 /** Returns the conditions that differ between the loads, with the swept ones last. */

@@ -1,6 +1,10 @@
 /**
  * The table of what happened in a scenario, with one measurement (a phase, or a whole load) per line. A column appears only if a
  * measurement has a value for it. A narrow terminal never leaves out failed, lost or stale requests.
+ *
+ * Events such as `kill n2` divide a load into *phases*, which are stored in its `timeline`. There are two tables: `loadTable` begins the
+ * report, and `phasesTable` has every phase and every column. A metric is *notable* if it shows a failure, differs between the lines, or is
+ * what the run was set up to measure. An *unreplicated* write was committed without its copies.
  */
 
 import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
@@ -176,7 +180,7 @@ export function loadTable(loads: readonly LabelledLoad[], named: readonly Report
   const values = shownColumns(measurements, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(measurements), ...values];
   const ofLag = values.some(({ metric }) => metric === 'lag') ? lagCellNotes(measurements.map(({ lag }) => lag)) : [];
-  const notes = [...actionNotes(measurements), ...markNotes(measurements), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(measurements)];
+  const notes = [...actionNotes(measurements), ...cellNotes(measurements), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(measurements)];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
@@ -189,7 +193,7 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   if (loads.length === 0) return null;
   const measurements = loads.flatMap(phaseMeasurements);
   const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(measurements), ...shownColumns(measurements)];
-  return { title: 'Phases', table: tableOf(columns, measurements, [startNote(loads), ...markNotes(measurements), THIN_NOTE]) };
+  return { title: 'Phases', table: tableOf(columns, measurements, [startNote(loads), ...cellNotes(measurements), THIN_NOTE]) };
 }
 
 /** Returns the metrics that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
@@ -257,6 +261,7 @@ function conditionColumns(measurements: readonly LoadMeasurement[]): LoadColumn[
 function outagesCell({ outages, phase, load }: LoadMeasurement): string | null {
   const lengths = outages.map((outage) => withBound(durationText(outage.ms), outage.ended_in === null ? { side: 'lower' } : null));
   if (lengths.length > 0) return lengths.join(', ');
+  // `began_in` and `ended_in` are indexes of phases. An outage that never ended has no `ended_in`.
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== null && first < phase && (last === null || last > phase);
   return load.timeline?.outages.some(coversPhase) ? 'continues' : null;
@@ -270,6 +275,7 @@ function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
   const loads = measurements.filter(({ phase, load }) => phase === null && load.timeline !== undefined).map(({ load }) => load);
   return [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, ofStep]) => {
     const phases = ofStep.flatMap(({ timeline }) => timeline?.phases ?? []);
+    // `takeover` is the stored name of an automatic failover.
     const planned = phases.filter(({ events }) => events.some(({ kind }) => kind !== 'takeover'));
     const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
     const wherePhasesAre = `The phases of "${step}" are in the report, and in the output of --wide.`;
@@ -277,14 +283,15 @@ function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
   });
 }
 
-/** Explains failed writes and unreliable means. For a load with phases, `markNotes` explains the timeouts instead. */
+/** Explains failed writes and unreliable means. For a load with phases, `cellNotes` explains the timeouts instead. */
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
   const revised = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
   return loadNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
 }
 
-function markNotes(measurements: readonly LoadMeasurement[]): string[] {
+/** Returns the notes that explain the signs in the cells, such as `≥` and `?`, and the lines that could be misread. */
+function cellNotes(measurements: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
   if (measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
   if (measurements.some((measurement) => measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms)))

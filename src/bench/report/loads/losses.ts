@@ -1,11 +1,16 @@
-/** Words how many acknowledged writes a scenario has lost, and in which loads. */
+/**
+ * Words how many acknowledged writes a scenario has lost, and in which loads.
+ *
+ * The last row of a load has three counts: the writes that the load lost while it ran (`own`, which `lostIn` returns), its writes that
+ * `later` steps lost, and the writes `of_earlier_rows` that it destroyed. A count that is not exact is a lower bound.
+ */
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { lostText } from '../format.ts';
 import { type LabelledLoad, whereClause } from './labels.ts';
 
-/** The tables have all faults, and all loads. */
+/** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
 
 /** Returns a clause like `40 of 40 acknowledged writes were lost, after "kill n1"`; null unless a write is known to be lost. */

@@ -30,10 +30,13 @@ export interface ComparedMetric<Source extends Measurement> {
 export function notableMetrics<Source extends Measurement>(measurements: readonly Source[]): ComparedMetric<Source>[] {
   const notable: ComparedMetric<Source>[] = [];
   for (const name of REPORTED_METRIC_NAMES) {
+    // `isAsked` is true if the run was set up to measure the metric, as it is for stale reads if a load reads at followers. Equal values
+    // are then a result, too. `isMirror` is true if the metric only repeats another one or a setting: under a fixed rate, the throughput is
+    // that rate.
     const { isMirror, isAsked } = REPORTED_METRICS[name];
     const metric = compareMeasurements(name, measurements);
     const withValue = metric.values.map(({ measurement }) => measurement);
-    // A mirror only repeats what another metric shows.
+    // A metric that no measurement has is never notable, and neither is a mirror.
     if (withValue.length === 0 || isMirror?.(withValue)) continue;
     if (metric.hasBadValue || metric.isDiffering || isAsked?.(measurements)) notable.push(metric);
   }
@@ -46,10 +49,13 @@ export function compareMeasurements<Source extends Measurement>(
 ): ComparedMetric<Source> {
   const { isHarm = false, isBeyondNoise } = REPORTED_METRICS[name];
   const values = readMetricValues(REPORTED_METRICS[name], measurements);
-  const z = zAmong(values.length);
+  // The number of standard errors that chance can explain. It grows with the number of values, because each further pair is another chance
+  // of a false difference.
+  const standardErrors = zAmong(values.length);
   const exceeds = (high: MetricValue, low: MetricValue): boolean => {
     const greatest = atMost(low);
-    return high.value > greatest.value && isBeyondNoise(withContinuityCorrection(high), greatest, z);
+    // The continuity correction takes half a request off a count, so that one failure among very few requests is no difference yet.
+    return high.value > greatest.value && isBeyondNoise(withContinuityCorrection(high), greatest, standardErrors);
   };
   return {
     name,
@@ -64,8 +70,10 @@ export function compareMeasurements<Source extends Measurement>(
 function atMost(measured: MetricValue): MetricValue {
   const { value, bound, counts } = measured;
   if (bound === null) return measured;
+  // `within` is how far the true value can be above the bound. Without it, there is no limit.
   const greatest = value + (bound.within ?? Number.POSITIVE_INFINITY);
   if (counts === undefined) return { ...measured, value: greatest };
+  // A fraction also has its counts: the `hits`, such as stale reads, among all `trials`.
   return { ...measured, value: greatest, counts: { ...counts, hits: Math.round(greatest * counts.trials) } };
 }
 

@@ -1,4 +1,10 @@
-/** Charts that compare whole loads of a scenario by one metric: a line for each sweep, or a bar for each single load. */
+/**
+ * Charts that compare whole loads of a scenario by one metric: a line for each sweep, or a bar for each single load.
+ *
+ * The *changes* chart has a panel for each metric in which loads differ. The `focus` is the group of loads that the headline is about. A
+ * load is *steady* if no event happened during it; otherwise it has a `timeline` of phases. Every load has a `sweep`, because a single load
+ * is stored as a sweep of one row; `isSwept` is false for it.
+ */
 
 import { capitalised, list } from '../../../lib/text.ts';
 import { hasLost } from '../../analysis/loads.ts';
@@ -154,6 +160,7 @@ function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: Re
   if (other !== undefined) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
   const prefix = chartPrefix(result, first);
   if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(analyseSweep(first)));
+  // `gap` is the name of an outage in file names.
   return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(analyseSweep(first), REPORTED_METRICS[name]));
 }
 
@@ -167,6 +174,7 @@ function loadsPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): Pan
   const bars = loads.map((load, place) => ({
     place,
     label: loadLabel(load),
+    // The length of the bar. The field is named `ms` whatever the metric is.
     ms: metricPoint(load.row, metric)?.y ?? 0,
     text: barText(load, metric),
   }));

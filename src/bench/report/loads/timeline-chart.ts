@@ -1,4 +1,10 @@
-/** One small timeline for each load, with its events, its requests and the lag of its followers. All have the same axes, which begin with the load. */
+/**
+ * One small timeline for each load, with its events, its requests and the lag of its followers. All have the same axes, which begin with
+ * the load.
+ *
+ * A load gets up to four *strips*, which are plots below each other: the latency of its writes, the lag of its followers, the outcome of
+ * its reads at each node, and the latency of its reads.
+ */
 
 import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
@@ -60,14 +66,14 @@ interface Strip extends TimelinePlot {
 
 /** Returns null without requests. If the loads are too many, it draws the `preferred` ones, and then the first ones. */
 export function timelineChart(
-  timed: readonly LabelledLoad[],
+  candidates: readonly LabelledLoad[],
   requests: readonly RawRequest[],
   lag?: LagSamples,
   preferred: readonly LabelledLoad[] = [],
 ): Chart | null {
-  const preferredFirst = new Set([...preferred.filter((load) => timed.includes(load)), ...timed]);
+  const preferredFirst = new Set([...preferred.filter((load) => candidates.includes(load)), ...candidates]);
   const drawn = [...preferredFirst].slice(0, MAX_LOADS);
-  const loads = timed.filter((load) => drawn.includes(load));
+  const loads = candidates.filter((load) => drawn.includes(load));
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => loadRecording(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
@@ -89,11 +95,12 @@ export function timelineChart(
   const title = lagSamples.length === 0 ? TITLE : TITLE_WITH_LAG;
   const alt = `${title}. ${strips.map(({ heading }) => heading).join('; ')}.`;
   const notes: string[] = [];
-  if (loads.length < timed.length)
-    notes.push(`Only ${loads.length} of ${timed.length} loads are drawn. The tables of the report have all.`);
+  if (loads.length < candidates.length)
+    notes.push(`Only ${loads.length} of ${candidates.length} loads are drawn. The tables of the report have all.`);
   if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
   if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
+  // A sample `isBound` if the true lag may be greater.
   if (lagSamples.some(({ isBound }) => isBound)) notes.push(UNREACHED_LEGEND);
   if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
   const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();

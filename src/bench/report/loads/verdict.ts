@@ -1,4 +1,9 @@
-/** What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect. */
+/**
+ * What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect.
+ *
+ * A *finding* is a problem of the run, such as failed writes. It is *open* if nothing in the scenario file accepts it. The *claim* of a
+ * scenario is the sentence in its field `shows`.
+ */
 
 import type { Run } from '../../analysis/loads.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
@@ -17,6 +22,7 @@ import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
 export function failureSentences(result: Run): readonly string[] {
   // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
+  // The own check of a step, such as the expected response of a `get`, is reported as a failed step.
   if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);
   const place = missed.step === WHOLE_RUN ? '' : ` at ${missed.step}`;
   return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result)}.`];
@@ -32,6 +38,7 @@ export function scenarioVerdict(result: RunResult): TonedLine | null {
 
 /** Returns true if the scenario's `shows` may be the headline. Of all doubts about a run, only an unreliable mean permits that. */
 export function hasShownClaim({ verdict, findings, is_changed: isChanged }: RunResult): boolean {
+  // `--set` has changed the experiment, so the claim may no longer describe it.
   if (isChanged) return false;
   // Older versions stored only the verdict.
   if (findings === undefined) return verdict === 'ok';
@@ -41,7 +48,7 @@ export function hasShownClaim({ verdict, findings, is_changed: isChanged }: RunR
   return doubts.every(({ kind }) => kind === 'unreliable_mean');
 }
 
-/** Returns the line that makes lost writes a result; nothing unless they are a violation. */
+/** If lost writes have failed the run, returns the advice how the scenario file can expect them. */
 export function lossAdvice(result: RunResult): string[] {
   const losses = openFindings(result.findings ?? []).filter(({ kind }) => kind === 'lost_writes');
   return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];

@@ -1,6 +1,11 @@
 /**
  * Explains why followers of the user's own program stay different from its leader. A cause is named only if an experiment observed it
  * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
+ *
+ * The experiment writes keys in three ways. For each way, it stores the number of `keys`, and how many of them were `found` to be affected:
+ * - `missing_spaced`: keys that were written once, one at a time, and that a follower lacks
+ * - `missing_concurrent`: the same for keys that were written concurrently
+ * - `reordered`: keys that were written twice, and whose final value a follower has replaced with the other one
  */
 import { capitalised, visible } from '../../../lib/text.ts';
 import type { LabResult, Row } from '../../analysis/schemas/result-schema.ts';
@@ -25,7 +30,7 @@ export function explainDifferences({ differences, experiments = [] }: Difference
   if (complete.length === 0)
     return [
       'The cause of the differences between the replicas is unknown.',
-      possibleCausesText(['a write does not reach a follower', ...ORDER, ...failures]),
+      possibleCausesText(['a write does not reach a follower', ...ORDER_CAUSES, ...failures]),
     ];
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
@@ -36,7 +41,10 @@ export function explainDifferences({ differences, experiments = [] }: Difference
 }
 
 const FAILED_WRITE = 'a write that failed was stored on only some nodes';
-const ORDER = ['a follower applies two writes of a key in another order than the leader', 'a follower ignores the later write of a key'];
+const ORDER_CAUSES = [
+  'a follower applies two writes of a key in another order than the leader',
+  'a follower ignores the later write of a key',
+];
 
 /** Returns true if the experiment found acknowledged writes that a follower does not have. */
 export function foundMissing({ missing_spaced: spaced, missing_concurrent: concurrent }: StoredExperiment): boolean {
@@ -57,6 +65,7 @@ function missingWrites(experiment: StoredExperiment, { followers, rows }: Measur
   const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
   // At this row, the leader had to wait for all followers.
   const full = rows.find((row) => row.quorum === followers);
+  // `settle_ms` is the time until all followers were in sync; it is null if they never were.
   const endedInSync = full !== undefined && full.fails === 0 && full.successes > 0 && full.settle_ms !== null;
   if (isOrderExcluded && endedInSync && full.quorum !== quorum)
     return [
@@ -90,7 +99,7 @@ function nothingFound(
   const evidence = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
   return [
     atQuorum(quorum, `the cause of the differences is unknown${evidence}.`),
-    possibleCausesText([...ORDER, 'a few writes do not reach a follower', ...more]),
+    possibleCausesText([...ORDER_CAUSES, 'a few writes do not reach a follower', ...more]),
   ];
 }
 

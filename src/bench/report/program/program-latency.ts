@@ -1,6 +1,10 @@
 /**
  * Explains the latencies of the user's own program. The analysis has compared them with the usual ways in which a leader sends a write to
  * its followers (`fanOut`). If one way fits, the sentences name it; otherwise they list possible causes.
+ *
+ * A `LabCurve` is the program's mean latency by quorum, with the `delays` of its followers and the way that fits. It also has the `single`
+ * writes: test writes that were sent one at a time, and read at each follower right after their acknowledgement. The *holders* of such a
+ * write are the followers that had it then.
  */
 import { capitalised, count, list, visible } from '../../../lib/text.ts';
 import { hadBusyMachine } from '../../analysis/compare/bounds.ts';

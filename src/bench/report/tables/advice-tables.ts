@@ -1,4 +1,10 @@
-/** The evaluated settings of a database as a table, and the lines that set them. */
+/**
+ * The evaluated settings of a database as a table, and the lines that set them.
+ *
+ * A *setting* says for how many of which replicas a commit waits, and an `Evaluation` adds what it costs and protects. The `Advice` has the
+ * `present` setting of the server, all possible ones (`candidates`), and the recommended one (`chosen`). Its `topology` describes the
+ * servers: it is `observed` on an existing database, and otherwise `given` by options. A *zone* is a group of nodes that can fail together.
+ */
 import { isSameSetting, type Loss, lossesOf } from '../../../databases/advice/compare.ts';
 import { awaitedCount, leavesZone } from '../../../databases/advice/evaluate.ts';
 import type { Advice, ConfigLine, Evaluation, Topology } from '../../../databases/advice/topology.ts';
@@ -23,6 +29,7 @@ export function hasSettingsTable({ advice, source }: QuorumTradeoffs): boolean {
 const MOST_LISTED = 5;
 
 function awaitedText({ setting }: Evaluation): string {
+  // An ordered setting waits for the first connected replicas of its list, and not for the fastest.
   const { quorum, replicas, is_ordered: isOrdered } = setting;
   if (awaitedCount(setting) === 0) return 'none';
   const isRange = replicas.length > MOST_LISTED && replicas.every((id, index) => id === `n${index + 2}`);
@@ -102,10 +109,12 @@ function lossTexts({ setting }: Evaluation, topology: Topology): readonly string
         return [count(loss.count, 'copy', 'copies')];
       case 'zone':
         return setting.quorum === 0 ? [] : ['a zone'];
+      // Today each commit waits for these replicas, and with the new setting it would not.
       case 'receivers': {
         const ids = loss.ids.filter((id) => !hasFewerCopies || (setting.quorum > 0 && !setting.replicas.includes(id)));
         return ids.length === 0 ? [] : [`waiting for ${ids.join(',')}`];
       }
+      // Replicas that do not count today could acknowledge in place of those that do.
       case 'list':
         return losses.length > 1 ? [] : [`waiting for ${topology.present?.quorum} of ${topology.present?.replicas.join(',')}`];
     }
@@ -136,7 +145,7 @@ export function settingChanges(
   const { topology, present } = advice;
   const descriptor = descriptorOf(store);
   if (descriptor === null || topology.manager?.owns_setting) return [];
-  // The warning about a primary that is not persistent has its own commands.
+  // The statements do not turn persistence on, because the warning about a primary without it has its own commands.
   return alternativeSettings(advice)
     .filter(({ setting }) => present !== null || setting.quorum > 0)
     .map((row) => ({

@@ -1,4 +1,11 @@
-/** The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears. */
+/**
+ * The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears.
+ *
+ * The *model* is the latency that the simulated delays predict. *Sampling* is how far the delays that a run drew are from the model, and
+ * the *overhead* is what a write took beyond its delays. A percentile is *thin* if it rests on too few requests. A narrow terminal leaves
+ * out the columns with the lowest `priority`, and a phone shows only the *brief* ones. `tradeoff.more` is the increase of the mean over the
+ * quorum before.
+ */
 
 import { percent } from '../../../lib/units.ts';
 import { greatestLag } from '../../analysis/followers/lag.ts';
@@ -373,7 +380,7 @@ export function lostCell(losses: LossCount | undefined): string | null {
   return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
 }
 
-/** An outage that lasted until the end of the load is shown as a lower bound. */
+/** `gap` is the stored name of the longest outage. One that lasted until the end of the load is shown as a lower bound. */
 function outageCell({ gap = null }: SweptRow): number | string | null {
   if (gap === null) return null;
   return gap.is_over ? gap.ms : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });

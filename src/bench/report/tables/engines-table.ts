@@ -1,4 +1,9 @@
-/** The table of `bench` with several engines: the mean latency of each store, with one row per quorum. */
+/**
+ * The table of `bench` with several engines: the mean latency of each store, with one row per quorum.
+ *
+ * Each store has one sweep, whose rows are its quorums. The *model* is the latency that the simulated delays alone predict. A row with the
+ * verdict `inconclusive` has an unreliable mean.
+ */
 
 import { driveCacheCaveat } from '../../../databases/traits.ts';
 import { capitalised } from '../../../lib/text.ts';

@@ -3,6 +3,9 @@
  *
  * Each table begins with label columns, which identify the load. The value columns follow: columns.ts chooses them by the id of the
  * table, and by `TableFacts` such as whether a fault happened.
+ *
+ * A *sweep* has one row for each value of a parameter, and its `answer` is what each quorum costs and protects. A percentile is *thin* if
+ * it rests on too few writes. The *model* is the latency that the simulated delays predict.
  */
 
 import { traitsOf } from '../../../databases/traits.ts';
@@ -77,6 +80,7 @@ function buildLatencyTable(
 
 /** Returns the intervals of the means, and the parts of their distance from the model. */
 export function detailsTable(sweep: BenchResult): Table {
+  // `more` is the increase of the mean over the quorum before. Its basis is `loads` if the delays of the single writes are unknown.
   const comparesSeparateLoads = sweep.answer?.quorums.some(({ more }) => more?.basis === 'loads' && more.ci95_ms !== null) ?? false;
   const notes = comparesSeparateLoads ? ['The interval of an increase does not cover what changed between two loads.'] : [];
   if (sweep.results.some((row) => REPORTED_METRICS.lag.read(toMeasurement(row))?.bound)) notes.push(BOUND_NOTE);
@@ -90,6 +94,7 @@ function tableFacts(
   { marks = [], showsProtection = true, showsReads = false, notable = [], named = [] }: LatencyOptions,
 ): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
+  // A fault is a mark with an end, and `takeover` is an automatic failover. The `gap` of a row is its longest outage.
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
   const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: Row): boolean =>
     gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);

@@ -11,12 +11,16 @@ const UNSEEN_LAG = '≥0 ms';
 
 const MAX_LISTED = 3;
 
+/**
+ * At the end of a load, fewer and fewer clients still wait for a response. If this *ramp-down* was most of the load, the rate is too low.
+ */
 export function rampDownNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.is_ramp_down);
   if (marked.length === 0) return [];
   return [`writes/s is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
 }
 
+/** The analysis stores `batch_ci95_ms` in place of the usual interval if slow writes followed each other. */
 export function correlationNotes(rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.batch_ci95_ms !== undefined);
   if (marked.length === 0) return [];
@@ -30,7 +34,10 @@ export function lagCellNotes(peaks: readonly (PeakLag | undefined)[]): string[] 
   return [...awayNotes(peaks), ...(hasUnseenLag ? [unseen] : [])];
 }
 
-/** Names the followers whose lags are long because of a fault. In a cell, the name would push the column off a narrow terminal. */
+/**
+ * Names the followers whose lags are long because they were down or cut off (`away`). In a cell, the name would push the column off a
+ * narrow terminal.
+ */
 function awayNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
   const ofAway = peaks.flatMap((peak) => (peak?.away !== undefined && peak.max_ms ? peak : []));
   return [...Map.groupBy(ofAway, ({ node, away }) => `${node}, which was ${away}`)].map(([follower, ofFollower]) => {

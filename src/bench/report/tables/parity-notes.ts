@@ -1,4 +1,10 @@
-/** The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed. */
+/**
+ * The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed.
+ *
+ * *Parity* is the comparison of each follower's data with the leader's. A load has two: one at its last acknowledgement, and `settled`,
+ * which is made after the followers had time to catch up. A `ParityRow` is the result for one follower. The leader's *trace* records every
+ * acknowledgement of a follower.
+ */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
@@ -82,8 +88,9 @@ export function spreadNotes(loads: readonly Load[], labelOf: ColumnDefinition<Lo
 /** True if fewer followers than the quorum were in sync, and only the random delays can be the cause. */
 function isSpreadByDelays(load: Load): boolean {
   const { quorum, waited_for: usualFollower, model_ms: modelMs, parity_at_last_ack: parity } = load.lastRow;
-  // A row keeps its model under actions that only change settings, and loses it under faults.
+  // The load had actions or a new leader. If they only changed settings, its row still has a predicted latency (`model_ms`).
   const mayHaveFault = isDisturbed(load) && modelMs === null;
+  // `usualFollower` is set if the same follower completed the quorum of nearly all writes. The fastest followers did not differ then.
   if (mayHaveFault || usualFollower != null || !hasAck(load) || !isExact(load)) return false;
   const mostInSync = parity.match + (parity.unknown ?? 0);
   return parity.lag > 0 && mostInSync < quorum && quorum < followersOf(load.lastRow);
@@ -106,8 +113,9 @@ export function outcomeNotes(run: Run): string[] {
   const who = matchingFollowers(sent);
   const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
   const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
-  const race = totalReordering(sent.map(({ lastRow }) => lastRow));
-  if (race === null) return [`${when} ${who} matched the leader.`, ...limits];
+  // Null unless replication messages arrived out of order.
+  const reordering = totalReordering(sent.map(({ lastRow }) => lastRow));
+  if (reordering === null) return [`${when} ${who} matched the leader.`, ...limits];
   return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
 }
 
@@ -129,6 +137,7 @@ function hasRegainedFollowers(loads: readonly Load[]): boolean {
 /** Returns null unless a step after the last load found all followers in sync, although a load had not. */
 export function finalStepNotes({ parity, loads }: Run): string[] | null {
   const last = parity.at(-1);
+  // The moment `looked` marks a comparison that a `parity` step has made.
   if (last?.moment !== 'looked' || !areInSync(last.rows) || loads.every(({ settled }) => areInSync(settled))) return null;
   return [`Afterwards, at step "${last.step}", all followers matched the leader.`];
 }

@@ -1,6 +1,10 @@
 /**
  * The parity table of a run: one row per load, one column per follower. A cell has the number of keys that the follower lacked at the
  * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
+ *
+ * *Parity* is the comparison of each follower's data with the leader's. A load has two: `atLastAck`, and `settled`, which is made after the
+ * followers had time to catch up. The status of a follower is `match`, `lag` (behind), `mismatch` (wrong data), `unknown` or `unreachable`.
+ * A comparison is *exact* if it is computed from the leader's trace of acknowledgements, and not from reads after the load.
  */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
@@ -42,6 +46,7 @@ export function hasManyFollowers({ loads }: Run): boolean {
 
 /** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
+  // A note that explains why fewer followers than the quorum can be in sync.
   const spread = run.database === undefined ? spreadNotes(run.loads, labelColumn(run.loads).value) : [];
   return tableOfLoads(run, run.loads, { isByFollower, remarks: spread });
 }
@@ -85,6 +90,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const table = tableOf(columns, loads);
   const outcome = finalStepNotes(run) ?? outcomeNotes(run);
   const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
+  // `answer` is the note that a web page shows above the table, as its result.
   return { title: parityTitle(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }
 
@@ -115,6 +121,7 @@ export function explainLag({ loads }: Run): string | null {
 
 /** Returns one row for each step that only compares the replicas; null if there is no such step. */
 export function parityStepsTable(run: RunResult): TitledTable | null {
+  // The moment `looked` marks a comparison that a `parity` step has made.
   const steps = run.parity.filter(({ moment }) => moment === 'looked');
   if (steps.length === 0) return null;
   const columns: readonly ColumnDefinition<ParityColumn>[] = [

@@ -1,6 +1,8 @@
 /**
  * The tables and the legend that say what each quorum waits for and protects. They follow from the rules of a store, and need no
  * measurement.
+ *
+ * `QuorumTradeoffs` has one entry, a *tradeoff*, for each quorum: its latency, and the failures that it survives.
  */
 import { traitsOf } from '../../../databases/traits.ts';
 import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';

@@ -48,6 +48,7 @@ const WHY_OLDER_VALUES: Readonly<Record<OlderValues, string>> = {
   failed_writes: 'some of these writes failed',
 };
 
+/** In a sweep of the value size, kvctl writes the keys again before each row. `older_values` says why it could not do that. */
 function olderValuesNote({ row: { reads, load } }: RowWithWorkload): string | null {
   const hasFoundValues = reads !== null && reads.successes > (reads.without_value ?? 0);
   if (load.older_values === undefined || !hasFoundValues) return null;
@@ -55,7 +56,8 @@ function olderValuesNote({ row: { reads, load } }: RowWithWorkload): string | nu
 }
 
 function shortLoadNote({ row, workload, option }: RowWithWorkload): string | null {
-  // The lag that a fault causes grows with the load, so a longer one would not help.
+  // The lag that a fault causes grows with the load, so a longer load would not help. `settle_ms` is null if the followers did not all
+  // catch up.
   const hasFault = isDisturbed(row.load) || row.settle_ms === null;
   if (hasFault || !readsCanMissWrites(row, workload)) return null;
   const readNodes = new Set(row.reads_by_node?.map(({ node }) => node));
@@ -64,6 +66,7 @@ function shortLoadNote({ row, workload, option }: RowWithWorkload): string | nul
   return `A load was too short for its lag, which lowers the percentage of stale reads: use a longer ${option('duration')}.`;
 }
 
+/** Without a fixed rate (an `open` loop), a client sends its next request as soon as its write is acknowledged. */
 function ownWritesNote({ row, workload, option }: RowWithWorkload): string | null {
   if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row, workload)) return null;
   return `Each client reads right after its own write, which raises the percentage of stale reads: set ${option('rate')}.`;
@@ -73,7 +76,7 @@ function readsCanMissWrites(row: Row, workload: Workload): boolean {
   return workload.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
 }
 
-/** A steady load of reads alone is in no table of writes, which would explain its mark. */
+/** Explains the unreliable means of loads that only read, and had no events. For other loads, the table of writes has these notes. */
 function caveatsWithoutWrites(sweeps: RunResult['sweeps']): string[] {
   const isSteadyReading = (row: Row): boolean => hasOnlyReads(row) && !isDisturbed(row.load);
   return explainCaveats(sweeps.map((sweep) => analyseSweep({ ...sweep, results: sweep.results.filter(isSteadyReading) })));

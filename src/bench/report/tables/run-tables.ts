@@ -1,4 +1,9 @@
-/** The tables of scenarios and of chaos: expectations, steps, what was done to the cluster, stale reads, requests and faults. */
+/**
+ * The tables of scenarios and of chaos: expectations, steps, what was done to the cluster, stale reads, requests and faults.
+ *
+ * A step has a `contradiction` if its response contradicts an acknowledged write. In the stale reads, `share` is the measured fraction, and
+ * `model` the one that the delays predict. In the requests of chaos, `info` counts those whose outcome is unknown.
+ */
 
 import { formatMs } from '../../../lib/units.ts';
 import type {
