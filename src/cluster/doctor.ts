@@ -47,7 +47,7 @@ export interface DoctorCheck {
 }
 
 const NODES = DEFAULT_FOLLOWERS + 1;
-/** As many as the requests in flight of a benchmark's open loop, with some for everything else. */
+/** Each request of a benchmark that waits for its response needs a socket. This limit is enough for them, and for the other files. */
 const MIN_OPEN_FILES = 4_096;
 /** Roughly how many files a benchmark has open besides its connections. */
 const OTHER_OPEN_FILES = 50;
@@ -159,7 +159,7 @@ async function checkTimers(): Promise<DoctorCheck> {
   for (let round = 0; round < TIMER_ROUNDS; round += 1) {
     const start = performance.now();
     await sleep(TIMER_MS);
-    // Simulated delays make up for the tick of the system (io/clock.ts).
+    // The timers of some systems fire only at fixed ticks. That lateness is subtracted, because simulated delays correct it (io/clock.ts).
     latenessMs.push(performance.now() - start - TIMER_MS - host.timerTickMs);
   }
   return judgeTimers(percentile(Float64Array.from(latenessMs).sort(), 90));

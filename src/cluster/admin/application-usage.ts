@@ -1,6 +1,9 @@
 /**
  * Detects mistakes in the tests that `kvctl exec` runs against a database, such as a test that never connects to the replica. The gateway
  * counts the connections to each address and the calls of `POST /catch-up`, and this file reads those counts.
+ *
+ * `kvctl exec` gives the tests two URLs: DATABASE_URL leads to the primary, and REPLICA_DATABASE_URL to a replica. A test calls `POST
+ * /catch-up` to let the replicas apply the writes that they still lack.
  */
 import type { Ms } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
@@ -21,6 +24,7 @@ export interface ConnectionCounts {
 
 /** Returns null if the counts are not known. The application may have stopped some nodes, so any node may answer. */
 export function countConnections(state: ClusterState): Promise<ConnectionCounts | null> {
+  // Applications reach kvctl's own store and etcd by HTTP, and not through the ports at which the gateway counts.
   if (accessOf(state.spec.store) === null) return Promise.resolve(null);
   const client = clientFor(state);
   return Promise.any(state.nodes.map(({ url }) => client.roleConnections(url))).catch(() => null);
@@ -56,6 +60,7 @@ async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
   const health = await clientFor(state)
     .health(leader.url)
     .catch(() => null);
+  // The first epoch is 1, and each promotion begins a new one.
   if (health?.epoch !== 1) return false;
   const nodes = await observeNodes(state).catch(() => null);
   return nodes?.every((node) => node.state !== 'stopped') ?? false;

@@ -75,6 +75,7 @@ function nodeVariableName(id: string): string {
  */
 export async function guardVariables({ name, spec }: ClusterState): Promise<Readonly<Record<string, string | undefined>>> {
   const access = accessOf(spec.store);
+  // `overriding` lists the variables of the user's shell that would lead a client to another server, or keep it from connecting.
   const removed = Object.fromEntries((access?.overriding ?? []).map((variable) => [variable, undefined]));
   if (access?.wrapClients === undefined) return removed;
   const directory = join(clusterPaths(name).directory, 'clients');

@@ -1,4 +1,8 @@
-/** Sends a benchmark's requests to whichever node leads a running cluster, while other commands may restart or promote its nodes. */
+/**
+ * Sends a benchmark's requests to whichever node leads a running cluster, while other commands may restart or promote its nodes.
+ *
+ * A leader is *open* when it accepts writes. A *remote* cluster is one that kvctl has not started, so it has no state file.
+ */
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -46,6 +50,7 @@ export function createAtLeader(opened: Cluster, query?: LeaderQuery): AtLeader {
 /** Returns the cluster with its present processes, because another command may have restarted nodes. */
 function reload(cluster: Cluster): Cluster {
   const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
+  // Another token means that a new cluster has taken the name.
   return state?.token === cluster.token ? state : cluster;
 }
 

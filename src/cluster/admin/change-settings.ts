@@ -1,6 +1,9 @@
 /**
  * Changes the write quorum, the simulated network and the leader of a running cluster.
  *
+ * A *link* is the simulated connection to one node, with its delay and its loss of messages. The *spec* is the part of the state file that
+ * has the options of `kvctl up`. During a benchmark, the field `run` of the state file has the backup.
+ *
  * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes, or their gateway, store the quorum. A
  * change of the network is made at the leader, sent to the other nodes, one of which may lead next, and recorded in the state
  * file for nodes that are restarted.
@@ -89,6 +92,7 @@ export async function changeQuorum(
 ): Promise<ChangedQuorum> {
   const change = async (): Promise<ChangedQuorum> => {
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
+    // `typed_quorums` lists the quorums that the user has set with `kvctl quorum` during the benchmark.
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
     // The quorum that the nodes store overrides the state file. Only the gateway of an earlier version needs it, after a restart.
     await changeState(cluster, { signal }, (state) =>
@@ -134,7 +138,9 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
     const { refineNextSteps } = await import('../inspect/advice.ts');
     throw await refineNextSteps(error, cluster);
   });
+  // Only a leader that accepts writes has the phase `open`.
   const wasLeader = before.phase === 'open';
+  // The verdict is the field `forced` of the response, which says whether the promotion may lose writes.
   const isVerdictReliable = wasLeader || isDatabase(before.store);
   const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 
@@ -264,6 +270,7 @@ export async function setSpecQuorum(state: ClusterState, leader: string): Promis
 
 /** Sends nodes that were unreachable the changes of `kvctl network` since the start of the cluster, because one of them may lead next. */
 export async function sendMissedNetwork(state: ClusterState, ids: readonly string[]): Promise<void> {
+  // The first `kvctl network` saves the original delay and seed in `asked`.
   const wasNetworkChanged = state.asked !== undefined;
   if (wasNetworkChanged && !isDatabase(state.spec.store)) await sendRecorded(state, ids, ['links']).catch(() => undefined);
 }

@@ -59,6 +59,7 @@ export class DesiredSettings {
   async setQuorum(quorum: number, isForced = false): Promise<number> {
     const { access, leader, lease } = this.#cluster;
     this.record({ kind: 'quorum', quorum });
+    // A cluster that was running before the experiment has a lease, which restores the user's quorum at the end.
     if (lease !== undefined) return lease.setQuorum(quorum);
     return setMeasuredQuorum(new KvClient({ ...access, timeoutMs: QUORUM_TIMEOUT_MS }), leader.url, quorum, isForced);
   }

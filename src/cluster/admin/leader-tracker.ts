@@ -2,6 +2,9 @@
  * Keeps `cluster.leader` of an experiment up to date, across promotions and failovers. No other code assigns it.
  *
  * Each new leader gets the desired network, because it may have missed changes while it was a follower.
+ *
+ * A promotion is a change of the leader that this process has asked for. Any other change counts as a failover. A leader is *open* when it
+ * accepts writes.
  */
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -102,6 +105,7 @@ export class LeaderTracker {
     const findOrPromote = async () => {
       signal.throwIfAborted();
       const statuses = await askNodes(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS });
+      // A leader is unchallenged if it accepts writes, and no node has promised a newer epoch to another candidate.
       const found = unchallengedLeader(statuses);
       const leader = cluster.nodes.find(({ id }) => id === found?.node);
       if (found !== null && leader !== undefined) {

@@ -10,6 +10,7 @@ import { isReplaced, newestOf } from '../inspect/leader-rules.ts';
 
 /** Throws `not_leader` if the candidate is an old leader that was cut off and replaced. Such a node would respond that it leads already. */
 export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStatus): Promise<void> {
+  // Only a node that believes itself to be the leader, and accepts writes, has the phase `open`.
   if (candidate.phase !== 'open') return;
   const { answers } = await findLeader(cluster);
   if (!isReplaced(candidate, answers)) return;
@@ -33,6 +34,7 @@ export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse)
   if (cluster.target === 'remote' || cluster.forced === undefined || response.forced) return null;
   const { leader, quorum } = cluster.forced;
   const hasOldLeaderResponded = !response.missing.includes(leader);
+  // `lossless_for_quorum` is the smallest quorum whose writes the candidate certainly has.
   const isQuorumCovered = quorum >= response.lossless_for_quorum;
   if (hasOldLeaderResponded || isQuorumCovered) return null;
   return `quorum ${quorum} was forced on ${leader}: writes that ${leader} acknowledged with that quorum may be lost`;

@@ -102,7 +102,7 @@ export class SettingsLease {
     return findBenchmark(this.#cluster)?.pid === process.pid;
   }
 
-  /** Returns the arguments of `kvctl quorum` since the last `setQuorum`. */
+  /** Returns the quorums that the user has set with `kvctl quorum` since the benchmark last called `setQuorum`. */
   get quorumsTypedSince(): readonly number[] {
     return this.backup.typed_quorums?.slice(this.#typedQuorumCount) ?? [];
   }
@@ -171,7 +171,10 @@ export class SettingsLease {
     return status;
   }
 
-  /** After a failed request or a change of the leader, any quorum of the benchmark may be in force. */
+  /**
+   * Returns true if the quorum in force comes from the benchmark, and not from another client. Usually only the quorum that the benchmark
+   * has set last counts. After a failed request or a change of the leader, any of its earlier quorums may be in force, too.
+   */
   #hasBenchmarkQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
     if (this.#confirmed?.epoch === epoch) return this.#confirmed.quorum === quorum;
     return this.#benchmarkQuorums?.has(quorum) ?? true;

@@ -67,7 +67,10 @@ export function mergeLogLines(byNode: readonly (readonly LogLine[])[]): LogLine[
   return dated.sort((a, b) => a.at - b.at || (a.line.node === b.line.node ? a.index - b.index : 0)).map(({ line }) => line);
 }
 
-/** Returns a fraction of a millisecond that puts the steps of a write in their order, because several can have the same time. */
+/**
+ * One write logs several steps (`WRITE_STEPS`), which can have the same millisecond. Returns a fraction of a millisecond that is higher for
+ * a later step, so that sorting by time puts the steps in their order. Other lines get 0.
+ */
 function stepOffsetMs({ text }: LogLine): number {
   const steps: readonly unknown[] = WRITE_STEPS;
   return Math.max(0, steps.indexOf(parseFields(text)?.['msg'])) / steps.length;

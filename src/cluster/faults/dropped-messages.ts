@@ -20,6 +20,7 @@ export class DroppedMessages {
   async count(change: CutChange, pairs: readonly NodePair[], present: readonly NodeAddress[]): Promise<number> {
     const answers = await Promise.all(present.map(async ({ id, url }) => [id, await this.#client.network(url).catch(() => null)] as const));
     const networks = new Map(answers);
+    // `blocked` is the number of messages on the link to `other` that this node has dropped since its start.
     const countAt = (id: string, other: string): number => networks.get(id)?.nodes[other]?.blocked ?? 0;
     let dropped = 0;
     for (const [a, b] of pairs) {

@@ -1,6 +1,9 @@
 /**
  * Injects and undoes faults in a running cluster, for scenarios and chaos. Each call returns when its action has taken effect, with
  * what was observed. A node that returns gets the desired settings, which it has lost or missed.
+ *
+ * The *desired settings* are the quorum, the network and the faults that the experiment has asked for so far (admin/desired-settings.ts).
+ * To *reseed* a standby of PostgreSQL is to give it a new base backup, which is a full copy of the primary's data.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -304,6 +307,7 @@ export class FaultInjector {
     const { nodes, store } = this.#cluster;
     const previous = this.#cluster.leader.id;
     let request: PromoteRequest = { timeout_ms: this.#promotionTimeoutMs(node) };
+    // With `isAlone`, the candidate leads with its own data, and gathers no writes from the other nodes.
     if (isAlone) request = { ...request, force: true, gather: 'none' };
     else if (isForced) request = { ...request, force: true };
     // `copiesOldLeader`: the old primary can follow the new one only after a new base backup.
@@ -320,7 +324,8 @@ export class FaultInjector {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.
       if (error.code === 'not_lossless') return { refusal: error };
-      // No node can become the leader, so there is none to wait for.
+      // Unless any node can be promoted (`successor` is `any`), a leader needs a majority. If the faults leave none, there is no leader to
+      // wait for.
       if (traitsOf(store).successor !== 'any' && !(await mayElectLeader(loadState(this.#cluster.name)))) return { refusal: error };
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
       const epoch = await this.#leadership.ensureLeader();

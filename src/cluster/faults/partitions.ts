@@ -4,6 +4,9 @@
  *
  * A partition is set at both nodes of a pair if both can be reached. One would be enough, because a node drops messages in both
  * directions, but set at both it survives the restart of either. The same holds for partitions in one direction.
+ *
+ * To *open* a link is to end its cut. A node is *away* if it cannot receive a request, because it is stopped, paused or off its network. A
+ * *remote* cluster, also called a cluster elsewhere, is one that kvctl has not started, so it has no state file.
  */
 
 import { KvctlError } from '../../lib/errors.ts';

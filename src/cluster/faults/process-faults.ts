@@ -64,6 +64,7 @@ function setPaused(name: string, ids: readonly string[], isPaused: boolean, opti
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
       const resumed = living.filter(({ state }) => state === 'paused').map(({ node }) => node.id);
+      // While they were paused, the nodes have missed the changes of `kvctl network`.
       await sendMissedNetwork(cluster, resumed);
     }
     const after = isPaused ? 'paused' : 'running';

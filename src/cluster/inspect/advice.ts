@@ -4,6 +4,14 @@
  * node.
  *
  * In the results, a finding is the sentence that names the cause, and a plan is a list of next steps that is enough to remove it.
+ *
+ * Fields of a node's status that this file reads:
+ * - `phase` is `open` for a leader that accepts writes.
+ * - `head` is the node's newest version, as `epoch.number`. The number 0 means that the epoch has no write yet.
+ * - `is_blank` is true if the node has lost its data, and no leader has filled it again.
+ * - `reported_by` is set if kvctl cannot reach the node, and knows of it only from another node.
+ *
+ * In a state file, `born_at` is null until the cluster has been ready once.
  */
 
 import { adviceWhenFull, FULL } from '../../databases/full.ts';
@@ -138,6 +146,7 @@ async function diagnoseFromFacts(
   const confirmed = await confirmOverdue(cluster, { ...facts, quorum: requestedQuorum ?? facts.quorum });
   let trouble = undo === undefined ? diagnose(confirmed) : diagnoseAfterFault(confirmed, undo);
   trouble ??= diagnoseConnecting(confirmed);
+  // A write with its own `--quorum` gets other words, because the writes of other clients may succeed.
   const format = requestedQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
   if (trouble !== null) return withFailoverObstacle(format(confirmed, trouble, commandsFor(cluster)), facts);
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
@@ -190,8 +199,9 @@ export async function adviceOnDamage(cluster: Cluster, changed: readonly string[
 async function readDamage({ damage, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
   if (damage === undefined && !isChanged) return null;
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
-  const hard = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
-  return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead: (hard?.promisedEpoch ?? 0) > epoch };
+  // The hard state is the file in which a node stores the newest epoch that it has promised to a candidate.
+  const hardState = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
+  return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead: (hardState?.promisedEpoch ?? 0) > epoch };
 }
 
 /** Returns a node's error with the next steps that fit the present state of the cluster. */

@@ -1,4 +1,7 @@
-/** Finds out why the engine lists no running container of kvctl's Compose file: its nodes have failed, or another engine has them. */
+/**
+ * Finds out why Docker lists no running container of kvctl's Compose file. Either the nodes have failed, or they run in another container
+ * engine, such as Podman or the Docker of another DOCKER_HOST.
+ */
 import { dirname, join } from 'node:path';
 import { parseEnv } from 'node:util';
 import { readText } from '../../io/read-text.ts';
@@ -11,7 +14,7 @@ import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
 import { isRunning } from './liveness.ts';
 
-/** Older versions pass an empty default on as text. */
+/** Older versions pass a variable with an empty default, like `${NAME:-}`, to the node as literal text, which the node refuses. */
 const OLDEST_PODMAN_COMPOSE = '1.6';
 
 /** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */
@@ -20,6 +23,7 @@ export async function explainFailure(project: UserProject): Promise<string | nul
   const failed = containers.find(({ hasFailed }) => hasFailed);
   if (failed === undefined) return null;
   const finding = `${failed.id} of Compose project "${name}" has failed`;
+  // True if the node has ended because one of its environment variables has an invalid value.
   const isRefusal = failed.hasRefusedSetting;
   if (isRefusal && version !== null && !isAtLeast(version, OLDEST_PODMAN_COMPOSE)) {
     const advice = `Install ${OLDEST_PODMAN_COMPOSE} or newer, and run \`${command} up -d --force-recreate\`.`;
@@ -47,7 +51,10 @@ export async function findUnlistedNode(file: string, signal: AbortSignal): Promi
   return answers.length === 0 ? null : url;
 }
 
-/** Fills in the variables as Compose does. Returns null unless the address is on 127.0.0.1. */
+/**
+ * Returns the address of n1 from PUBLIC_URLS in the Compose file, with its variables filled in as Compose does. Returns null unless the
+ * address is on 127.0.0.1.
+ */
 function firstUrlOf(file: string): string | null {
   const variables = { ...parseEnv(readText(join(dirname(file), '.env'))), ...process.env };
   const [, template = ''] = /\bPUBLIC_URLS: "?n1=([^,"\s]{1,200})/.exec(readText(file)) ?? [];

@@ -18,6 +18,7 @@ const DATA_FILE = 'data.sqlite';
 
 /** Returns the ids of the nodes whose data are not on the disk. The volumes of containers are not seen from here. */
 export function nodesWithoutFiles({ target, spec, nodes, born_at: bornAt }: ClusterState): string[] {
+  // `born_at` is null until the cluster has been ready once, and until then no files are expected.
   if (target !== 'local' || bornAt === null) return [];
   const lacksData = (directory: string): boolean => {
     const names = namesIn(directory);

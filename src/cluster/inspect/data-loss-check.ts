@@ -80,6 +80,7 @@ export async function dataLossRisk(
 async function inspectOtherNodes(state: ClusterState, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<OtherNodes> {
   // One process answers for all nodes of a database, and knows which of them have data.
   if (traitsOf(state.spec.store).hasGateway) {
+    // A blank node has lost its data, and no leader has filled it again.
     const replicas = leader.replicas.filter((replica) => !replica.is_blank).map(({ node }) => node);
     return { holders: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
   }
@@ -99,6 +100,7 @@ async function inspectOtherNodes(state: ClusterState, ids: readonly string[], le
 async function isStoppedWithData({ node, state }: ObservedNode): Promise<boolean> {
   const { data_dir: directory } = node;
   if (state !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;
+  // The hard state is the file in which a node stores its epoch, and whether it is blank.
   const hard = await new HardStateFile(directory).load().catch(() => null);
   return hard !== null && !hard.blank;
 }

@@ -4,6 +4,10 @@
  * An epoch is open only once a majority of all nodes has reached it. So a node that takes writes certainly leads if a majority
  * knows no newer epoch. All nodes are asked at once, and the result is returned as soon as it is certain, so a hanging node
  * causes no delay.
+ *
+ * An *epoch* is the term of one leader, and a later leader has a higher one. A leader and its epoch are *open* when the leader accepts
+ * writes. A *lineage* is the random id that the nodes of one cluster share. A node's *watermark* is the version up to which it has every
+ * write. A *pre-vote* is the poll in which a node asks whether the others would elect it.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -205,6 +209,7 @@ export function explainMissingFailover(answers: readonly NodeStatus[], running: 
   if (last === null) return null;
   // The last leader knows what it has acknowledged. Without it, each write has to be on one of the others.
   if (last.leader === null || !running.includes(last.leader)) {
+    // `k_min` is the smallest quorum of a write that some node may still lack.
     const quorum = Math.min(...answers.map(({ k_min }) => k_min ?? Number.POSITIVE_INFINITY));
     return explainMissingMajority(running.length, quorum, last.members.length - 1);
   }

@@ -1,4 +1,10 @@
-/** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
+/**
+ * Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is.
+ *
+ * The `phase` of a node that tries to lead begins as `looking`, while it contacts the other nodes, and ends as `open`, when it accepts
+ * writes. A node is *blank* if it has lost all its data, and *outdated* if it has lost the end of its log. A *lineage* is the random id
+ * that the nodes of one cluster share. It is null in a node without data.
+ */
 
 import { isThisMachine } from '../../io/process.ts';
 import { awakeNow } from '../../io/suspension.ts';
@@ -216,6 +222,7 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
   if (silent !== undefined) {
+    // `entry` is the node at the URL that the user gave.
     if (cluster.target === 'remote' && silent.id === cluster.entry) await requireOneNode(cluster);
     const reported = reportedLeaderOf(answers);
     const message =

@@ -71,6 +71,7 @@ function recoverySteps(observed: readonly ObservedNode[]): Recovery[] {
  * nodes and the two ways to continue. If the leader was replaced meanwhile, it is unknown whether the next one has it.
  */
 export async function rethrowWithHint(error: unknown, cluster: Cluster, quorum: number): Promise<never> {
+  // `deposed` means that the leader was replaced while it made the change.
   if (error instanceof KvctlError && error.code === 'deposed') {
     const again = `ask the next leader with ${suggest(`quorum ${quorum}`, optionOf(cluster))}`;
     throw new KvctlError(error.code, `${error.message}: ${again}`, error.detail, error);

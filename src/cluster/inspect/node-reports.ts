@@ -108,6 +108,7 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
     return client.promote(url, isForced ? { ...request, force: true } : request).then(
       (response) => {
         responders = response.responders;
+        // A doubt is a setting of a database's replica, such as a replication filter, that may have changed its data.
         isDoubtful = response.doubts !== undefined;
         return null;
       },
@@ -124,7 +125,8 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
     pollFor(() => tryDryRun(isForced), isComplete, { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) });
   const refusal = await findRefusal(false);
   if (refusal === null) return { candidacy: { kind: isDoubtful ? 'doubtful' : 'safe' }, responders };
-  // Force does not help a node that has not reached the newest epoch.
+  // `not_lossless` means that the promotion could lose acknowledged writes. A second dry run shows whether force would help: it does not
+  // help a node that has not reached the newest epoch.
   const isForcible = refusal.code === 'not_lossless' && (await findRefusal(true)) === null;
   const why = refusal.finding;
   const candidacy: NodeCandidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };

@@ -11,6 +11,7 @@ export type KeyCopy = { readonly node: string } & (
   | { readonly status: 'missing' | 'unreachable' | 'failed'; readonly error: KvctlError }
 );
 
+/** Returns what the node has said about how current its copy is, such as the time without contact to its leader. */
 export function freshnessOf(copy: KeyCopy): ReadFreshness {
   if (copy.status === 'found') return copy.response;
   return copy.status === 'missing' ? copy.error.detail : {};
@@ -28,7 +29,8 @@ async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedN
   if (process === 'stopped') return { node, status: 'down' };
   if (process === 'paused') return { node, status: 'paused' };
   try {
-    // Another node may listen at the address that a remote cluster reports.
+    // Another node may listen at the address that a remote cluster reports, so `reach` checks the identity. The node at the URL that the
+    // user gave (`entry`) has identified itself already.
     if (cluster.target === 'remote' && node !== cluster.entry) await reach(cluster, node, timeoutMs);
     const response = await read(url);
     return { node, status: 'found', response };

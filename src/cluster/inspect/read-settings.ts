@@ -8,6 +8,7 @@ import type { ClusterStatus, NodeRow } from './status.ts';
 
 /** Never throws: if the leader does not respond, the links are unknown. */
 export async function readSettings(cluster: Cluster, status: ClusterStatus): Promise<SettingsInForce> {
+  // A row with `reported_by` comes from another node, because kvctl cannot reach this one.
   const leader = status.nodes.find(({ node, reported_by: reporter }) => node === status.leader && reporter === undefined);
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
   const network = leader === undefined ? null : await client.network(leader.url).catch(() => null);
@@ -33,6 +34,7 @@ export function slowDisksOf(nodes: readonly Pick<NodeRow, 'node' | 'disk_delay'>
 
 /** @param network the leader's links; null if they are unknown */
 export function settingsOf(status: ClusterStatus, network: NetworkResponse | null): SettingsInForce {
+  // Drifts are the settings of a database that were changed outside kvctl. They can lower the quorum to `effective_quorum`.
   const { nodes, leader, failover, drifts = [] } = status;
   const variables = nodes.flatMap(({ node, changed_settings: changed = {} }) =>
     Object.entries(changed).map(([name, value]) => ({ node, name, value })),

@@ -61,6 +61,8 @@ export function replacedDataWarnings(cluster: Cluster): string[] {
 export function noCopyWarning(cluster: Cluster): string | null {
   if (cluster.target !== 'compose') return null;
   const { title, hasGateway, successor, copiesOldLeader } = traitsOf(cluster.spec.store);
+  // Only the containers of a database can lose data in this way. etcd (`elected`) protects its logs itself, and PostgreSQL
+  // (`copiesOldLeader`) keeps a copy in its volume.
   if (!hasGateway || successor === 'elected' || copiesOldLeader) return null;
   return `kvctl makes no copy when a container of ${title} rejoins, so that node loses any writes that the leader lacks`;
 }

@@ -10,7 +10,10 @@ const PAUSE_MS: Ms = 50;
 export interface RetryOptions {
   /** No attempt is repeated after this time. */
   readonly withinMs?: Ms;
-  /** Selects the errors after which the call is repeated. The default includes `deposed`, so the call may take effect twice. */
+  /**
+   * Selects the errors after which the call is repeated. The default includes `deposed`: the leader was replaced while it worked on the
+   * call, so the call may take effect twice.
+   */
   readonly mayRepeat?: (error: KvctlError) => boolean;
   /** Prepares the next attempt, usually by finding the new leader. Its errors end the retries. */
   readonly beforeRetry?: (refusal: KvctlError, leftMs: Ms) => Promise<unknown>;

@@ -1,6 +1,9 @@
 /**
  * Finds the nodes that have rolled back writes which may have been acknowledged. A node reports them until an operator has listed
  * them. See docs/protocol.md, "Rollbacks".
+ *
+ * A node *rolls back* when it joins a new leader, and discards the writes that this leader lacks. A rollback is *unseen* until `kvctl list
+ * --rolled-back` has shown it.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';
@@ -43,9 +46,11 @@ export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): 
 /** Returns true unless a node that the leader can reach may still have to roll back. */
 function haveJoined(answers: readonly NodeStatus[]): boolean {
   const leader = leaderOf(answers);
+  // A candidate in the phase `looking` still waits for a majority, so no node joins it yet.
   if (leader === null || leader.phase === 'looking') return true;
   return answers.every(({ node, watermark, cut_from: cutFrom }) => {
     const isCut = leader.cut_from?.includes(node) || cutFrom?.includes(leader.node);
+    // The watermark is the version, as `epoch.number`, up to which the node has every write.
     const hasJoinedEpoch = watermark.startsWith(`${leader.epoch}.`);
     return isCut || hasJoinedEpoch;
   });

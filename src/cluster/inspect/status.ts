@@ -3,6 +3,10 @@
  * sources: the state of its process, its own status, and what the leader reports about it.
  *
  * Nothing here changes a cluster, takes a lock or sends a signal, and every request has a timeout.
+ *
+ * A node's *head* is the newest version that it knows of, and its *watermark* is the version up to which it has every write. A leader is
+ * *open* when it accepts writes. A *link* is the leader's connection to one follower, and has the state `stream` when that follower has
+ * caught up. A *drift* is a setting of a database that was changed outside kvctl.
  */
 
 import { isDataSetting } from '../../databases/data-settings.ts';
@@ -100,9 +104,11 @@ export interface NodeRow
   readonly is_disconnected?: true;
   /** With `is_connecting`: for how long. */
   readonly connecting_ms?: number;
-  /** These three are as in `NodeStatus`. */
+  /** Present if the server of a database has no data. */
   readonly is_empty?: true;
+  /** Present if the log of a database's replica and that of the primary each have writes that the other lacks. */
   readonly has_diverged?: true;
+  /** With `has_diverged`: a number that is higher for a longer log. */
   readonly log_position?: number;
   /** Present if a database's node is down, and returns only by a restart that copies the data of a running leader. */
   readonly needs_copy?: true;
@@ -280,8 +286,8 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
   const leader = leaderOf(quick);
   // A link that is cut on purpose says nothing about the node at its end.
   const downLinks = leader?.replicas.filter(({ node, is_up }) => !is_up && !leader.cut_from?.includes(node)) ?? [];
-  const settledIds = [...quick, ...downLinks].map(({ node }) => node);
-  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && !settledIds.includes(id));
+  const answeredOrDownIds = [...quick, ...downLinks].map(({ node }) => node);
+  const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && !answeredOrDownIds.includes(id));
   if (slow.length === 0) return quick;
   const late = await askNodes(slow, { lineage, timeoutMs: SLOW_TIMEOUT_MS });
   return [...quick, ...late];

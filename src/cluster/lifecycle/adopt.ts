@@ -40,6 +40,7 @@ export async function adopt(name: string, { home, port, signal, onStep }: AdoptO
       // The directory of a cluster is HOME/clusters/NAME.
       const originalHome = dirname(dirname(found.original));
       const reserved = new Map([...reservedPorts(null, originalHome), ...reservedPorts(name, paths.home)]);
+      // `storesPorts` is true for etcd, whose data name the ports of the other members.
       const basePort = traitsOf(copied.spec.store).storesPorts
         ? await keepPorts(copied)
         : await choosePorts({ count: portCount(copied.spec), port: port ?? null, reserved });

@@ -71,7 +71,8 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
   const lackedVolumes = isPurged && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
   if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
-  // Without the state file, the nodes were read from its spare copy. An older kvctl may have started others without updating the spare.
+  // Orphans are nodes that run although no state file names them. Without the state file, the nodes above were read from its spare copy,
+  // and an older kvctl may have started others without updating that copy.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
   const removal = isPurged ? removeClusterDirectory(paths) : { isPurged, leftPaths: [] };
   if (!isPurged && state !== null) recordStop(state, paths);

@@ -1,6 +1,8 @@
 /**
  * The last step of `kvctl up`. If the cluster was already running and accepts no writes, its stopped nodes are started, provided that this
  * is enough. Pauses and partitions stay, because the user has made them on purpose.
+ *
+ * `trouble` is the diagnosis of why writes fail. Its field `next` has alternative plans, each of which is a list of next steps.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -42,6 +44,7 @@ const RECONNECT_MS = 5_000;
 /** Throws `not_ready`, with the next steps, if writes fail for a reason that `trouble` does not cover. */
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
+  // `cut` lists the links that `kvctl partition` has cut.
   const isFreshStart = !outcome.isAlreadyRunning && cut === undefined;
   if (isFreshStart) {
     const status = await clusterStatus(outcome.state);
@@ -117,6 +120,8 @@ function nodesToStart({ state, status }: Examination): string[] {
   const usable = [...startable, ...nodes.filter(isAvailable)];
   const { successor } = traitsOf(state.spec.store);
   const leader = lastLeaderOf(state, status);
+  // `successor` says how the store gets its next leader: the nodes elect one (`elected`), or a promotion needs a majority, or it can choose
+  // `any` node without votes.
   const mayLead = successor === 'elected' || status.failover !== null || usable.some(({ id }) => id === leader);
   const needsVotes = successor !== 'any' && !status.nodes.some(({ phase }) => phase === 'open');
   const nodesForWrite = (status.write_quorum ?? state.spec.quorum) + 1;

@@ -28,8 +28,9 @@ interface OrphanWarning {
 }
 
 /**
- * Throws `node_failed` if a process has files of the cluster open. Where that is unknown, it refuses to purge a database, whose
- * servers do not take the lock that kvctl's own nodes take.
+ * Throws `node_failed` if a process has files of the cluster open. Where that is unknown, it refuses to purge a database, whose servers do
+ * not take the lock that kvctl's own nodes take. `isRecorded` is true if the spare copy of the state file has named the nodes, so that the
+ * caller has stopped them.
  */
 export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { purge: boolean; isRecorded: boolean }): void {
   const { directory, dataRoot, stateFile } = paths;

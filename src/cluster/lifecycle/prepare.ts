@@ -1,6 +1,8 @@
 /**
  * Prepares the start of a cluster: finds out whether there is data to continue with, chooses the ports, and writes the state file.
  *
+ * The *spec* is the set of options of a cluster. A *project* is the name under which Docker Compose knows its containers.
+ *
  * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster are fixed at its first start
  * (INTERNALS.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
  * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.
@@ -75,6 +77,7 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
 
 /** Throws `cluster_differs`, naming each difference, unless the running cluster is the one that was asked for. */
 export function requireSame(running: ClusterState, spec: ClusterSpec): void {
+  // `asked` has the delay and the seed of the original `kvctl up`, if `kvctl network` has changed them since.
   const { asked } = running;
   // `kvctl network` may have changed the delay and the seed. To repeat the original `up` still asks for the same cluster.
   const repeatsOriginalUp = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
@@ -99,6 +102,7 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
 /** Returns the differences in those options that the data of a cluster fix. */
 function fixedDifferences(existing: ClusterState, spec: ClusterSpec): string[] {
   const { followers, store, target } = spec;
+  // `storesPorts` is true for etcd, whose data name the ports of the other members.
   const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
   const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
   return differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
@@ -169,6 +173,7 @@ export async function reserve(
       data_root: plan.data_root,
       nodes: stoppedNodes(plan),
       created_at: kept?.created_at ?? new Date().toISOString(),
+      // The time at which the cluster was first ready; null until then.
       born_at: kept?.born_at ?? null,
     });
     // The last primary of a database stays recorded, because it shows a promotion if the gateway's own record is lost.

@@ -1,6 +1,10 @@
 /**
  * Waits until nodes are ready: the leader accepts writes, and followers have caught up and receive new writes at once. As soon as the
  * leader is known, only it is asked: it knows about all nodes, and the others are busy starting.
+ *
+ * A node that tries to lead passes through the phases in `PHASES`, and is *open* when it accepts writes. A follower's link has the state
+ * `stream` when the follower has caught up. A leader is *stuck* if it cannot open without an operator, and a replica is stuck if it will
+ * never catch up by itself. A node is *blank* if it has lost its data.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -191,12 +195,14 @@ async function isLeaderless(options: ReadinessOptions, statuses: readonly NodeSt
 
 /** Throws `not_ready` if the node that tries to lead needs an operator. The advice depends on all running nodes, so it waits for them. */
 async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statuses }: ReadinessSnapshot): Promise<void> {
+  // `born_at` is null during the first start, in which a leader only has to wait for the other nodes.
   if (leader === null || state.born_at === null) return;
   const why = whyStuck(leader, statuses);
   if (why === null || !(await haveAllResponded(state, statuses))) return;
   const finding = `${wanted.join(', ')} started, but there is no leader, because ${why}`;
   const { id: node, log } = state.nodes.find(({ id }) => id === leader.node) as NodeState;
-  // Programs rely on exit code 4 for an emptied leader, and `is_leaderless` would let a forced purge succeed.
+  // A leader that has lost its data finds other data on its followers. That error must not have `is_leaderless`, with which `restart
+  // --purge --force` would succeed: programs rely on its exit code 4.
   const cause = findsOtherData(leader, statuses) ? { node, log, exit_code: null } : { is_leaderless: true };
   throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, ...cause });
 }

@@ -1,6 +1,10 @@
 /**
  * Restarts nodes of a cluster, for `kvctl restart` and for the faults of an experiment. It first checks that no data are lost, then stops
  * and starts the nodes under the cluster's lock, and then waits without the lock until they are ready.
+ *
+ * To *purge* a node is to delete its data. A replica of a database is *stuck* if it will never catch up by itself. Its data are then *set
+ * aside*, which keeps them as a copy. A container makes such a copy within its volume, and `exportCopies` moves it to the cluster's
+ * directory.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
@@ -126,6 +130,7 @@ async function stopAndStart(
   if (emptied.length > 0) await checkDataLoss(state, emptied, options);
   const restarted = observed.filter(({ node }) => wanted.includes(node.id));
   const stuck = (await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? [];
+  // The data of stuck nodes are set aside below. The other nodes may rejoin without such a copy, which needs a warning.
   if (stuck.length < wanted.length) warnOfNoCopy(state, options);
   await driver.exportCopies?.(state, paths, stuck);
   await stopNodes(state, wanted, options);

@@ -72,6 +72,7 @@ export function untilReady(started: Started, options: LaunchOptions, shared?: Re
   return waitUntilReady({ ...started, shared, ...timeout, signal, onStep });
 }
 
+/** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */
 export function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): ClusterState {
   const ready = { ...withLeader(state, leader), born_at: state.born_at ?? new Date().toISOString() };
   writeState(paths, ready);
@@ -121,11 +122,13 @@ export async function exportNewCopies(state: ClusterState, paths: ClusterPaths, 
   await driver.exportCopies?.(state, paths, nodeIdsOf(state)).catch(warn);
 }
 
+/** Warns if the containers of this database keep no copy of their old data when they rejoin, and so may lose writes. */
 export function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
   const warning = noCopyWarning(state);
   if (warning !== null) onLoss?.(warning);
 }
 
+/** Returns the advice for a port that is taken; null for etcd, whose data name the ports, so that it cannot move. */
 function portHint({ name, spec }: ClusterState): string | null {
   if (traitsOf(spec.store).storesPorts) return null;
   return `move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;

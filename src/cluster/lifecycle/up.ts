@@ -1,6 +1,9 @@
 /**
  * Starts a cluster, or completes the start of one that runs.
  *
+ * The *spec* is the set of options that the user has asked for. In the state file, `born_at` is null until the cluster has been ready once,
+ * and `owner` names the command to which a temporary cluster belongs. A leader is *open* when it accepts writes.
+ *
  * Invariant: a first start that fails leaves no data, because the first start needs every node to be empty.
  */
 
@@ -72,6 +75,7 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     const reused = await reusableState(spec, paths);
     const driver = await driverOf(spec);
     await driver.prepare(spec, options);
+    // The containers of some databases keep no copy of their old data when they rejoin, and so may lose writes.
     if (reused !== null) warnOfNoCopy(reused, options);
     const shouldPurge = reused === null;
     if (existing !== null) {

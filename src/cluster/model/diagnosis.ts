@@ -4,6 +4,20 @@
  *
  * Begin at `diagnose`. Its result has alternative plans, each a list of next steps that is enough by itself, such as "restart n2" or "lower
  * the quorum to 2". A node is blank if it has lost its data, and to refill it is to send it the data of a leader.
+ *
+ * The kinds of steps whose names are not commands:
+ * - `ask`: make a dry run of a promotion, which shows why the node cannot lead.
+ * - `wait`: the nodes elect a leader by themselves.
+ * - `refill`: the leader opens a new epoch by force, so that blank nodes need not wait for the others.
+ * - `purge`: the nodes delete their data, and a leader fills them again.
+ * - `accept`: the nodes go on with their damaged data.
+ * - `renew`: create the cluster again, because no node has data.
+ *
+ * The trait `successor` says how a store gets its next leader: the nodes elect one (`elected`), an operator promotes one with the votes of
+ * a majority (`by majority`), or an operator promotes `any` node without votes.
+ *
+ * `keepsAllWrites(losslessQuorum(missing, false), kMin)` is true if no acknowledged write can be only on the missing nodes. For example, a
+ * write of quorum 2 is on three nodes with its leader, so two nodes may be missing.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -269,6 +283,7 @@ export function diagnoseAfterFault(cluster: SeenCluster, undo: Recovery): Diagno
   return { ...preferred, plans: [[undo], ...others] };
 }
 
+/** Returns true if a follower has been connecting for so long that it counts as unreachable. */
 export function isOverdue({ condition, connectingMs = 0 }: SeenNode): boolean {
   return condition === 'connecting' && connectingMs >= CONNECT_MS;
 }

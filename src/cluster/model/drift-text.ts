@@ -19,10 +19,12 @@ export function driftWarnings({ drifts = [], write_quorum: quorum }: DriftReport
   return [...groups.values()].map((group) => {
     const { name, value, expected, restore } = group[0] as Drift;
     const nodes = list(group.map(({ node }) => node));
+    // This drift is no setting: a user has attached replicas of their own, and `value` is their number.
     if (isExternalReplica({ name }))
       return `${nodes} counts ${count(Number(value), 'replica')} outside the cluster for the quorum; \`${restore}\` on a replica detaches it`;
     const finding = `${name} is ${visible(value)} on ${nodes}, instead of ${expected}`;
     const command = restore === null ? suggest(`quorum ${quorum}`, option) : separateStatements(restore);
+    // A data setting, such as a replication filter, lets a replica get other data than the leader. Resetting it is then not enough.
     if (!isDataSetting({ name })) return `${finding}; ${command} restores it`;
     const purge = suggest(`restart ${group.map(({ node }) => node).join(',')} --purge`, option);
     return `${finding}, so the data there may differ from the leader's; ${purge} restores the setting and the data`;

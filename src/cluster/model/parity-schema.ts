@@ -1,6 +1,9 @@
 /**
  * The result of comparing the followers with their leader, as `kvctl parity` prints it and a run stores it: one row for each follower.
  * replica-diff.ts makes the rows.
+ *
+ * A replica *claims* to have every write up to a version that it reports, its watermark. A *digest* is a checksum of all rows of a node,
+ * and a *tombstone* is the row of a deleted key.
  */
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';

@@ -1,4 +1,10 @@
-/** Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key. */
+/**
+ * Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key.
+ *
+ * A `ParityRow` is one line of the result, for one follower. A `ComparedRow` is what a node has stored for one key. The *header* of a
+ * node's dump has its newest version (`head`), the version up to which it has every write (`watermark`), and a checksum of its data
+ * (`digest`). The *checkpoint* is the leader's data as they were first read.
+ */
 
 import type { DumpHeader } from '../../store/api/api.ts';
 import { type ComparedRow, compareRowVersions, isSameRow, type KeyVerdict, type RowPair } from './key-verdict.ts';
@@ -65,6 +71,7 @@ export interface JudgedFollower extends Pick<ParityRow, 'node' | 'url' | 'altere
 
 /** Returns the row of a follower whose rows were read. */
 export function judgedRow({ node, url, altered, leaderKeys, judged }: JudgedFollower): ParityRow {
+  // `wrong unless restored` means that only an unlikely sequence of writes outside kvctl could explain the row, so it counts as wrong.
   const wrong = judged.filter(({ verdict }) => verdict === 'wrong' || verdict === 'wrong unless restored');
   const lagging = judged.filter(({ verdict }) => verdict === 'lag');
   const unverified = judged.filter(({ verdict }) => verdict === 'unverified');

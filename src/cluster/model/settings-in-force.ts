@@ -14,6 +14,7 @@ export const settingsInForceSchema = z.object({
   cuts: z.array(z.string()),
   /** The delay of each slow disk, by node. */
   slow_disks: z.record(z.string(), z.string()),
+  /** True if the followers of a database apply writes only on request, as with `kvctl exec --hold`. */
   is_held: z.boolean(),
   /** The nodes that are stopped, paused or failed, or that nobody reaches. */
   down: z.array(z.string()),

@@ -7,6 +7,10 @@
  *
  * The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again. A native
  * client is one that writes to a database directly, and not through kvctl.
+ *
+ * The *head* is the leader's newest version. The *log* is the replication log of a database, which also has the writes of native clients. A
+ * row is *suspect* if kvctl's own writes cannot explain it, however far the follower lags. A replica is *stuck* if it will never catch up
+ * by itself.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -192,6 +196,7 @@ class ParityCheck {
     const suspects = findSuspectFollowers(first, status);
     const unproven = new Set(first.followers.filter(isUnproven).map(({ node }) => node));
     const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#isAwaited(replica, waitMs, suspects));
+    // An in-place write changes a row without giving it a new version, as a native client does.
     const endWatch = await watchInPlaceWrites(this.#cluster, status.store, selectReadings(first, awaited));
     // Only a native client's write or a fault explains a suspect row, and only the log tells them apart.
     const graceMs = waitsForAll || suspects.size > 0 ? LOG_GRACE_MS : 0;
@@ -315,6 +320,7 @@ class ParityCheck {
     const { id, url } = this.#cluster.leader;
     const status = await this.#statusClient.status(url);
     this.#lineage ??= status.lineage;
+    // In these two phases, the node is a candidate that still contacts the other nodes, or collects their votes.
     if (status.phase === 'looking' || status.phase === 'fencing') {
       this.#wasLeaderless = true;
       throw noLeaderError(id, `waits: ${status.waiting_for}`);

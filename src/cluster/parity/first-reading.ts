@@ -2,6 +2,9 @@
  * The first reading of a comparison: the leader's data, which are the checkpoint, and then those of each follower.
  *
  * Digests are quick. Only the rows show which keys differ, and data that were changed on disk without the node.
+ *
+ * A *dump* is the stream of all rows of a node. Its header has a *digest*, a checksum of these rows, and a *watermark*, the version up to
+ * which the node has every write. A `ParityRow` is not such a row, but the final result for one follower.
  */
 
 import type { KvctlError } from '../../lib/errors.ts';
@@ -114,6 +117,7 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
         for (const { key, version, digest } of batch) pairing.add('follower', key, { version, content: digest });
       });
       await leaderIsRead;
+      // A node is altered if its rows do not fit its own digest, because they were changed on disk.
       const altered = [leaderDump, dump].filter((side) => !side.isIntact()).map(({ node }) => node);
       return { node: follower.id, url: follower.url, watermark: dump.watermark, differences: pairing.differences, altered };
     } catch (error) {
@@ -165,5 +169,6 @@ function respondsToHealthCheck(url: string, isRunning = false): Promise<boolean>
 
 /** The address of a node may lead to a node of another cluster, if the cluster runs elsewhere and uses addresses of its own network. */
 function isReplicaOf(leader: DumpHeader, dump: DumpHeader, id: string): boolean {
+  // The lineage is the random id that the nodes of one cluster share.
   return dump.node === id && (dump.lineage === null || leader.lineage === null || dump.lineage === leader.lineage);
 }

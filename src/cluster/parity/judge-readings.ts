@@ -1,6 +1,9 @@
 /**
  * The last step of a comparison of replicas (check-parity.ts). It passes the two readings of each differing key to `judgeKey`, and collects
  * the verdicts into one row for each follower. It sends no request.
+ *
+ * The *checkpoint* is the leader's data in the first reading, and its *head* is their newest version. A follower's *watermark* is the
+ * version up to which it has every write. An *in-place write* changes a row without a new version, as a client such as psql does.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
@@ -27,7 +30,9 @@ export interface ParityJudgement {
   readonly rows: readonly ParityRow[];
   /** True if the leader has shown a write since the comparison began. */
   readonly hasNewerWrites: boolean;
-  /** True if a key has the verdict `wrong unless restored`. */
+  /**
+   * True if a key has the verdict `wrong unless restored`: it is wrong, unless a client changed it and wrote it back between the readings.
+   */
   readonly mayBeRestored: boolean;
 }
 
@@ -36,6 +41,7 @@ export function judgeReadings(readings: ParityReadings): ParityJudgement {
   let hasNewerWrites = false;
   let mayBeRestored = false;
   const rows = first.followers.map((follower) => {
+    // This follower has its result already, because its digest was equal or it could not be read.
     if (isParityRow(follower)) return judgeIfUnreached(follower, readings);
     const judged = judgeFollower(follower, readings);
     const isWritten = ({ key, leader }: JudgedKey): boolean =>
@@ -63,6 +69,7 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
     watermark: hasGateway ? null : versionOf(watermark),
     isStuckBehind: !reached.has(node) && !isComplete(secondRows),
     keepsTombstones,
+    // With too few followers, a commit may still wait for its quorum. The leader then hides it, while this follower shows it.
     mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(secondRows),
   };
   // A node of kvctl's store that has lost its data since the wait has a lower watermark again.

@@ -24,9 +24,10 @@ export interface ReplicaSettings {
 export interface OnDisk {
   /** Identifies the node's data directory. Without a directory, every start has a new incarnation. */
   readonly incarnation: string;
+  /** What the node has promised to leaders, which a real node keeps in a file beside its data; null if it has stored none. */
   readonly hard: HardState | null;
   readonly store: { position(): Position; head(): Version };
-  /** See `StoredState`. */
+  /** The number of commits according to a record outside the data. If the data have fewer, the node knows that it has lost some. */
   readonly markedChanges?: number;
 }
 
@@ -65,10 +66,12 @@ export function newReplica(
     incarnation,
     ...environment,
     isInitialLeader: nodeId === 'n1',
+    // The id that the cluster gets if this start creates it.
     newLineage: `lineage-${nodeId}-${life}`,
     seed,
     network,
     defaultLink: INSTANT_LINK,
+    // A number that differs from one start of the node to the next.
     start: seed + life,
     limits,
     failoverMs,

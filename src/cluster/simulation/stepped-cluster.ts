@@ -3,6 +3,10 @@
  *
  * It makes no random choices and checks nothing. In the golden tests of the core, the script decides what moves. In
  * timed-cluster.ts, everything moves by itself after a delay.
+ *
+ * The *core* (`Replica`) is the replication protocol of one node, without any I/O. It takes *inputs*, such as a message, and returns
+ * *effects*, such as "send this message" or "store these rows". A `Drive` is the loop that feeds one core. In a *turn*, the core acts on
+ * the inputs that it has taken, and on the timers that are due.
  */
 
 import { assert } from '../../lib/assert.ts';
@@ -23,7 +27,7 @@ export interface CoreClusterOptions {
   readonly quorum: number;
   readonly delays: DelayPlan;
   readonly seed: number;
-  /** See `FAILOVER_MS`. */
+  /** How long a leader may be silent before another node takes over by itself; 0 or absent for never. */
   readonly failoverMs?: number;
   readonly limits?: Partial<LeaderLimits>;
 }
@@ -51,6 +55,7 @@ export const LIMITS: LeaderLimits = {
 /** A cheap, non-cryptographic digest, which is enough to tell contents apart in a simulation. */
 export const digestOf: Hash = (text) => hash53(1, text).toString(16).padStart(14, '0').repeat(3);
 
+/** A request to the disk: `persist` stores rows, and `saveHard` stores the hard state (see `CoreNode.hard`). */
 export type VirtualCommit = Extract<Effect, { t: 'persist' | 'saveHard' }>;
 
 export interface CoreNode {
@@ -58,8 +63,9 @@ export interface CoreNode {
   replica: Replica;
   drive: Drive;
   store: MemoryStore;
+  /** The hard state: what the node has promised to leaders, which a real node keeps in a file beside its data. Null until one is stored. */
   hard: HardState | null;
-  /** See `StoredState`. */
+  /** The number of commits according to a record outside the data. If the data have fewer, the node knows that it has lost some. */
   markedChanges?: number;
   /** How often the node was started. */
   life: number;
@@ -311,6 +317,7 @@ export class CoreCluster {
     const { id, life, store, hard, markedChanges = 0 } = node;
     const { delays, quorum, seed, failoverMs = 0 } = this.options;
     const nodeDelays = this.members.map(({ id }) => delays.perNode.get(id) ?? delays.all ?? INSTANT_LINK.delay);
+    // The incarnation identifies the node's data directory. Without a hard state, each start has a new one.
     const disk = { incarnation: hard?.incarnation ?? `${id}-life${life}`, hard, store, markedChanges };
     const settings = { quorum, seed, delays: nodeDelays, limits: this.limits, failoverMs };
     return newReplica(settings, this.members, disk, { id, life, rows: store, environment });

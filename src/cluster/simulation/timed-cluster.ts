@@ -2,6 +2,10 @@
  * A discrete-event simulation of a cluster: messages, disk commits and client writes are scheduled in virtual time. The actions of a user are
  * `PageAction`s, as on the dashboard.
  *
+ * `core` has the nodes, each with the real replication protocol (stepped-cluster.ts). A node reports what it wants done as *effects*, such
+ * as "send this message", and this file schedules their completion. A leader is *open* when it accepts writes. A node's *candidacy* is the
+ * result of a dry run of its promotion.
+ *
  * Invariant: the settings, and the actions with their times, decide everything. So any moment of the past can be computed again
  * (session.ts).
  */
@@ -350,6 +354,7 @@ export class TimedCluster {
       case 'persist':
       case 'saveHard':
         this.#after(COMMIT_MS, () => {
+          // `life` counts the starts of a node. A commit from before a restart is lost.
           if (node.life === life && node.committing === effect) this.core.completeCommit(node);
         });
         return;

@@ -1,6 +1,8 @@
 /**
  * Plans what `up` starts: every node with its port, address, files and environment. The plan is a pure function of the spec,
  * so `up --dry-run` prints exactly what would happen.
+ *
+ * The *spec* is the set of options of a cluster. An *engine* is a real database, such as PostgreSQL.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
@@ -55,6 +57,8 @@ export function planCluster(
     const place = isLocal ? fileIn(dataRoot, id) : `${project}_${id}`;
     const node = { id, role, port, url, data_dir: store === 'memory' ? null : place, log: fileIn(logRoot, `${id}.log`) } as const;
     if (traitsOf(store).hasGateway) {
+      // A database has four blocks of ports, each with one port for each node: kvctl's API, the server itself, the links through which the
+      // replicas reach the primary, and the ports at which the members of etcd reach each other.
       const ports = {
         PORT: `${databasePortOf(port, addresses.length)}`,
         LINK_PORT: `${port + 2 * addresses.length}`,

@@ -1,6 +1,8 @@
 /**
  * The options of a cluster: their defaults, their ranges, and how two sets of them differ. Untrusted input becomes a ClusterSpec only
  * here, so all other code may rely on the ranges below.
+ *
+ * An *engine* is a real database, such as PostgreSQL, in place of kvctl's own store.
  */
 
 import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
@@ -54,6 +56,7 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
   const delays = parseDelayOption(input.delay);
   const followers = integer('--followers', input.followers ?? followersNamed(delays) ?? DEFAULT_FOLLOWERS, 0, MAX_FOLLOWERS);
   const store = parseStore(input.store ?? 'sqlite');
+  // Set for a store whose quorum follows from the number of followers, as that of etcd does.
   const { onlyQuorum } = traitsOf(store);
   const { most } = quorumLimit(store, followers);
   const quorum = input.quorum ?? onlyQuorum?.(followers) ?? Math.min(DEFAULT_QUORUM, most);
@@ -123,7 +126,9 @@ export function explainRefusedSettings({ title, settingStatement }: StoreTraits)
 export function differences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
   const current = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
-  // Another number of followers resets the quorum and the delay, so they may differ although the user did not give them.
+  // A cluster keeps its quorum and its delay only with the same number of followers. After `kvctl up --followers 5 --quorum 4`, the command
+  // `kvctl up --followers 3` asks for the default quorum, 3. The user has not typed that quorum, so only the number of followers is
+  // reported as a difference.
   const isReset = (name: string): boolean =>
     current.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
   const compared = [

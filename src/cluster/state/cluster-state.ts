@@ -99,7 +99,7 @@ export const clusterState = z.object({
   /** The directory of the nodes' data; with target compose, the prefix of their volumes' names. */
   data_root: z.string(),
   nodes: z.array(nodeState),
-  /** The process that speaks kvctl's API in front of an engine; absent for kvctl's own nodes, and while it does not run. */
+  /** The process that serves kvctl's API in front of a real database; absent for kvctl's own nodes, and while it does not run. */
   gateway: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
   created_at: z.string(),
   /** When the cluster was first ready; null if its first start was cut short, and then its data is worthless. */

@@ -22,7 +22,7 @@ export interface ObservedNode {
     /** False if the container was taken off its network, where no client can reach it. */
     readonly isConnected: boolean;
     readonly hasFailed: boolean;
-    /** See `ServiceContainer`. */
+    /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
     readonly exceededMemoryBytes: number | null;
   } | null;
 }

@@ -5,6 +5,10 @@
  * connection of a replica waits until the gateway has compared the two logs. The *source* is the node whose log the replicas get: the
  * primary, or during a promotion the node from which the candidate catches up.
  *
+ * The *role ports* are the two ports at which applications reach the primary and a replica. A primary is *open* when it takes writes, and
+ * *outdated* if a replica has records that it lacks. During a promotion, the *transfer* names the source, and the replicas that may receive
+ * its log. Each change of the primary's state makes a new `phase` object, so `phase === leadership.phase` means that nothing has changed.
+ *
  * Invariant: a replica connects only to a start (*incarnation*) of the source with which it was compared or assessed.
  */
 import { tryWithin, until } from '../../io/wait.ts';

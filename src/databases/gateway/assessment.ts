@@ -5,6 +5,9 @@
  * For example, at quorum 2 each acknowledged write is on two replicas. If the primary and one replica are unreachable, another replica
  * still has each write, and the promotion is lossless once the candidate has caught up from the longest log. With two replicas unreachable,
  * it is not.
+ *
+ * A node is *complete* if it certainly has all writes that it has acknowledged, which is not so after a restart until it has caught up.
+ * `received` is how far a node has received the log, and `position` is how far it has applied it. A primary is *open* when it takes writes.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
@@ -61,7 +64,10 @@ export function assess(
   return { observations, unreachable, incomplete, diverged, source, minSafeQuorum, kMin, isLossless };
 }
 
-/** A node counts only if it can pass on all that it has acknowledged. */
+/**
+ * Returns the observation as it counts for a promotion. A node is complete only if it can pass on all that it has acknowledged. One whose
+ * replay has failed can pass on only what it has applied.
+ */
 function asEvidence(seen: Observation): Observation {
   if (seen.hasReplayFailed) return { ...seen, received: seen.position, isComplete: false };
   return seen.received === UNKNOWN_POSITION ? { ...seen, isComplete: false } : seen;

@@ -1,6 +1,8 @@
 /**
  * Slows down a replica that connects in vain. Its server tries again up to ten times a second, and logs each failure, so the gateway
  * lets its connections wait.
+ *
+ * The *phase* is the state of the primary (leadership.ts). It changes with each restart of the primary, and with each promotion.
  */
 import { until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -33,6 +35,7 @@ export class Backoff {
     this.#next.set(node, { phase, waitMs: Math.min(LONGEST_MS, Math.max(FIRST_MS, 2 * waitMs)) });
     if (waitMs === 0 || phase.name === 'promoting') return;
     // Only a futile connection waits: there is no primary to follow, or the replica cannot catch up with it.
+    // `obstacle` is the reason why the primary does not take writes.
     const lacksPrimary = (): boolean => this.#opening.obstacle !== null;
     const isStuck = !lacksPrimary() && (await servers.whyReplicaIsStuck(node)) !== null;
     await until(() => phase !== leadership.phase || !(isStuck || lacksPrimary()), { withinMs: waitMs, everyMs: POLL_MS, time });

@@ -7,8 +7,11 @@ import type { PrimaryPhase } from './leadership.ts';
 
 /** The time begins again when one of these changes, so that neither a restart nor a long catch-up counts. */
 interface Situation {
+  /** The state of the primary, which changes with its restart and with a promotion. */
   readonly phase: PrimaryPhase;
+  /** Identifies the present start of the replica's server. */
   readonly incarnation: string;
+  /** How far the replica has applied the log. */
   readonly position: number;
 }
 

@@ -38,7 +38,7 @@ export class Connections<Connection extends { readonly isOpen: boolean }> {
     return (this.#controls[node] as ControlConnection<Connection>).withControl(work);
   }
 
-  /** See `PrimaryControl.incarnationOf`. */
+  /** Returns the node's incarnation: a text that changes when its server starts again. It asks the server only after a lost connection. */
   async incarnationOf(node: number): Promise<string> {
     const known = this.#identified.get(node);
     if (known?.connection.isOpen) return known.incarnation;

@@ -23,7 +23,7 @@ export interface GatewayConfig {
   /** Identifies the cluster, and stays the same when the gateway is started again. */
   readonly lineage: string;
   readonly quorumTimeoutMs: Ms;
-  /** Counts until the gateway has stored a quorum. */
+  /** The write quorum at the start. A quorum that the gateway has stored takes precedence. */
   readonly quorum: number;
   /** The delays at the start, written as for the option `--delay`. */
   readonly delay: string;
@@ -33,9 +33,10 @@ export interface GatewayConfig {
 /** All that the gateway uses of its machine. The simulation (test/sim/gateway) has a model of each part. */
 export interface GatewayHost {
   readonly engine: Engine;
-  /** By node. The primary's link is not in use. */
+  /** The proxies through which the replicas receive the log, by node. The primary's link is not in use. */
   readonly links: readonly Link[];
   readonly time: Time;
+  /** The files in which the gateway keeps what must outlive it. */
   readonly records: Records;
   readonly processes: ServerProcesses;
   readonly log: Record<'info' | 'warn', (fields: object, message: string) => void>;
@@ -45,7 +46,10 @@ export interface GatewayHost {
 
 export interface GatewayContext extends GatewayState, Omit<GatewayHost, 'records' | 'halt'> {
   readonly config: GatewayConfig;
+  /** Observes the servers of the database. */
   readonly servers: Servers;
+  /** Gives the servers and the links the roles and settings that the gateway's state asks for. */
   readonly reconciler: Reconciler;
+  /** Records what each promoted node has before its first write. */
   readonly snapshots: PromotionSnapshots;
 }

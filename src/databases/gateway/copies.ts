@@ -35,7 +35,7 @@ export class CopyCounter {
     this.#context = context;
   }
 
-  /** Throws `overloaded`. Call it before a write is sent. */
+  /** Throws `overloaded` if too many writes already wait for their copies. Call it before a write is sent. */
   requireRoom(): void {
     if (this.#waiting < MAX_WAITING) return;
     throw new KvctlError('overloaded', `${this.#waiting} writes wait for their copies: send this one again later`);
@@ -43,7 +43,7 @@ export class CopyCounter {
 
   /**
    * Waits until `wanted` replicas have received what the primary has now, and returns how many have.
-   * @param incarnation that of the primary which took the write. After a restart, it may lack the write.
+   * @param incarnation identifies the start of the primary that took the write. After a restart, it may lack the write.
    */
   async count(incarnation: string | null, wanted: number, deadline: Ms): Promise<number> {
     const { leadership, servers, replicas, time } = this.#context;
@@ -53,6 +53,7 @@ export class CopyCounter {
     let goal: Observation | null = null;
     const hasWrite = (node: number): boolean => {
       const seen = this.#seenAfter(write, node);
+      // Positions prove a copy only within the same log, on a replica that may follow the primary and has no transaction of its own.
       if (seen === null || goal === null || goal.position === UNKNOWN_POSITION) return false;
       return (
         seen.log === goal.log &&

@@ -1,6 +1,9 @@
 /**
  * Derives what each server and link should do from the state of the gateway, and especially from the phase of the primary (leadership.ts).
  * It calls no server: reconciler.ts carries the result out.
+ *
+ * An *incarnation* identifies one start of a server. During a *hold* (`kvctl exec --hold`), the replicas apply the log only on request. A
+ * *link* is the proxy through which a replica receives the log of the *source*, which is the primary except during a promotion.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Roles } from '../engine.ts';
@@ -31,10 +34,12 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
   if (step?.name === 'handing over' && node === step.candidate) return { ...primary, incarnation: null, epoch: roles.epoch + 1 };
   if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.wasEverOn ? shouldBeHeld(state, node) : null };
   switch (step?.name ?? phase.name) {
-    // A server starts without taking writes. One that has outlived a gateway keeps its clients.
+    // A primary that is still compared with its replicas needs no fence, because a server starts without taking writes. If only the gateway
+    // has restarted, the server keeps its clients.
     case 'opening':
     case 'handing over':
       return null;
+    // The primary is about to take writes, takes them, or finishes those that were under way when a promotion began.
     case 'installing':
     case 'open':
     case 'draining':
@@ -55,6 +60,7 @@ export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node:
 export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): DesiredLink {
   const { primary, source } = leadership.roles;
   return {
+    // `linkGeneration` grows whenever all replicas have to connect again.
     delayMs: replicas.hasStreamed(node, leadership.linkGeneration) ? network.delayOf(node, primary) : 0,
     loss: network.lossOf(node),
     isCut: network.isCut(node, source),

@@ -1,6 +1,9 @@
 /**
  * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean equal
  * data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts). This file only reads.
+ *
+ * In an observation of a node, `head` is the number of the newest write of kvctl that it has. `isComplete` is true if the node certainly
+ * has all writes that it has acknowledged.
  */
 import { tryWithin } from '../../io/wait.ts';
 import type { Doubt } from '../../store/api/api.ts';
@@ -16,8 +19,9 @@ export async function findDoubts(context: GatewayContext, candidate: number, { s
   for (const node of new Set([candidate, source])) {
     if (node === leadership.roles.primary || engine.readDataSettings === undefined) continue;
     const { incarnation } = observations[node] as Observation;
-    // The monitor's reading may be a second old.
+    // The gateway reads the settings in the background, too, but that reading may be a second old.
     const present = await tryWithin(NODE_STATUS_TIMEOUT_MS, engine.readDataSettings(node), time);
+    // A setting that was reset meanwhile still counts, because the data may have changed under it.
     const setting = present?.[0] ?? readings.earlierDataSetting(node, incarnation);
     if (setting !== undefined) doubts.push({ node: servers.idOf(node), setting: setting.name });
   }

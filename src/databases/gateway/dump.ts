@@ -4,6 +4,9 @@
  * A database keeps no digest of its rows, so even the first line of a dump takes as long as reading them all. Meanwhile the
  * answer grows by a blank line a second, as long as rows arrive, so that a client can distinguish a large node from one that
  * hangs. The event loop is released every few milliseconds, because it also delays what the replicas receive, and measures.
+ *
+ * A *digest* is a checksum of all rows, and a *tombstone* is the row of a deleted key. `isOwnOnly` is true for a request without the
+ * cluster's token, which sees only the values that kvctl has written, and not those of an application.
  */
 import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -44,20 +47,21 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
     if (shown === 'values and tombstones' || (shown === 'values' && row.value !== null)) rows.push(row);
   });
   try {
-    let extent = await within(BEAT_MS, scanned);
+    let scanResult = await within(BEAT_MS, scanned);
     let seenAtLastBeat = 0;
-    while (extent === null) {
+    while (scanResult === null) {
       if (seen > seenAtLastBeat) yield '\n';
       seenAtLastBeat = seen;
-      extent = await within(BEAT_MS, scanned);
+      scanResult = await within(BEAT_MS, scanned);
     }
-    const head = formatSeq(extent.head);
+    const head = formatSeq(scanResult.head);
     const header: DumpHeader = {
       node: gateway.servers.idOf(node),
       lineage: gateway.config.lineage,
       epoch,
       head,
-      watermark: extent.isComplete ? head : '0.0',
+      // The version up to which the node has every write. It is known only if the node had caught up when it was read.
+      watermark: scanResult.isComplete ? head : '0.0',
       count,
       digest: BigInt.asUintN(128, digest).toString(16).padStart(32, '0'),
     };
@@ -118,8 +122,8 @@ async function scan(gateway: Gateway, node: number, isOwnOnly: boolean, visit: (
     { primary: gateway.roles.primary, isOwnOnly },
   );
   for (;;) {
-    const extent = await within(BEAT_MS, scanned);
-    if (extent !== null) return extent;
+    const scanResult = await within(BEAT_MS, scanned);
+    if (scanResult !== null) return scanResult;
     if (performance.now() - heardAt > SILENCE_MS)
       throw gateway.servers.translateError(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
   }

@@ -1,4 +1,9 @@
-/** Assembles the gateway, and has one method for each thing that its routes and ports ask of it. README.md describes the parts. */
+/**
+ * Assembles the gateway, and has one method for each thing that its routes and ports ask of it. README.md describes the parts.
+ *
+ * The *gateway* serves kvctl's HTTP API in front of a database. A `node` is the index of a server, from 0 for n1. A primary is *open* when
+ * it takes writes. During a *hold* (`kvctl exec --hold`), the replicas apply the log only while a *catch-up* asks for it.
+ */
 
 import type { Ms } from '../../lib/units.ts';
 import type {
@@ -86,6 +91,7 @@ export class Gateway {
     this.#writer = new Writer(this.#context, this.#opening);
     this.#reporter = new Reporter(this.#context, this.#opening);
     this.trace = this.#writer.trace;
+    // `engine.control` is null for etcd, whose members protect their logs themselves.
     if (engine.control !== null) for (const [node, link] of links.entries()) link.admits = () => this.#admitsReplica(node);
   }
 
@@ -129,6 +135,7 @@ export class Gateway {
     return this.#writer.write(node, write);
   }
 
+  /** Returns the keys of writes that have timed out, and that reads at this node do not show yet. */
   hiddenKeys(node: number): string[] {
     return this.#writer.hiddenKeys(node);
   }
@@ -196,6 +203,7 @@ export class Gateway {
     return admitsClient(this.#context, this.#opening, node);
   }
 
+  /** Decides whether a replica that has just connected to its link may reach the primary. */
   async #admitsReplica(node: number): Promise<boolean> {
     await this.#opening.asksForLog(node).catch(() => undefined);
     await this.#backoff.wait(node);

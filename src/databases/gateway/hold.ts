@@ -71,6 +71,7 @@ export class Hold {
 
   /** Returns the function that ends this release. */
   release(release: Release): () => void {
+    /** A catch-up without a hold that skips no delay only waits, so it cannot disturb another test. */
     const isRealCatchUp = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
     if (isRealCatchUp(release) && this.#releases.some(isRealCatchUp)) this.#overlaps += 1;
     this.#releases.push(release);

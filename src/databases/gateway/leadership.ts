@@ -16,6 +16,10 @@
  * The first phase is `opening`. Only `open` admits writes. `claim`, `release`, `commitQuorum` and `disconnectReplicas` leave the phase as
  * it is.
  *
+ * The *term* is the stored record of the primary, its epoch and the quorum (term.ts). An *incarnation* identifies one start of a server. A
+ * *change* is a promotion or a change of the quorum. To *fence* a server is to make it refuse writes. The *source* is the node whose log
+ * the replicas get.
+ *
  * Invariants:
  * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
  * - The quorum is stored with the term, before its change is acknowledged.

@@ -5,6 +5,9 @@
  *
  * A stream keeps its order, so a chunk never leaves before the one in front of it. Delays drawn again for each chunk would therefore add up
  * to more than their mean, depending on how the engine cuts its stream into chunks. This is why a link has one constant delay.
+ *
+ * An *engine* is a database. A *chunk* is the data of one read from the primary's socket. A link is *cut* during a partition, and *held*
+ * while `kvctl exec --hold` keeps the log from the replica.
  */
 import { connect, createServer, type Socket } from 'node:net';
 import { Clock } from '../../io/clock.ts';
@@ -68,7 +71,7 @@ export class ProxyLink {
   chunks = 0;
   /** Decides about each new connection, which waits meanwhile. It must not reject. */
   admits: () => Promise<boolean> = async () => true;
-  /** See `PrimaryControl.isLogRequest`. Null delays a connection from its first byte. */
+  /** Returns true for the message with which a replica ends its handshake. If this is null, a connection is delayed from its first byte. */
   isLogRequest: ((chunk: Buffer) => boolean) | null = null;
   readonly #upstream: () => number;
   readonly #ownerByGreeting: ((greeting: string) => ProxyLink | null) | null;

@@ -1,6 +1,9 @@
 /**
  * Reports which followers have applied the primary's log. Unlike a comparison of kvctl's keys, this covers the writes of other
  * clients. The primary's position is read once, because the lag never reaches zero while a client writes.
+ *
+ * A *catch-up* is a call of `POST /catch-up`. During a *hold* (`kvctl exec --hold`), the replicas apply the log only while a catch-up
+ * *releases* them. A replica is *complete* if it certainly has all writes that it has acknowledged.
  */
 
 import { pollFor } from '../../io/wait.ts';
@@ -83,6 +86,7 @@ async function followerLogOf(
 ): Promise<FollowerLog> {
   const node = servers.idOf(index);
   const seen = await servers.observe(index, timeoutMs).catch((error: Error) => error);
+  // Set for a replica that runs but will never accept queries, because it waits for a log that the primary has lost.
   const whyNeverOpens = servers.whyNeverOpens(index);
   if (whyNeverOpens !== null) return { node, state: 'failed', error: formatAdvice(whyNeverOpens, currentCluster()) };
   if (seen instanceof Error) return { node, state: isRefused(seen.cause) ? 'stopped' : 'unknown', error: null };

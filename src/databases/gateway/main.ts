@@ -58,10 +58,12 @@ async function main(): Promise<void> {
   const ports = portsOf('ENGINE_PORTS');
   const linkPorts = portsOf('LINK_PORTS');
   const token = setting('CLUSTER_TOKEN');
+  // The file in which the gateway records the primary, its epoch and the quorum.
   const termFile = setting('TERM_FILE');
   const quorum = Number(setting('WRITE_QUORUM'));
   const records = openRecords(termFile, members.length, quorum);
   const stateFile = setting('STATE_FILE');
+  // `owns` returns false if an unrelated program has taken the port of a server.
   const owns = ownersIn(stateFile);
   const isManagedServer = (node: number) => owns(node, ports[node] as number);
   const isTemporary = process.env['IS_TEMPORARY'] === 'true';
@@ -82,6 +84,7 @@ async function main(): Promise<void> {
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
   const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), log, halt });
+  // While no replica ran, the replica's port has led applications to the primary. Those connections end now.
   gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
   for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {

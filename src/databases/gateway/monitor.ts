@@ -5,6 +5,15 @@
  * A node has *settled* if nothing is left to do for it, as for a replica that streams from an open primary. It then gets only a few cheap
  * calls a second, because polls would distort measurements. After an event, such as a restart or a new phase, it is polled often, and
  * then less and less. `engine.control` is null for etcd, whose members elect their leader themselves.
+ *
+ * Other words in this file:
+ * - The *reconciler* gives a server the role that the gateway's state asks for.
+ * - The *phase* is the state of the primary, which takes writes only while it is `open`. Each change makes a new phase object, so `phase
+ * !== leadership.phase` detects a restart or a promotion during a wait.
+ * - An *incarnation* identifies one start of a server.
+ * - `refills` records which replicas are *complete*, which means that they have caught up since their last start.
+ * - During a *hold* (`kvctl exec --hold`), the replicas apply the log only on request.
+ * - `linkGeneration` grows whenever all replicas have to connect again.
  */
 
 import type { Ms } from '../../lib/units.ts';
@@ -168,6 +177,7 @@ export class Monitor {
     if (engine.control === null) return this.#pollMember(node);
     if (node !== roles.primary) {
       const isSettled = await this.#pollReplica(node);
+      // Reads the replica's settings, to detect those that were changed outside kvctl.
       await readBack(this.#context, node);
       return isSettled;
     }
@@ -179,6 +189,7 @@ export class Monitor {
   async #followEarlyElection(node: number): Promise<void> {
     const { leadership, servers, processes, time } = this.#context;
     const { phase, roles } = leadership;
+    // A member has `electedIn`, the Raft term of its election, only if it considers itself the leader.
     const raftTerm = (await servers.tryObserve(node))?.electedIn;
     if (raftTerm === undefined) return;
     if (this.#rivalSeen?.phase !== phase) this.#rivalSeen = { phase, at: time.now() };

@@ -8,6 +8,10 @@
  *
  * Every call to a server takes time. After each one, `phase === leadership.phase` checks that no restart or promotion came in between.
  *
+ * In the phase `opening`, the primary is compared with the replicas. It becomes `outdated` if one of them is *ahead*, which means that the
+ * replica has records that the primary lacks. Otherwise it is `installing` while its server is configured, and then `open`.
+ * `engine.control` is null for etcd, which compares its logs itself.
+ *
  * Invariant: a primary opens after each of its starts, and only if no replica that responds has records that it lacks.
  */
 import { within } from '../../io/wait.ts';
@@ -93,6 +97,7 @@ export class Opening {
 
   #recordRewind(): void {
     const { leadership, rewinds, replicas, servers, log } = this.#context;
+    // A rewind is unrecorded from its detection until this method has withdrawn the comparisons with the old log.
     if (!rewinds.isUnrecorded) return;
     const { primary } = leadership.roles;
     replicas.primaryRewound(primary);
@@ -111,6 +116,7 @@ export class Opening {
     if (isStarting === undefined || !(await within(COMPARE_MS, isStarting, time))) return;
     const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
     const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
+    // A stranded replica never finishes its start, because it waits for a part of the log that the primary lacks.
     if (isAhead) return replicas.stranded(node, processes.pidOf(node));
     replicas.compared(node, null, relation, false);
   }
@@ -233,6 +239,7 @@ export class Opening {
     if (phase === leadership.phase) await snapshots.begin(epoch);
     const position = await engine.control?.positionOf?.(primary);
     if (phase === leadership.phase && engine.control !== null) {
+      // `refills` records which nodes certainly have all writes that they have acknowledged. An open primary has.
       refills.primaryOpened(primary, incarnation);
       // A promoted primary is watched only from here, and may have been reset already.
       const reached = position === undefined ? UNKNOWN_POSITION : Math.max(position, leadership.promotedAtPosition ?? 0);

@@ -24,6 +24,7 @@ export async function writeIf(
   const timeoutMs = write.timeoutMs ?? config.quorumTimeoutMs;
   const deadline = performance.now() + timeoutMs;
   do {
+    // With `isLocal: false`, the primary confirms that it still has a majority before it responds.
     const row = await servers.awaitResponse(node, timeoutMs, engine.read(node, write.key, { primary: node, isLocal: false }));
     requirePreconditions(preconditions, write.key, { version: row && formatSeq(row.seq), isPending: false });
     try {

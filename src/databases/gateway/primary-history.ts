@@ -62,7 +62,10 @@ export class PrimaryHistory {
     return this.#entries.findLastIndex((entry) => entry.position <= position) + 1;
   }
 
-  /** Merges each second entry of the older half into the one before, so an age can only become too high. */
+  /**
+   * Shortens the history: each second entry of the older half is merged into the entry before it. The merged entry keeps the earlier time,
+   * so a lag can only be overestimated. The entries at which the replicas stand are kept.
+   */
   #thin(): void {
     const pinned = new Set(this.#pinned().map((position) => this.#indexAfter(position)));
     const kept: PositionSample[] = [];

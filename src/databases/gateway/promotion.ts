@@ -1,4 +1,10 @@
-/** Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports. */
+/**
+ * Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports.
+ *
+ * The *candidate* is the node to promote. The *claim* keeps other promotions and changes of the quorum from running meanwhile. A primary is
+ * *open* when it takes writes. With `gather: 'none'`, the candidate leads with its own data, and catches up from no other node. A node is
+ * *incomplete* if it may lack writes that it has acknowledged.
+ */
 
 import { tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -71,6 +77,7 @@ export async function promote(
       const detail = { missing: servers.idsOf(before.unreachable) };
       throw new KvctlError('not_open', `${servers.idOf(candidate)} would not be promoted, because ${obstacle}`, detail);
     }
+    // If `kvctl exec --hold` keeps the replicas from applying the log, they may apply it during the promotion.
     return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
       const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
       // Another promotion may begin while this one waits for the followers.
@@ -110,7 +117,8 @@ async function replacePrimary(
   const writesBefore = (before.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
   const writesAfter = (promoted ?? atCommit).head % EPOCH_SIZE;
   const recovered = writesAfter - writesBefore;
-  // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data.
+  // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data. That does not apply to a
+  // database that discards the extra writes by itself (`rollsBack`).
   const needsCopy = (node: number): boolean => {
     const isAhead = gather === 'none' && (assessment.observations[node]?.received ?? UNKNOWN_POSITION) > atCommit.received;
     return !engine.rollsBack && (node === oldPrimary || isAhead);

@@ -11,11 +11,13 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
   if (engine.readSettings === undefined) return true;
   const { phase, roles } = leadership;
   const role = reconciler.roleOf(node);
+  // False after a restart of the primary, during a promotion or a change of the quorum, and if the node has got another role.
   const isUnchanged = (): boolean => phase === leadership.phase && leadership.change === null && role === reconciler.roleOf(node);
   if (role === null || phase.name !== 'open' || !isUnchanged()) return false;
   const quorum = role.name === 'primary' ? role.quorum : null;
   const reading = await servers.awaitResponse(node, NODE_STATUS_TIMEOUT_MS, engine.readSettings(node, quorum));
   tracker.contacted(node, time.now());
+  // The incarnation identifies one start of the server. A reading counts only for that start.
   const incarnation = await servers.incarnationOf(node);
   if (!isUnchanged() || (quorum !== null && incarnation !== phase.incarnation)) return false;
   const known = readings.of(node).drifts;

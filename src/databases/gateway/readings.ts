@@ -3,6 +3,8 @@
  * may have changed it on purpose, so the gateway reports a drift, and does not undo it. A *data setting* is one with which a replica can
  * get other data than the primary, such as a replication filter (data-settings.ts).
  *
+ * An *incarnation* identifies one start of a server. `READ_ONLY` is the data setting of Redis whose drift lets clients write to a replica.
+ *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
 import { isDataSetting, READ_ONLY } from '../data-settings.ts';
@@ -47,6 +49,7 @@ export class SettingsReadings {
     return isReplaced ? undefined : setting;
   }
 
+  /** Records that the node replicates from the beginning, without its old data, so that its earlier data settings no longer count. */
   emptied(node: number): void {
     this.#withDataSetting.delete(node);
   }

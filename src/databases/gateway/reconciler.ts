@@ -4,6 +4,10 @@
  * One *pass* first gives a server its role, then lets the engine repair its replication (maintenance), and last sets what can change
  * within a role: the quorum of a primary, or the hold of a replica.
  *
+ * An *incarnation* identifies one start of a server. A *link* is the proxy through which a replica receives the log of its *source*,
+ * usually the primary. During a *hold* (`kvctl exec --hold`), a replica applies the log only on request. A *fenced* server refuses writes,
+ * and a *retired* one is stopped. `engine.control` is null for etcd, which elects its leader itself.
+ *
  * Invariant: a server gets one change at a time, however long it takes. So a call that takes effect after its caller has given up is
  * followed by the one that corrects it.
  */
@@ -15,6 +19,7 @@ import type { Link } from './link.ts';
 import type { GatewayState } from './state.ts';
 
 interface ServerProgress {
+  /** Runs the passes of this server one at a time. */
   readonly passes: SingleFlight<void>;
   /** The last role that this incarnation has taken completely; null after an attempt to give it another one. */
   role: ServerRole | null;
@@ -29,7 +34,9 @@ export class Reconciler {
   readonly #engine: Engine;
   readonly #links: readonly Link[];
   readonly #servers: readonly ServerProgress[];
+  /** The value of `Leadership.linkGeneration` at the last call. It grows whenever all replicas have to connect again. */
   #linkGeneration: number;
+  /** The seed that the links have. Setting the seed makes a new object, even for the same number. */
   #seeding: object | null = null;
 
   constructor(state: GatewayState, engine: Engine, links: readonly Link[]) {
@@ -54,6 +61,7 @@ export class Reconciler {
       const { delayMs, loss, isCut, isDelaySkipped } = desiredLink(this.#state, node);
       Object.assign(link, { delayMs, loss, isDelaySkipped });
       if (link.isCut !== isCut) link.isCut = isCut;
+      // If the server cannot receive the log without applying it, its link keeps the log back during a hold.
       if (this.#engine.control?.pausesReplay === false) link.setHeld(shouldBeHeld(this.#state, node));
     }
     this.#linkGeneration = linkGeneration;
@@ -86,6 +94,7 @@ export class Reconciler {
   async #pass(node: number): Promise<void> {
     const server = this.#progressOf(node);
     const start = (await this.#engine.control?.incarnationOf(node)) ?? '';
+    // A rewind, in which the position of a running primary goes backwards, counts as a new incarnation, too.
     const incarnation = this.#state.rewinds.incarnationOf(node, start);
     if (incarnation !== server.incarnation) Object.assign(server, { incarnation, role: null });
     const role = desiredRole(this.#state, node);
@@ -102,7 +111,10 @@ export class Reconciler {
     }
     if (needsMaintenance && role.name !== 'retired') {
       throwIfSuperseded();
+      // The engine calls this before the replica discards a part of its log. `refills` records which replicas have all writes that they
+      // have acknowledged, and this one no longer does.
       const onDiscard = (): void => this.#state.refills.forget(node);
+      // The engine calls this when the replica begins again without data. Settings that may have falsified its old data no longer count.
       const onEmpty = (): void => this.#state.readings.emptied(node);
       await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
@@ -126,6 +138,8 @@ export class Reconciler {
     if (control === null && this.#state.leadership.phase.name === 'open') return;
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
+    // After a rewind, the new log must begin beyond `rewoundFrom`, the end of the old one. `log.highest` is the highest position that the
+    // primary was seen at. If the server is now below it, `lead` rejects, so that a new rewind does not go unnoticed.
     const { rewoundFrom, log } = this.#state.rewinds;
     const minPosition = log?.incarnation === role.incarnation ? log.highest : undefined;
     await this.#engine.lead(node, { epoch: role.epoch, quorum: role.quorum, rewoundFrom, minPosition, throwIfSuperseded });

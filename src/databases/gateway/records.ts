@@ -5,17 +5,22 @@ import * as z from 'zod/mini';
 import { RecordFile, type Stored } from '../record-file.ts';
 import { markTerm, persistTerm, readTerm, type Term } from './term.ts';
 
+/** `recent` is the smallest quorum since the last raise. Each of `earlier` is a lower quorum, with the last log position that used it. */
 const quorumsSchema = z.object({ recent: z.int(), earlier: z.array(z.object({ quorum: z.int(), through: z.number() })) });
-/** `goal` is the position that the node must reach. Earlier versions wrote null until they had observed the primary. */
+/**
+ * A replica that has restarted may lack writes. It is complete again when this start of it (`incarnation`) has reached the position `goal`.
+ * Earlier versions wrote a goal of null until they had observed the primary.
+ */
 const refillsSchema = z.array(z.object({ node: z.int(), incarnation: z.string(), goal: z.nullable(z.number()), isComplete: z.boolean() }));
 
 export interface Records {
-  /** The driver reads it, too, because it copies the data of the primary. */
+  /** The primary, its epoch and the quorum. The driver that starts the nodes reads it, too, because it copies the data of the primary. */
   readonly term: Stored<Term>;
   readonly quorums: Stored<z.infer<typeof quorumsSchema>>;
   readonly refills: Stored<z.infer<typeof refillsSchema>>;
   /** The replicas that have writes which the primary has lost. */
   readonly diverged: Stored<number[]>;
+  /** True while the replicas apply the log only on request (`kvctl exec --hold`). */
   readonly hold: Stored<boolean>;
 }
 
@@ -23,6 +28,7 @@ export interface Records {
 export function openRecords(termFile: string, nodes: number, quorum: number): Records {
   const directory = dirname(termFile);
   const term = readTerm(termFile, nodes);
+  // After a promotion, a marker file must exist, which would show the loss of the term's file.
   markTerm(termFile, term);
   // This default applies if quorums.json cannot be read. If the file exists, it is damaged, and any quorum may have been in force, even 0.
   // A new cluster and one of an earlier version have no such file.

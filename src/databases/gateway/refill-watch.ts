@@ -33,7 +33,10 @@ export class RefillWatch {
     this.#save(this.#file.value.filter((entry) => entry.node !== node));
   }
 
-  /** The goals of the others end, because this primary may have a shorter log than the one before. */
+  /**
+   * Records that a primary begins to take writes, and so is complete. The replicas that have not reached their goals need new ones, because
+   * this primary may have a shorter log than the one before.
+   */
   primaryOpened(node: number, incarnation: string): void {
     const others = this.#file.value.filter((entry) => entry.node !== node && entry.isComplete);
     this.#save([...others, { node, incarnation, goal: 0, isComplete: true }]);

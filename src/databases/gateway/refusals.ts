@@ -13,6 +13,10 @@ export function requireLeader({ leadership, config, servers }: GatewayContext, n
   throw new KvctlError('not_leader', message, { leader: id, leader_url: url });
 }
 
+/**
+ * Returns the error for a primary that takes no writes. It is either `outdated`, because a replica has writes that it lacks, or it is only
+ * starting or being replaced.
+ */
 export function notOpenError(context: GatewayContext): KvctlError {
   const expected = 'expected a primary that takes writes, but';
   if (context.leadership.phase.name !== 'outdated')

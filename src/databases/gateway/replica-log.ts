@@ -1,4 +1,9 @@
-/** Logs each change of a replica's state once, with its reason. No decision depends on it. */
+/**
+ * Logs each change of a replica's state once, with its reason. No decision depends on it.
+ *
+ * An *incarnation* identifies one start of a server. A replica is *stuck* if it will never catch up by itself, and *blocked* while a
+ * session keeps it from applying the log. A *probe* asks the server for these two faults.
+ */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';
 import type { GatewayContext } from './context.ts';
@@ -64,6 +69,8 @@ export class ReplicaLog {
     const { primary, epoch } = leadership.roles;
     if (node === primary) return { name: 'the primary', reason: `it leads in epoch ${epoch}` };
     if (contact === null) return null;
+    // The gateway itself knows two reasons for a stuck replica: it cannot start without a log that the primary has lost, or its log does
+    // not fit that of the primary.
     const excluded = contact instanceof Error ? servers.whyNeverOpens(node) : replicas.whyExcluded(node, contact, primary);
     if (excluded !== null) return { name: 'stuck', reason: excluded.finding };
     if (contact instanceof Error) return { name: isRefused(contact) ? 'stopped' : 'unreachable', reason: contact.message };

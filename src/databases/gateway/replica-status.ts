@@ -1,4 +1,10 @@
-/** What the primary reports about its replicas: it observes each once more, and derives the lag from its record (tracker.ts). */
+/**
+ * What the primary reports about its replicas: it observes each once more, and derives the lag from its record (tracker.ts).
+ *
+ * A node's `head` is the number of the newest write of kvctl that it has, and its `position` is how far it has applied the database's log.
+ * The *history* has the primary's positions over time, and to *sample* the primary is to add its present position. A replica is *stuck* if
+ * it will never catch up by itself.
+ */
 import { tryWithin } from '../../io/wait.ts';
 import { type Advice, encodePlans } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -46,11 +52,12 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
   // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
   const isConnected = isReached && (record.isConnected || stuck !== null);
   const log = leaderLogFor(context, primary, { head: record.head, positionCounts: sharesLog && !seen?.mayHideCommits }, now);
-  const whileReached = stuck === null && isSettled(context, node, seen) ? 'stream' : 'catch-up';
+  const whileReached = stuck === null && hasCaughtUp(context, node, seen) ? 'stream' : 'catch-up';
   const { id, url } = config.members[node] as GatewayNode;
   return {
     node: id,
     url,
+    // These are the words of kvctl's own nodes: `stream` has caught up, `catch-up` has not, and `probe` is not reached.
     link: isReached ? whileReached : 'probe',
     ...(seen?.isStreaming === false && stuck === null && { connecting_ms: servers.connectingMs(node) }),
     is_blank: false,
@@ -90,7 +97,7 @@ function countWrites(head: number, primaryHead: number): number | null {
 }
 
 /** Returns true if a replica has caught up, and its delay and hold are in force, so that `up` and `restart` do not return before. */
-function isSettled({ replicas, leadership, hold, reconciler }: GatewayContext, node: number, seen: Observation | null): boolean {
+function hasCaughtUp({ replicas, leadership, hold, reconciler }: GatewayContext, node: number, seen: Observation | null): boolean {
   if (!seen?.isStreaming || !seen.isComplete || !replicas.isStreaming(node, leadership.linkGeneration)) return false;
   const role = reconciler.roleOf(node);
   return !hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true);

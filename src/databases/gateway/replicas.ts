@@ -5,6 +5,10 @@
  * a promotion can recover the records. Once the primary has taken new writes, the replica has *diverged*: no log has all writes, and the
  * user must choose one. Divergences are kept in a file.
  *
+ * An *incarnation* identifies one start of a server. A replica is *replaced* if it has writes that a promotion has given up. Some databases
+ * discard these by themselves (`rollsBack`). With the others, the replica must be *reseeded*, which gives it a new copy of the primary's
+ * data.
+ *
  * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
  */
 
@@ -24,7 +28,7 @@ export class Replicas {
   readonly #comparedIncarnations = new Map<number, string | null>();
   /** By node: the process that waits for a log which the primary lacks. It accepts no queries, so it has no incarnation. */
   readonly #stranded = new Map<number, number | null>();
-  /** By node: the last `Leadership.linkGeneration` in which the replica has streamed. */
+  /** By node: the last link generation in which the replica has streamed. A new one begins whenever all replicas have to connect again. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
   readonly #missedPromotion = new Set<number>();
@@ -97,7 +101,10 @@ export class Replicas {
     return { finding, next: [...byReseeding(node), [{ kind: 'promote', nodes: [id], isForced: true, isAlone: true }]] };
   }
 
-  /** The promotion of a diverged replica gathers nothing, so it would give up what another one has beyond it. */
+  /**
+   * Returns true if another diverged replica has received more of the log. A diverged replica is promoted with only its own data, so
+   * promoting this one would give that up.
+   */
   #hasLongerRival(node: number): boolean {
     const endOf = (replica: number): number => this.#tracker.of(replica).stored ?? UNKNOWN_POSITION;
     return endOf(node) !== UNKNOWN_POSITION && this.#diverged.value.some((other) => endOf(other) > endOf(node));

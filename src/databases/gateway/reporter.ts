@@ -1,6 +1,10 @@
 /**
  * Builds the responses of `GET /status` and `GET /admin/network` for a node of a database, in the form that kvctl's own nodes use. Fields that
  * mean nothing for a database have fixed values. It only reads the servers and the state of the gateway.
+ *
+ * A primary is *open* when it takes writes, and *outdated* if a replica has writes that it lacks. In a *rewind*, its position goes
+ * backwards without a restart. A *drift* is a setting that was changed outside kvctl. A replica is *stuck* if it will never catch up by
+ * itself.
  */
 
 import { until } from '../../io/wait.ts';
@@ -113,6 +117,8 @@ export class Reporter {
       readings.of(node).drifts.map(({ missingCopies: _, ...drift }) => ({ node: servers.idOf(node), ...drift })),
     );
     const effective = readings.effectiveQuorum(quorum);
+    // `weakening` has the drifts that lower the quorum. One that is only an external replica does not count here, because the gateway then
+    // counts the copies of each write itself.
     const hasWeakSetting = !readings.weakening.every(isExternalReplica);
     const isUnreplicated = quorum > 0 && (hasWeakSetting || ofPrimary.hasStoppedWaiting === true);
     return {

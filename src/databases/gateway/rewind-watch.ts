@@ -1,6 +1,9 @@
 /**
  * Detects that the position of a primary has gone backwards while its server ran, as after MariaDB's `RESET MASTER`. That begins a new
  * log, so the server gets a new incarnation, and is compared with the replicas as after a start.
+ *
+ * Such a step backwards is a *rewind*. An *incarnation* identifies one start of a server, or one of its logs. A primary *opens* when it
+ * begins to take writes.
  */
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
@@ -35,14 +38,14 @@ export class RewindWatch {
     return this.#ifCurrent(this.#ended)?.highest;
   }
 
-  /** True from a rewind until the comparisons with the earlier log are withdrawn. */
+  /** True from the detection of a rewind until opening.ts has discarded the comparisons with the earlier log, and has called `recorded`. */
   get isUnrecorded(): boolean {
     return this.rewoundFrom !== undefined && !this.#isRecorded;
   }
 
   /**
    * Returns an identifier that changes with each start of the server, and with each rewind.
-   * @param start the result of `PrimaryControl.incarnationOf`
+   * @param start the identifier that the server itself reports for its present start
    */
   incarnationOf(node: number, start: string): string {
     return this.#counts.has(node) ? `${start}+${this.#counts.get(node)}` : start;

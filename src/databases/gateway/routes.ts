@@ -1,6 +1,8 @@
 /**
  * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports. The server and the checks of
  * requests are those of a node. Each node has a separate port.
+ *
+ * An *engine* is a database, and a `node` is the index of one of its servers, from 0 for n1.
  */
 
 import type { Server } from 'node:http';
@@ -99,6 +101,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
   ): Promise<string> {
     gateway.requireLeader(node);
     const beganMs = performance.now();
+    // With `isOwnOnly`, the write is refused if the key has a value of an application.
     const write = { key, value, ...requestedWrite(query, preconditions), isOwnOnly: lacksToken(context) };
     const written = preconditions === null ? gateway.write(node, write) : writeIf(gateway, node, write, preconditions);
     const accepted = await written.catch((error) => {
@@ -123,6 +126,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     const { primary } = gateway.roles;
     // Without the parameter, the primary makes its strongest read.
     const isLocal = read === 'local';
+    // True if a write of this key has timed out, and the server hides it while it still waits for its quorum.
     const isPending = gateway.hiddenKeys(node).includes(key);
     const row = await gateway.servers.awaitResponse(
       node,
@@ -138,6 +142,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
         leader_silent_ms: silentMs,
         ...(isPending && { pending_version: null }),
       });
+    // A foreign value was written by an application, so kvctl's version does not identify it.
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
     // Only a primary that hides its pending writes shows nothing but committed ones. Otherwise it is unknown.
@@ -254,6 +259,7 @@ function adminHandlers({ gateway, node, id }: RouteContext): Handlers {
   };
 }
 
+/** A stamp is a text that changes with every write of a row. `kvctl parity` uses stamps to detect the writes of other clients. */
 function stampsHandler({ gateway, node }: RouteContext): Handlers {
   const stampsOf = gateway.engine.stamps?.bind(gateway.engine);
   if (stampsOf === undefined) return {};
@@ -266,6 +272,7 @@ function stampsHandler({ gateway, node }: RouteContext): Handlers {
   };
 }
 
+/** A snapshot records what a promoted node has before its first write, so that a scenario can count the lost writes. */
 function snapshotHandlers({ snapshots }: Gateway): Handlers {
   return {
     turnSnapshotsOn: () => {
@@ -277,6 +284,7 @@ function snapshotHandlers({ snapshots }: Gateway): Handlers {
   };
 }
 
+/** The routes of `kvctl exec`. During a hold, the replicas apply the log only while a catch-up asks for it. */
 function applicationHandlers(gateway: Gateway, { leader, replica }: RolePorts): Handlers {
   return {
     hold: async ({ query }, context) => {

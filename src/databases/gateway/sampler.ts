@@ -30,7 +30,9 @@ export class Sampler {
     const { leadership, tracker, network, time } = this.#context;
     const { phase, roles } = leadership;
     const dueAt = this.#dueAt.get(node) ?? 0;
+    // Notes that a connected replica is still in contact with the primary.
     if (node !== roles.primary && !network.isCut(node, roles.primary)) tracker.linked(node, roles.primary);
+    // Only a primary in the phase `open` takes writes.
     if (phase.name !== 'open' || dueAt === Number.POSITIVE_INFINITY) return;
     if (node === roles.primary) {
       if (this.#hasNewTraffic() || time.now() >= dueAt) void this.#run(node, this.#followPrimary());

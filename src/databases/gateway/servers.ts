@@ -2,6 +2,13 @@
  * Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. An *observation* is the status of a server, together
  * with its *incarnation*, which changes with each of its starts. Each observation also updates what the gateway keeps in memory, such as
  * the positions for the lag. This file changes no server and no file.
+ *
+ * The parts of the gateway's state that this file uses:
+ * - `leadership.phase` is the state of the primary, which takes writes only while it is `open`.
+ * - `refills` knows which replicas have caught up since their last start.
+ * - `rewinds` detects that the position of a running primary has gone backwards. Its `log` is the primary's present log.
+ * - `replicas` knows whose log fits that of the primary.
+ * - `tracker` keeps the positions from which the lag is computed.
  */
 
 import { type Time, tryWithin, within } from '../../io/wait.ts';
@@ -163,7 +170,10 @@ export class Servers {
     return state.replicas.mayFollow(node) && !state.rewinds.isUnrecorded;
   }
 
-  /** See `Engine.whyReplicaIsStuck`. Null also if the replica does not respond. */
+  /**
+   * Returns why a replica will never catch up by itself, and what repairs it. Returns null if it will catch up, or does not respond.
+   * @param behind how far its position is behind that of the primary, if that is known
+   */
   whyReplicaIsStuck(node: number, behind = Number.POSITIVE_INFINITY): Promise<Advice | null> {
     return tryWithin(POLL_TIMEOUT_MS, this.#askWhyStuck(node, behind), this.#options.time);
   }
@@ -173,6 +183,7 @@ export class Servers {
     const { primary } = state.leadership.roles;
     const excluded = this.whyNeverOpens(node) ?? state.replicas.whyExcluded(node, await this.incarnationOf(node), primary);
     if (excluded === null) return engine.whyReplicaIsStuck(node, behind, primary);
+    // The first plan is always to reseed the replica, which gives it a new copy of the data. Some databases need other steps for that.
     const [reseeding, ...otherPlans] = excluded.next;
     if (reseeding === undefined || engine.control?.withRemedy === undefined) return excluded;
     const { finding, next } = await engine.control.withRemedy(excluded.finding, node, primary);
@@ -188,7 +199,7 @@ export class Servers {
     return { finding, next: byReseeding(node) };
   }
 
-  /** See `PrimaryControl.whyReplayIsBlocked`. */
+  /** Returns which sessions keep a replica from applying the log; null if none does. */
   async whyReplayIsBlocked(node: number): Promise<string | null> {
     const { engine, time } = this.#options;
     const asked = engine.control?.whyReplayIsBlocked?.(node);

@@ -1,6 +1,10 @@
 /**
  * Asks the nodes for their positions before a promotion, and returns the assessment of whether the promotion is lossless (assessment.ts).
  * It only reads. The *source* is the node from which the candidate catches up.
+ *
+ * With `gather: 'all'`, the candidate catches up from the longest log, and with `none` it leads with its own data. A replica has *diverged*
+ * if it and the primary each have writes that the other lacks. A log *fits* the primary if a comparison has shown that its replica can
+ * follow.
  */
 import { tryWithin, within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -38,6 +42,7 @@ export async function survey(context: GatewayContext, order: SurveyOrder, asked:
   const seen = [...received];
 
   // The first assessment chooses the source. The logs that are not known to fit are then compared with that source.
+  // If the primary's position has just gone backwards (`rewinds.isUnrecorded`), every replica with data counts as diverged.
   const hasDiverged = (node: number): boolean => (rewinds.isUnrecorded || replicas.mayHaveDiverged(node)) && !seen[node]?.isEmpty;
   const knownDiverged = servers.except(leadership.roles.primary).filter(hasDiverged);
   const first = assess(context, order, seen, knownDiverged);

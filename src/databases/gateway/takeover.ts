@@ -5,6 +5,10 @@
  * candidate has applied that log, and commits. A *planned* promotion has an old primary that still works, and is itself the source.
  * `engine.control` is null for etcd, which hands the leadership over by itself.
  *
+ * The *reconciler* gives each server the role that the leadership asks for. The *assessment* has the observations of the nodes by which the
+ * promotion was allowed. In an observation, `received` is how far the node has received the log, and `position` is how far it has applied
+ * it.
+ *
  * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
  */
 
@@ -54,6 +58,7 @@ export class Takeover {
     const assessment = await this.#stopWrites(before);
     const transfer = this.#transferOf(assessment);
     if (engine.control !== null) leadership.advancePromotion({ name: 'catching up', ...transfer });
+    // The transfer names the source, and the replicas that may receive its log.
     if (transfer.source !== candidate) await this.#catchUp(assessment);
     await this.#awaitReplay(assessment);
     if (engine.control === null) await this.#handOver();
@@ -79,6 +84,7 @@ export class Takeover {
       await until(() => quorums.pending.size === 0, this.#pollUntil(Math.min(deadline, time.now() + DRAIN_MS)));
     }
     if (engine.control === null) return before;
+    // `fencing` makes the old primary refuse writes. `detaching` disconnects its replicas, so that no write gets its quorum.
     leadership.advancePromotion({ name: isPlanned ? 'fencing' : 'detaching' });
     if (isPlanned) {
       await this.#reconcile(primary);

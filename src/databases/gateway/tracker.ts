@@ -7,8 +7,9 @@ import type { Progress } from '../../store/core/progress.ts';
 import type { EngineStatus } from '../engine.ts';
 import { PrimaryHistory } from './primary-history.ts';
 
+/** `stored` is how far the node has received the log, `applied` how far it has applied it, and `contactAt` when it last responded. */
 export interface NodeRecord extends Progress<number> {
-  /** `EngineStatus.head` at the applied position. */
+  /** The number of the newest write of kvctl that the node has applied. */
   readonly head: number | null;
   /** When a replica was last connected to a primary that responded. */
   readonly linkedAt: Ms | null;

@@ -1,6 +1,9 @@
 /**
  * Decides whether a promotion or its dry run may go ahead, before anything changes: the assessment of the logs (survey.ts), plus the doubts
  * about settings that can skip writes (doubts.ts). It also explains why a candidate cannot catch up. It only reads.
+ *
+ * The *candidate* is the node to promote, and the *source* is the node from which it catches up. In an observation, `received` is how far a
+ * node has received the log, and `position` is how far it has applied (replayed) it. `engine.control` is null for etcd.
  */
 import { tryWithin } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -75,7 +78,11 @@ export async function whyCannotCatchUp(
   return (await whyNotReplaying(context, candidate)) ?? (hasSourceApplied ? null : whyNotReplaying(context, source));
 }
 
-/** An engine with `keepData` replaces any log by that of the source, and one that rolls back replaces a log of an earlier epoch. */
+/**
+ * Returns true if the node has writes that the source lacks, and so cannot follow it. Two kinds of databases follow anyway. One with
+ * `keepData` sets the node's data aside and replaces them. One that `rollsBack` discards the writes that a promotion has given up
+ * (`replaced`).
+ */
 async function hasOtherLog({ engine: { control, rollsBack }, time }: GatewayContext, node: number, source: number): Promise<boolean> {
   if (control === null || control.keepData !== undefined) return false;
   const relation = await tryWithin(POLL_TIMEOUT_MS, control.compareLog(node, source), time);

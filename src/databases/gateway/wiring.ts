@@ -1,4 +1,9 @@
-/** Determines where the link of each node leads. */
+/**
+ * Determines where the link of each node leads.
+ *
+ * A *link* is the TCP proxy that delays the replication to one node (link.ts). The *source* is the node whose log the replicas get, usually
+ * the primary. `owns` returns false if an unrelated program has taken the port of a server.
+ */
 import type { Engine, EngineOptions, PrimaryControl, Roles } from '../engine.ts';
 import type { EtcdEngine } from '../etcd/engine.ts';
 import { ProxyLink } from './link.ts';
@@ -11,6 +16,7 @@ interface LinkPorts extends Pick<EngineOptions, 'ports' | 'linkPorts'> {
 
 /** Returns one link per node. `roles` is called for each new connection, because a promotion changes them. */
 export function createLinks(engine: Engine, ports: LinkPorts, roles: () => Roles, owns: OwnsPort): ProxyLink[] {
+  // Only etcd has no `control`, because its members elect their leader themselves.
   if (engine.control === null) return linksToMembers(engine as EtcdEngine, ports, roles, owns);
   return linksToSource(engine.control, ports, roles, owns);
 }
@@ -35,6 +41,7 @@ function linksToMembers(engine: EtcdEngine, { linkPorts, peerPorts }: LinkPorts,
   for (const [node, linkPort] of linkPorts.entries()) {
     const portOfMember = (): number => peerPorts[node] as number;
     const isManagedServer = (port: number): boolean => owns(node, port);
+    // The greeting is the first data of a connection, which name the member that made it. The owner is the link whose delay applies.
     const ownerByGreeting = (greeting: string): ProxyLink | null => {
       if (node !== roles().primary) return null;
       const follower = engine.peerOf(greeting);

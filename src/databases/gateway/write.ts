@@ -3,6 +3,9 @@
  *
  * Usually the server's success shows that. It does not if a promotion came in between, or if the quorum is *weakened*: an administrator has
  * changed a setting (a *drift*), or has attached an external replica that the server counts, too.
+ *
+ * A primary is *open* when it takes writes. An *epoch* is the term of one primary, so a promotion changes it. The *copies* of a write are
+ * the replicas that have received it.
  */
 
 import { KvctlError } from '../../lib/errors.ts';
@@ -19,6 +22,7 @@ import type { WriteInFlight } from './quorum.ts';
 import { notOpenError, requireLeader, requireQuorumInRange } from './refusals.ts';
 import { GatewayTrace, type TracedFollower } from './trace.ts';
 
+/** With `isOwnOnly`, the write may replace only a value that kvctl has written, and not one of an application. */
 export type GatewayWrite = RequestedWrite & Pick<EngineWrite, 'key' | 'value' | 'isOwnOnly'>;
 
 export interface GatewayAcceptedWrite extends AcceptedWrite {
@@ -52,6 +56,7 @@ export class Writer {
    */
   async ifOpen<T>(node: number, timeoutMs: Ms, work: () => T): Promise<Awaited<T>> {
     const { leadership, servers } = this.#context;
+    // A primary that has just restarted may have lost data. `detectStart` notices the restart, and closes it.
     if (leadership.phase.name === 'open') await servers.awaitResponse(node, timeoutMs, this.#opening.detectStart());
     requireLeader(this.#context, node);
     if (leadership.phase.name !== 'open') throw notOpenError(this.#context);
@@ -114,7 +119,9 @@ export class Writer {
     const { engine, leadership, readings, servers, time } = this.#context;
     const { incarnation } = leadership.phase;
     const deadline = time.now() + write.timeoutMs;
+    // Throws `overloaded` if too many writes already wait for their copies to be counted.
     this.#copies.requireRoom();
+    // `weakening` has the drifts that weaken the quorum. One that is known before or after the write may have affected it.
     const driftsBefore = readings.weakening;
     const outcome = await engine.write(node, write);
     const drifts = [...driftsBefore, ...readings.weakening];
@@ -122,6 +129,7 @@ export class Writer {
     const setting = drifts.find((drift) => !isExternalReplica(drift));
     if (setting !== undefined) return this.#asUnreplicated(outcome, setting);
     if (outcome.failureReason !== null) return { ...outcome, acks: readings.effectiveQuorum(outcome.acks) };
+    // Only an external replica weakens the quorum, so the gateway counts the copies on its own replicas.
     const acks = await this.#copies.count(incarnation, write.quorum, deadline);
     if (acks >= write.quorum) return { ...outcome, acks };
     const failureReason = `${acks} had it after ${write.timeoutMs} ms, and ${servers.title} has counted a replica outside the cluster`;

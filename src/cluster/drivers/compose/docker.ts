@@ -6,6 +6,9 @@
  *
  * Each command runs in a process group of its own, so that Ctrl-C in the terminal reaches only kvctl, which decides whether the command
  * ends. Otherwise half of a `compose up` would go on inside Docker.
+ *
+ * In this file and in the error code `no_engine`, "engine" means the container engine (the daemon of Docker, or Podman), and not a
+ * database.
  */
 
 import { basename, isAbsolute } from 'node:path';

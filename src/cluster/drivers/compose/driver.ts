@@ -75,10 +75,11 @@ export const composeDriver: Driver = {
   logs: viewLogs,
 };
 
-/** Returns the state of each node. If this engine has no container of the cluster, another machine or another engine may have them. */
+/** Returns the state of each node. If Docker lists none of the containers, another machine or container engine may have them. */
 async function observe(state: ClusterState): Promise<ObservedNode[]> {
   const observed = await observeContainers(state);
   if (containerIds(observed).length > 0) return observed;
+  // The state `elsewhere` means that the node may run where this kvctl cannot control it.
   const elsewhere = observed.map((item): ObservedNode => ({ ...item, state: 'elsewhere' }));
   const isOfThisMachine = isThisMachine(state.machine) || state.spec.store === 'memory' || (await hasVolumes(state));
   if (!isOfThisMachine) return elsewhere;
@@ -198,6 +199,7 @@ async function saveLogs(observed: readonly ObservedNode[]): Promise<void> {
 
 /** Builds or pulls the image of the nodes if it is missing, and returns its name. */
 function ensureNodeImage(store: StoreName, options: DriverOptions): Promise<string> {
+  // `engine` names the database of the cluster. It is null for kvctl's own nodes.
   const { engine } = traitsOf(store);
   return engine === null ? ensureImage(options) : pullImage(DATABASES[engine].server.image, options);
 }
@@ -205,9 +207,9 @@ function ensureNodeImage(store: StoreName, options: DriverOptions): Promise<stri
 /** Writes the Compose file, so that users can read it, and returns its text. */
 async function writeComposeFile(state: ClusterState, paths: ClusterPaths, image: string): Promise<string> {
   const plan = planOf(state, paths);
+  const isFirstStart = state.born_at === null;
   const { engine } = traitsOf(state.spec.store);
-  const text =
-    engine === null ? renderClusterFile(plan, image, await engineResources()) : renderEngineFile(plan, engine, state.born_at === null);
+  const text = engine === null ? renderClusterFile(plan, image, await engineResources()) : renderEngineFile(plan, engine, isFirstStart);
   replaceFile(composeFilePath(paths), text);
   return text;
 }

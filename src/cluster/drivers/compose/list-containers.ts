@@ -2,7 +2,7 @@
  * Lists the containers of Compose services. They are found by the labels that every Compose sets, because their names differ.
  *
  * It asks `ps` only for ids, and reads the rest from `inspect`, because the templates of `ps` differ between Docker and the versions of
- * Podman. The list is that of one engine and one user: containers may run although it is empty.
+ * Podman. The list is that of one container engine and one user: containers may run although it is empty.
  */
 import { parseJson } from '../../../lib/text.ts';
 import { docker } from './docker.ts';
@@ -31,7 +31,7 @@ export interface ServiceContainer {
   readonly id: string;
   readonly project: string;
   readonly service: string;
-  /** The engine's word: running, paused, exited, … */
+  /** The container engine's word: running, paused, exited, … */
   readonly state: string;
   readonly exitCode: number;
   /** True if its program has ended with an error or for lack of memory, and was not stopped or killed on purpose. */

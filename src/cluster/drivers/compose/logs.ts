@@ -71,6 +71,7 @@ export async function readLastError(node: string, { containerId, exceededMemoryB
   if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
   // Docker cannot read the logs of every logging driver.
   const tail = await readTail({ node, kept: [], containerId }, 2).catch(() => null);
+  // A refusal is the error with which a node ends its log when it gives up.
   const refusal = refusalInLines(tail?.lines ?? []);
   // The node advises deleting damaged data without knowing whether other nodes have them.
   return refusal === null ? null : visible(refusal.damage?.finding ?? refusal.message);

@@ -1,6 +1,8 @@
 /**
- * Detects a cluster that runs although the engine lists none of its containers. Docker and Podman, each DOCKER_HOST, and each user of
- * Podman have their own containers, but they all publish ports on this machine.
+ * Detects a cluster that runs although the container engine lists none of its containers. Docker and Podman, each DOCKER_HOST, and each
+ * user of Podman have their own containers, but they all publish ports on this machine.
+ *
+ * A node *proves* that it has the cluster's token by responding correctly to a random challenge, so the token itself is never sent.
  *
  * Invariant: only a proof of the cluster's token counts, because another cluster may have the ports of one that is gone.
  */

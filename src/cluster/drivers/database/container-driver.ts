@@ -1,6 +1,10 @@
 /**
  * The driver for clusters whose data a real database keeps in containers (compose-file.ts). The gateway in front of them is a process of this
  * machine, as it is for a database in processes.
+ *
+ * The *gateway* is kvctl's own process that serves the HTTP API for the database. To *refill* a node is to give it the data of the others
+ * (reseed.ts). The trait `copiesOldLeader` holds for PostgreSQL, whose old primary can follow a new one only with a new copy of the data.
+ * Such a node first sets its old data aside within its volume, and `exportCopies` moves them to the cluster's directory (volume-copies.ts).
  */
 
 import { join } from 'node:path';
@@ -27,7 +31,7 @@ import { exportCopies, removeReaders, setDataAside } from './volume-copies.ts';
 /** After this time the others are started without the primary, in ms. The code that waits for all nodes then reports what is missing. */
 const PRIMARY_MS = 30_000;
 const POLL_MS = 50;
-/** By Docker's release notes, containers of a rootless engine can listen in the network of this machine from this version on. */
+/** By Docker's release notes, containers of a rootless Docker can listen in the network of this machine from this version on. */
 const ROOTLESS_VERSION = '29.5';
 
 export function containerDriver(engine: EngineName): Driver {
@@ -40,6 +44,7 @@ export function containerDriver(engine: EngineName): Driver {
     // The copies of data that were set aside count as data, because `up` would delete them with a cluster that it creates again.
     hasData: async (state, paths) =>
       state.nodes.some(({ id }) => listCopies(join(paths.dataRoot, id)).length > 0) || composeDriver.hasData(state, paths),
+    // The term is the gateway's record of which node is the primary. Without it, no node may start.
     requireStartable: requireTerm,
     explainNotReady,
     requireRefill,
@@ -58,6 +63,7 @@ export function containerDriver(engine: EngineName): Driver {
     },
     release: async (state, paths, purge) => {
       await endGateway(state);
+      // Readers are the temporary containers through which `exportCopies` reads the volumes.
       if (traitsOf(engine).copiesOldLeader) await removeReaders(state);
       await composeDriver.release(state, paths, purge);
     },

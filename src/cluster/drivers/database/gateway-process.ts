@@ -28,10 +28,12 @@ export async function startGateway(
   onStarted: NodeStartOptions['onStarted'],
 ): Promise<StartedNode | null> {
   const { spec, token, created_at, gateway, nodes } = state;
+  // The term is the gateway's record of which node is the primary.
   requireTerm(state, paths);
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
   const { stateFile, directory, logRoot } = paths;
   const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');
+  // Applications connect to the two role ports, of which one leads to the primary and the other to a replica.
   const rolePorts = rolePortsOf({ nodes });
   const environment = {
     ENGINE: spec.store,

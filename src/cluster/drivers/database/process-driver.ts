@@ -2,6 +2,9 @@
  * The driver for clusters whose data a real database keeps: N+1 processes of the engine, and a gateway in front of them that speaks kvctl's
  * API (src/databases/gateway). The processes are those of a local cluster in every respect but two: they are started by other commands, and
  * PostgreSQL's have children, which share the fate of their parent.
+ *
+ * "Engine" means the database, such as PostgreSQL. To *refill* a node is to give it the data of the others (reseed.ts). The *term* is the
+ * gateway's record of which node is the primary.
  */
 
 import { existsSync } from 'node:fs';
@@ -112,7 +115,9 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
     const primary = primaryOf(state, paths);
     const ownsPort = ownersIn(paths.stateFile);
     const index = all.findIndex(({ id }) => id === primary.id);
+    // False if an unrelated program has taken the primary's port. That program must not get the password.
     const isManagedServer = (): boolean => ownsPort(index, Number(primary.environment['PORT']));
+    // A diverged replica has writes that the primary has lost, so its data must not be replaced unasked.
     const divergedIndexes = openDiverged(paths.dataRoot).value;
     const diverged = divergedIndexes.map((node) => all[node]?.id).filter((id) => id !== undefined);
     await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined, diverged }).catch((cause: unknown) => {
@@ -122,10 +127,11 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
     await untilListening(gateway, state, paths);
     // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
     const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
+    const isFirstStart = state.born_at === null;
     const commands = ordered.map((node) => ({
       ...node,
       data_dir: null,
-      environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, state.born_at === null)) },
+      environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, isFirstStart)) },
     }));
     return localDriver.start({ ...options, nodes: commands, entry: resolveEntry('cluster/engine/exec') });
   });

@@ -4,6 +4,9 @@
  * - A replica of PostgreSQL or Redis gets a copy from the primary.
  * - A member of etcd must first be removed and added again, by a majority of all members.
  * - A primary cannot be refilled. The replicas of Redis would discard their data, and those of PostgreSQL never follow a new database.
+ *
+ * Among the traits of a database, `successor: 'elected'` stands for etcd, whose members elect their leader. A primary is *open* when it
+ * accepts writes.
  */
 
 import { join } from 'node:path';
@@ -91,6 +94,7 @@ export async function findStuck(
   for (const status of statuses) {
     if (!status?.stuck) continue;
     const repairSteps = status.stuck.next.flat();
+    // The step `reseed` restarts its nodes, and gives the stuck replicas among them a new copy of the data.
     const isRepairedByRestart = repairSteps.some(({ action, nodes }) => action === 'reseed' && nodes.every(isRestarted));
     if (isRepairedByRestart) ids.push(status.node);
   }
@@ -164,7 +168,8 @@ export async function startRefilled(
   start: (options: NodeStartOptions) => Promise<readonly StartedNode[]>,
 ): Promise<readonly StartedNode[]> {
   const { state, paths, nodes, timeoutMs = ELECTION_MS } = options;
-  // The first start needs all nodes at once, and one that was interrupted is continued.
+  // `born_at` is null until the cluster has been ready once. Such a first start needs all nodes at once, and refills none. A cluster in
+  // which no node has data begins with a first start again.
   if (state.born_at === null || filled.length === 0) return start({ ...options, state: { ...state, born_at: null } });
   const emptied = nodes.filter(({ id }) => !filled.includes(id));
   const ids = emptied.map(({ id }) => id);

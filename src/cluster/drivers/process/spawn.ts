@@ -31,7 +31,9 @@ interface NodeCommand extends Pick<NodePlan, 'id' | 'environment' | 'log' | 'dat
 
 /** The variables that are passed on from the shell, because every program needs them. On Windows, Node adds SystemRoot and others. */
 const INHERITED = ['PATH', 'HOME', 'TZ', 'LANG', 'LC_ALL', 'TMPDIR'];
-/** A larger young generation of V8, or a garbage collector without threads, would each save only 4 % of the CPU time of a write. */
+/**
+ * The flags of Node.js for each node. They do not tune the garbage collector, because that would save only 4 % of the CPU time of a write.
+ */
 const NODE_FLAGS = ['--disable-warning=ExperimentalWarning'];
 const POLL_MS = 10;
 const REGISTER_MS = 60_000;
