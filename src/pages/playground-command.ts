@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Command } from 'commander';
-import { mustTakePage, writePage } from '../bench/run-folder/overwrite-guard.ts';
+import { requireWritablePageFile, writePage } from '../bench/run-folder/overwrite-guard.ts';
 import type { Context } from '../cli/context.ts';
 import { openPage } from '../cli/open-page.ts';
 import { examples, pagePort, path } from '../cli/options/parsers.ts';
@@ -36,7 +36,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, { out: file, port = 0, open = true, lesson }: PlaygroundOptions): Promise<void> {
   const { out, signal } = context;
   context.setCleanUpMessage('ending the playground');
-  if (file !== undefined) mustTakePage('--out', file, PLAYGROUND_FILE);
+  if (file !== undefined) requireWritablePageFile('--out', file, PLAYGROUND_FILE);
   const page = readFileSync(PLAYGROUND_FILE, 'utf8');
   const chosen = lesson === undefined ? null : await readLesson(lesson, signal);
   if (chosen !== null) for (const warning of lessonWarnings(chosen)) out.warn(warning);

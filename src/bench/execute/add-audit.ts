@@ -2,7 +2,7 @@
  * Adds the lost writes to the result of a scenario, and judges the thresholds on `lost_total`. A later step can lose the writes of an
  * earlier one, so these counts come from the *audit* of the whole run (write-audit.ts), and not from the single steps.
  */
-import { boundOfLeft, lookupOf } from '../analysis/metrics/metric.ts';
+import { boundSideOfMetric, lookupOf } from '../analysis/metrics/metric.ts';
 import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshold.ts';
 import type { ExpectationResult, LossTotal, Row } from '../analysis/schemas/result-schema.ts';
@@ -31,7 +31,8 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
   });
   const thresholds = plan.expectations.filter(({ subject }) => subject === WHOLE_RUN);
   // While a run may still lose writes, a count of 0 says nothing. A proven loss is a lower bound at any time.
-  // `isSettled` is true once all steps have ended and kvctl has read the leader.
+  // The audit is *complete* once all steps have ended. It is *settled* if, in addition, kvctl could read the leader at the end.
+  // Only a settled audit can show that nothing was lost, so the thresholds need that.
   const isKnown = isSettled(audit) || total.lost > 0;
   const expectations = thresholds.map(({ threshold }) => judgeTotal(threshold, isKnown ? total : null));
   return {
@@ -40,6 +41,7 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
       sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withLosses) })),
       steps,
       expectations: [...result.expectations, ...expectations],
+      // The counts are stored for every complete audit, even if it is not settled.
       ...((audit.isComplete || total.lost > 0) && { lost_writes: total }),
     },
     findings: withDoubts(findings, audit),
@@ -52,7 +54,7 @@ function judgeTotal(threshold: Threshold, total: LossTotal | null): ExpectationR
   if (total === null) return { ...subject, got: null, is_met: false };
   const lookup = lookupOf(LOSS_TOTAL_METRICS, total);
   const { got, isMet } = judge(threshold, lookup);
-  const bound = boundOfLeft(threshold, LOSS_TOTAL_METRICS, total);
+  const bound = boundSideOfMetric(threshold, LOSS_TOTAL_METRICS, total);
   // The stored result has the count as a plain number, and its bound beside it.
   const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: total.lost, is_met: isMet, bound };
   return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;

@@ -19,7 +19,7 @@ import { formatDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
-import { boundOfLeft, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
+import { boundSideOfMetric, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import { type RowEvidence, withoutSuspension } from '../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
@@ -396,7 +396,7 @@ export class Recorder {
     const { got, isMet } = judge(threshold, lookup);
     this.#judged.add(expectation);
     const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
-    const bound = got === null ? undefined : boundOfLeft(threshold, metrics, data);
+    const bound = got === null ? undefined : boundSideOfMetric(threshold, metrics, data);
     const wasSuspended = !isMet && isMetAwake;
     const remarks = {
       ...(bound && { bound }),

@@ -217,6 +217,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     encoding: {
       // The rings of points without a loss reach below the axis.
       x: onAxis('x', [0, right], { values: ticksTo(right), title: 'latency of a write, ms', labelPadding: 12 }),
+      // `ms` is the name of the y field in the .vl.json files, whatever its unit (`pointData`). Here it holds a fraction from 0 to 1.
       y: onAxis('ms', [0, 1], { title: 'acknowledged writes that were lost', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
     },
     layer: [
@@ -252,6 +253,7 @@ function labelOffset(share: number, expected: number, next: number): { readonly 
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */
 function refusalMarks(rows: readonly AcknowledgedRow[]): ChartSpec {
+  // `ms` is the y field of the .vl.json file, here the fraction of lost writes. At 0, the mark stands on the x axis.
   const values = rows.flatMap(({ avg_latency_ms: x, safe }) =>
     safe.trials === 0 && safe.refused > 0 ? [{ x, ms: 0, text: '× refused' }] : [],
   );

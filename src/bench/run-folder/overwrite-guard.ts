@@ -38,7 +38,7 @@ const PLAYGROUND_BEGIN = '<!doctype html>\n<!-- kvctl playground -->';
  * @param option the option that names the file
  * @param input the file that is read, `-` for stdin
  */
-export function mustTakePage(option: string, file: string, input: string): void {
+export function requireWritablePageFile(option: string, file: string, input: string): void {
   const found = statOf(file);
   const expected = `expected to write ${option} ${file}`;
   if (found === null) return attempt(expected, () => accessSync(dirname(file), constants.W_OK));
@@ -110,7 +110,7 @@ const TABLE_BEGINS: Readonly<Record<string, RegExp>> = {
 };
 
 /** Throws `io` if a report in this directory would replace files that kvctl did not write. A report of kvctl may be drawn again. */
-export function mustTakeReport(directory: string): void {
+export function requireNoUserFilesReplaced(directory: string): void {
   const page = join(directory, REPORT_FILE);
   const hasOwnPage = statOf(page)?.isFile() === true && isOwnPage(page);
   // kvctl's own page shows that the charts and logs beside it are kvctl's, too. A table must also begin as kvctl's tables do.

@@ -10,7 +10,7 @@ import { seriesFiles } from '../report/files.ts';
 import { type SeriesInput, seriesDocument } from '../report/kinds/series.ts';
 import { SERIES_FILE } from './contents.ts';
 import { openRun, type RunDirectory } from './layout.ts';
-import { mustTakeReport } from './overwrite-guard.ts';
+import { requireNoUserFilesReplaced } from './overwrite-guard.ts';
 import { RUNS } from './reader.ts';
 import { paintCharts, type WrittenReport } from './write-report.ts';
 
@@ -21,9 +21,12 @@ export async function openSeriesFolder(name: string, runFolders: readonly string
   return folder;
 }
 
-/** Throws `io`, also if the report would replace files of the user. The folder must not have a run. */
+/**
+ * Throws `io`, also if the report would replace files of the user. The caller must check that the folder is not that of a single run
+ * (`isRun`), because the report of the series would replace the report of that run.
+ */
 export async function writeSeriesReport(folder: RunDirectory, input: SeriesInput, isWide: boolean): Promise<Omit<WrittenReport, 'result'>> {
-  mustTakeReport(folder.dir);
+  requireNoUserFilesReplaced(folder.dir);
   const document = seriesDocument(input);
   const charts = chartsOf(document);
   const { pictures, extension, failures } = await paintCharts(folder, charts);

@@ -13,7 +13,7 @@ import type { StepData } from '../execute/execute-plan.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 import type { ReportInput } from '../report/input.ts';
 import { openRun, RUN_FILES, RUN_FORMAT, type RunDirectory } from './layout.ts';
-import { mustTakeReport } from './overwrite-guard.ts';
+import { requireNoUserFilesReplaced } from './overwrite-guard.ts';
 
 export interface RunFolder extends Pick<ReportInput, 'startedAt' | 'environment' | 'command'> {
   readonly run: RunDirectory;
@@ -40,7 +40,7 @@ export interface FolderOptions {
 export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: FolderOptions, command: string): Promise<RunFolder> {
   const now = new Date();
   const startedAt = now.toISOString();
-  if (out !== undefined) mustTakeReport(out);
+  if (out !== undefined) requireNoUserFilesReplaced(out);
   const run = await openRun({ root: 'runs', out: out ?? null, name: plan.name, now });
   const environment = environmentOf();
   const writeOutcome = (ending: RunEnding, more: object = {}) =>

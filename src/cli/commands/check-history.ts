@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { judgeInThread } from '../../bench/checker/judge-thread.ts';
 import { historyHtml } from '../../bench/report/history/html.ts';
 import { ignoredFieldsText } from '../../bench/report/history/text.ts';
-import { mustTakePage, writePage } from '../../bench/run-folder/overwrite-guard.ts';
+import { requireWritablePageFile, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import { type HistoryVerdict, JUDGES, type JudgeName } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { encodingOf } from '../../lib/decode.ts';
@@ -58,7 +58,7 @@ ${exitCodes({ 0: 'ok', 2: 'the file is not a valid history', 3: 'a violation', 5
 export async function run(context: Context, options: CheckHistoryOptions, file: string): Promise<number> {
   const { out } = context;
   const { only = null, timeout: timeoutMs, html } = options;
-  if (html !== undefined) mustTakePage('--html', html, file);
+  if (html !== undefined) requireWritablePageFile('--html', html, file);
   const bytes = await read(context, file);
   const name = file === '-' ? 'stdin' : basename(file);
   const answer = await out.step(`checking ${name}`, () => judgeInThread({ bytes, only, timeoutMs }));

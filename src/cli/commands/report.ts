@@ -8,7 +8,7 @@ import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { listResults } from '../../bench/run-folder/listing.ts';
-import { mustTakeReport } from '../../bench/run-folder/overwrite-guard.ts';
+import { requireNoUserFilesReplaced } from '../../bench/run-folder/overwrite-guard.ts';
 import { findRun, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
 import { readLastMeasured, type SavedResult } from '../../bench/run-folder/result.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
@@ -49,7 +49,7 @@ export async function run(context: Context, options: ReportOptions, named: strin
   const { out } = context;
   if (options.list) return printRuns(context, options, named);
   warnOfEmptyOut(out, options.out);
-  if (options.out !== undefined) mustTakeReport(options.out);
+  if (options.out !== undefined) requireNoUserFilesReplaced(options.out);
   const dir = await findRun(named);
   const kept = await readLastMeasured(dir);
   const target =

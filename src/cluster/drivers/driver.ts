@@ -104,7 +104,10 @@ export interface Driver {
   /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
   findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[], timeoutMs?: number): Promise<readonly string[]>;
 
-  /** Moves the copies of old data, which these nodes have made in their Docker volumes, to the cluster's directory. */
+  /**
+   * Moves the copies of old data from the Docker volumes of these nodes to the cluster's directory. A PostgreSQL node makes such a copy
+   * before it replaces its data with those of the primary, as an old primary does when it starts again after a promotion.
+   */
   exportCopies?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
 
   /** Like `removeData`, and keeps the data of each node as a copy. */

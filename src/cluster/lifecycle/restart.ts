@@ -162,7 +162,7 @@ async function checkDataLoss(state: ClusterState, ids: readonly string[], option
 /**
  * Starts stopped nodes although the data of some were changed on disk. Throws `not_ready` instead if other nodes have every
  * acknowledged write, because a changed value would be served, and a promotion could spread it. The intact nodes are started first,
- * since they may be those.
+ * because they may have every acknowledged write, and kvctl can ask them only while they run.
  */
 async function startWithDamagedData(
   state: ClusterState,

@@ -85,6 +85,8 @@ export async function waitForSurvivors(
   deadlineMs: number,
   { signal, onStep }: LaunchOptions,
 ): Promise<void> {
+  // Deadlines use `awakeNow()`, which stands still while this process is suspended, as after Ctrl-Z. `stoppedAt` is a time of
+  // `performance.now()`, which goes on meanwhile, so the two must not be compared.
   const untilMs = Math.min(deadlineMs, awakeNow() + SURVIVORS_READY_TIMEOUT_MS);
   const leftMs = () => Math.max(0, untilMs - awakeNow());
   const isLeaderRunning = (await observeNodes(state)).some((item) => item.node.role === 'leader' && item.state === 'running');

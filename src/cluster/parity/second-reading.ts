@@ -18,8 +18,9 @@ export interface PickedRows {
 }
 
 export interface SecondReading {
-  /** By node: the followers that were read, and the final rows of those that could not be read. */
+  /** The stored rows of each follower that was read, by node. */
   readonly followers: ReadonlyMap<string, PickedRows>;
+  /** The result of the comparison for each follower that could not be read, by node. */
   readonly failures: ReadonlyMap<string, ParityRow>;
   readonly leader: PickedRows['rows'];
 }

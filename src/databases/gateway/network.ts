@@ -1,9 +1,10 @@
 /**
  * The settings of the simulated network between the nodes of an engine. The links (link.ts) carry them out.
  *
- * `0-200` for all followers becomes the constant i/(N+1) quantile for follower i of N: 33, 67, 100, 133 and 167 ms for five. The
- * k-th smallest of them is the mean of the k-th smallest of independent draws. So writes wait as long on average as in kvctl's
- * own store, and only the spread is missing.
+ * Each of the N followers has a *rank* from 1 to N: n2 has rank 1, n3 has rank 2, and so on. Its delay is constant: the quantile
+ * rank/(N+1) of its distribution. So `0-200` for five followers becomes 33, 67, 100, 133 and 167 ms. The k-th smallest of them is the
+ * mean of the k-th smallest of independent draws. So writes wait as long on average as in kvctl's own store, and only the spread is
+ * missing.
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';

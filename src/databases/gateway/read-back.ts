@@ -26,7 +26,9 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
     if (known.some((drift) => drift.name === name && drift.value === value)) continue;
     log.warn({ setting: name, found: value, expected }, `a setting of ${servers.idOf(node)} was changed outside kvctl`);
   }
-  // A drift can lower the quorum. Its time is unknown, so the lower quorum counts for all writes since the last raise.
+  // `quorums` records the lowest quorums with which writes may have been acknowledged, because they decide whether a promotion is safe.
+  // `recent` is the lowest one since kvctl last raised the quorum, and `willUse` lowers it. A drift can lower the server's quorum, and
+  // nobody knows when it began. So the lower quorum is recorded for all writes since that raise.
   const effective = readings.effectiveQuorum(leadership.quorum);
   if (effective < quorums.recent) quorums.willUse(effective);
   return true;

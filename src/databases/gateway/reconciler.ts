@@ -118,14 +118,16 @@ export class Reconciler {
       const onEmpty = (): void => this.#state.readings.emptied(node);
       await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
-    if (!isNewRole && !server.isUncertain && settingOf(server.role) === settingOf(role)) {
+    const needsSetting = isNewRole || server.isUncertain || settingOf(server.role) !== settingOf(role);
+    if (!needsSetting) {
       // Repairing the replication may have started a replay.
       if (needsMaintenance && role.name === 'replica') await this.#applySetting(node, role);
       return;
     }
     server.isUncertain = true;
-    // A new primary has its quorum already.
-    if (!isNewRole || role.name !== 'primary') await this.#applySetting(node, role);
+    // `#takeRole` has given a new primary its quorum already.
+    const isNewPrimary = isNewRole && role.name === 'primary';
+    if (!isNewPrimary) await this.#applySetting(node, role);
     Object.assign(server, { role, isUncertain: false });
   }
 

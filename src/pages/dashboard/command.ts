@@ -123,9 +123,9 @@ async function startRecording(
   file: string,
 ): Promise<{ readonly add: (lines: readonly DashboardLine[]) => void; readonly save: (out: Context['out']) => Promise<void> }> {
   // Imported here, because only --save needs these modules.
-  const { mustTakePage, writePage } = await import('../../bench/run-folder/overwrite-guard.ts');
+  const { requireWritablePageFile, writePage } = await import('../../bench/run-folder/overwrite-guard.ts');
   const { Recording } = await import('./recording.ts');
-  mustTakePage('--save', file, PLAYGROUND_FILE);
+  requireWritablePageFile('--save', file, PLAYGROUND_FILE);
   const recording = new Recording();
   return {
     add: (lines) => recording.add(lines),

@@ -1,6 +1,6 @@
 /** Laws over all entries of ROW_METRICS, so that a new metric cannot forget its bound or the failed requests that it leaves out. */
 import { expect, test } from 'vitest';
-import { boundOfLeft, doubtsAbout } from '../../../src/bench/analysis/metrics/metric.ts';
+import { boundSideOfMetric, doubtsAbout } from '../../../src/bench/analysis/metrics/metric.ts';
 import type { RowEvidence, RowMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import type { Threshold } from '../../../src/bench/analysis/metrics/threshold.ts';
@@ -53,7 +53,7 @@ test.each(named(ROW_METRICS.filter(({ bound, column }) => bound && column)))(
     expect(report).not.toMatch(new RegExp(`"${value} (%|ms)`));
 
     const threshold = thresholdOf(`${name}==${value}`);
-    const side = boundOfLeft(threshold, ROW_METRICS, evidenceOf(BOUNDED));
+    const side = boundSideOfMetric(threshold, ROW_METRICS, evidenceOf(BOUNDED));
     expect(describeGot({ step: EXACT.row, threshold: threshold.text, got: value, bound: side, is_met: true })).toMatch(/^[≥≤]/);
     expect(doubtsAbout(threshold, ROW_METRICS, evidenceOf(BOUNDED))).toEqual([bound]);
   },

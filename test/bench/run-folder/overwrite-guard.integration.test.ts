@@ -4,7 +4,7 @@ import { lchownSync, linkSync, mkdirSync, readdirSync, readFileSync, symlinkSync
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { page } from '../../../src/bench/report/formats/html.ts';
-import { mustTakePage, mustTakeReport, writePage } from '../../../src/bench/run-folder/overwrite-guard.ts';
+import { requireNoUserFilesReplaced, requireWritablePageFile, writePage } from '../../../src/bench/run-folder/overwrite-guard.ts';
 import { readFileWithin } from '../../../src/io/incoming.ts';
 import { makeHome } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
@@ -27,9 +27,9 @@ describe('a page', () => {
     put('empty', '');
     symlinkSync('old.html', there('link'));
     for (const name of ['old.html', 'empty', 'link', 'new.html'])
-      expect(() => mustTakePage('--html', there(name), there('history'))).not.toThrow();
+      expect(() => requireWritablePageFile('--html', there(name), there('history'))).not.toThrow();
     put('notes.html', '<!doctype html><p>mine');
-    expect(() => mustTakePage('--html', there('notes.html'), there('history'))).toThrow(
+    expect(() => requireWritablePageFile('--html', there('notes.html'), there('history'))).toThrow(
       /^--html: expected a new file or a page that kvctl wrote/,
     );
     await writePage('--html', there('link'), 'new');
@@ -67,7 +67,7 @@ describe('a page', () => {
     put('history', '');
     linkSync(there('history'), there('same'));
     for (const name of ['history', 'same']) {
-      expect(() => mustTakePage('--html', there(name), there('history'))).toThrow(
+      expect(() => requireWritablePageFile('--html', there(name), there('history'))).toThrow(
         /^--html: expected another file than the one that is read/,
       );
     }
@@ -80,9 +80,9 @@ describe('a report', () => {
     (file) => {
       for (const directory of ['charts', 'logs']) mkdirSync(there(directory));
       put('notes.txt', 'mine');
-      expect(() => mustTakeReport(root)).not.toThrow();
+      expect(() => requireNoUserFilesReplaced(root)).not.toThrow();
       put(file, 'mine');
-      expect(() => mustTakeReport(root)).toThrow(`whose ${join(file)} it would replace: choose another with --out DIR`);
+      expect(() => requireNoUserFilesReplaced(root)).toThrow(`whose ${join(file)} it would replace: choose another with --out DIR`);
     },
   );
 
@@ -90,9 +90,9 @@ describe('a report', () => {
     put('report.html', page('old', []));
     put('summary.csv', 'quorum,requests,successes,fails,avg_latency_ms,verdict\n');
     put('summary.md', '# What a write quorum costs\n\nA write takes 5 ms.\n');
-    expect(() => mustTakeReport(root)).not.toThrow();
+    expect(() => requireNoUserFilesReplaced(root)).not.toThrow();
     put('summary.md', 'My notes for the hand-in.\n');
-    expect(() => mustTakeReport(root)).toThrow('whose summary.md it would replace');
-    expect(() => mustTakeReport(there('none'))).not.toThrow();
+    expect(() => requireNoUserFilesReplaced(root)).toThrow('whose summary.md it would replace');
+    expect(() => requireNoUserFilesReplaced(there('none'))).not.toThrow();
   });
 });

@@ -67,7 +67,7 @@ export function lookupOf<Data>(metrics: readonly Metric<Data>[], data: Data): Lo
 /**
  * For `lost<5`, returns `lower` if the measured `lost` is only a lower bound. Undefined if it is exact, or if the left side is a formula.
  */
-export function boundOfLeft<Data>(
+export function boundSideOfMetric<Data>(
   { comparison: { left } }: Threshold,
   metrics: readonly Metric<Data>[],
   data: Data,

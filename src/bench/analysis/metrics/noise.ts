@@ -80,7 +80,11 @@ export function isClosedLoop({ conditions }: Measurement): boolean {
 /** Returns how far the mean may be too low by chance. */
 function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
   if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
+  // The interval comes from the means of `BATCHES` batches of consecutive writes, or from fewer values if there are fewer writes.
+  // Student's t has one degree of freedom less than there are values.
   const freedom = Math.max(1, Math.min(writes - failed, BATCHES) - 1);
+  // The upper half of the 95 % interval is the standard error times the quantile for 95 %. Dividing by that quantile gives the standard
+  // error, and multiplying by the quantile for `z` gives the margin at the wanted confidence.
   return ((interval[1] - meanMs) * studentQuantile(z, freedom)) / studentQuantile(Z95, freedom);
 }
 

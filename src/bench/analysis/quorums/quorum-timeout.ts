@@ -1,4 +1,7 @@
-/** Tells whether the simulated delays alone make writes exceed the time for which the leader waits for their quorum. */
+/**
+ * The *quorum timeout* is the time for which the leader waits for the quorum of a write. This file has what the warnings about longer
+ * delays share: the timeout's setting and value, the smallest fraction of timeouts that is reported, and the wording.
+ */
 import { list } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../../store/api/settings.ts';

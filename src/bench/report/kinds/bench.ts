@@ -32,7 +32,7 @@ import { distortionNotes } from '../tables/read-notes.ts';
 import { readsTable } from '../tables/reads-table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { mainChart, measuredSweeps, raceSection, readsSection, readsTradeoff, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, outOfOrderSection, readsSection, readsTradeoff, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 
@@ -96,7 +96,7 @@ function measuredContent(
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),
       // The section about replication messages that arrived out of order.
-      raceSection(result, { isExplained: true }),
+      outOfOrderSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [firstChart] }),
       ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
       expectationSection(result),

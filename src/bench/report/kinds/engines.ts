@@ -19,7 +19,7 @@ import { latencyTable, loadsTable } from '../tables/latency-tables.ts';
 import { mismatchTable } from '../tables/parity-table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, parityBlocks, raceSection, readsBlocks, readsTradeoff, sweepSection } from './loads.ts';
+import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, readsTradeoff, sweepSection } from './loads.ts';
 
 export function enginesReport(result: Run, names: readonly string[]): ReportKind {
   const loads = labelledLoads(result);
@@ -54,7 +54,7 @@ function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
       { title: 'Percentiles and throughput', level: 'detail', blocks: compared.length > 0 ? titledBlocks(loadsTable(measured)) : [] },
       ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: [] })),
       // The section about replication messages that arrived out of order.
-      raceSection(result),
+      outOfOrderSection(result),
       expectationSection(result),
     ],
     method: clusterMethod(result),

@@ -85,7 +85,7 @@ export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTa
  * Returns the section about replication messages that arrived out of order, with a table for each sweep.
  * @param isExplained true if an earlier part of the report has given their number
  */
-export function raceSection(result: Run, { isExplained = false } = {}): ReportSection {
+export function outOfOrderSection(result: Run, { isExplained = false } = {}): ReportSection {
   const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
   const reordering = totalReordering(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [

@@ -2,8 +2,8 @@
  * Arranges the report of `run`. headline/ makes its headline, and loads/ its verdict and its first charts and tables.
  *
  * A *sweep* has one load for each value of a parameter. A load has a `timeline` if events such as `kill n2` have divided it into phases;
- * otherwise it is *steady*. *Parity* is the comparison of the followers with the leader, and `raceSection` is about replication messages
- * that arrived out of order. `fileCharts` get their files even if the report does not show them.
+ * otherwise it is *steady*. *Parity* is the comparison of the followers with the leader, and `outOfOrderSection` is about replication
+ * messages that arrived out of order. `fileCharts` get their files even if the report does not show them.
  */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
@@ -47,7 +47,7 @@ import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, parityBlocks, raceSection, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
+import { measuredSweeps, outOfOrderSection, parityBlocks, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
 import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
@@ -119,7 +119,11 @@ function benchLayout(input: RunInput, sweep: BenchResult, measurements: readonly
   return {
     parts: sweepParts(result, sweep, measurements),
     summary: [],
-    sections: [paritySection(null, result), raceSection(result, { isExplained: true }), detailsSection(input, sweep, measurements, [])],
+    sections: [
+      paritySection(null, result),
+      outOfOrderSection(result, { isExplained: true }),
+      detailsSection(input, sweep, measurements, []),
+    ],
   };
 }
 
@@ -132,7 +136,7 @@ function generalLayout(input: RunInput, measurements: readonly Block[], isOneSwe
   return {
     parts: [],
     summary: [...measurements, ...responses, ...parityBlocks(result, parity), ...titledBlocks(mismatchTable(result))],
-    sections: [paritySection(isOneSweep ? null : parityTable(result), result), raceSection(result), ...sweeps],
+    sections: [paritySection(isOneSweep ? null : parityTable(result), result), outOfOrderSection(result), ...sweeps],
   };
 }
 

@@ -20,7 +20,8 @@ import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
 export function failureSentences(result: Run): readonly string[] {
-  // An error leaves the expectations of later steps without values. Otherwise a step fails only by its own expectation.
+  // The verdict `failed` means that an error or a broken cluster has spoiled the run. The expectations of later steps may then be missed
+  // only because they have no values, so the failed steps are reported instead. With any other verdict, a missed expectation is the cause.
   const missed = result.verdict === 'failed' ? undefined : missedExpectations(result).find((each) => !each.is_inconclusive);
   // The own check of a step, such as the expected response of a `get`, is reported as a failed step.
   if (missed === undefined || checkingStepOf(missed, result) !== null) return explainSteps(result);

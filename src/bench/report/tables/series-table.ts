@@ -38,11 +38,13 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
   const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
-  const counts = chooseColumns('series', facts);
-  const ofReads = counts.flatMap((column) => (column.heading === 'stale reads' ? [column, ...staleIntervalColumns(entries)] : column));
-  const columns = hasWrites ? [label, ...latencyColumns(entries), ...ofReads] : [label, ...ofReads];
-  const ofWrites = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
-  const notes = [...leftOutNotes(pooled.rows), ...ofWrites, ...new Set(results.flatMap(readNotes)), ...lagNotes(facts), BOUND_NOTE];
+  const chosenColumns = chooseColumns('series', facts);
+  const countColumns = chosenColumns.flatMap((column) =>
+    column.heading === 'stale reads' ? [column, ...staleIntervalColumns(entries)] : column,
+  );
+  const columns = hasWrites ? [label, ...latencyColumns(entries), ...countColumns] : [label, ...countColumns];
+  const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
+  const notes = [...leftOutNotes(pooled.rows), ...writeNotes, ...new Set(results.flatMap(readNotes)), ...lagNotes(facts), BOUND_NOTE];
   return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, entries, notes) };
 }
 

@@ -67,8 +67,9 @@ function doubtAboutReplica(id: string, { database, writes, isConcurrent }: Estim
   }
   if (times.length === 0) return undefined;
   const shortestMs = times.map(({ lagMs }) => lagMs).reduce((a, b) => Math.min(a, b));
-  // A replica may apply each write a fixed time after its commit began. If the primary flushes one write slowly, the lag of that write
-  // looks short, and all others would look like stalls. So a stall must also show in the total time of the write.
+  // With PostgreSQL's `recovery_min_apply_delay` at 300 ms, a replica applies each write 300 ms after its commit began. The lag counts
+  // from the end of the commit, so it is 299 ms after a commit of 1 ms, but 100 ms after a slow one of 200 ms. Beside that one short lag,
+  // all others would look like stalls. So a stall must also show in the total of commit and lag, which is 300 ms in both cases.
   const shortestTotalMs = times.map(({ totalMs }) => totalMs).reduce((a, b) => Math.min(a, b));
   const stalls = times.filter(({ lagMs, totalMs }) => lagMs > shortestMs + STALL.ms && totalMs > shortestTotalMs + STALL.ms).length;
   // A stall holds up all writes behind it, so its effect on a mean depends on how many there are.

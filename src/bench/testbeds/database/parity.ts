@@ -7,7 +7,7 @@
  *
  * *Parity* says which replicas are in sync (`match`), and which are behind (`lag`). `lags` has the time that each replica took to store a
  * write, `applyLags` the time to apply it, and `levelLags` the time until what PostgreSQL's `synchronous_commit` waits for. A time is null
- * if the replica did not get that far within the timeout, `WRITE_MS`.
+ * if the replica did not get that far within the timeout, `WRITE_MS`. `applyStateOf` names the cases in which `applyLags` has no time.
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
@@ -35,7 +35,7 @@ export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: 
     return positionRow(replica, lagMs <= ackMs ? 'match' : 'lag');
   });
   const { lags, levelLags, applyLags } = writes.findLast(({ sample }) => sample.ok) ?? {};
-  const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && lags?.get(replica.id) != null, applyLags));
+  const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && isKnownToHaveStored(replica, lags), applyLags));
   // A replica that did not apply the write in time counts with the timeout.
   const applyTimes = [...(applyLags?.values() ?? [])].map((ms) => ms ?? WRITE_MS);
   const storeTimes = [...(lags?.values() ?? []), ...(levelLags?.values() ?? [])].map((ms) => ms ?? 0);
@@ -67,7 +67,7 @@ export function parityAfterLoad(
 ): DatabaseParity {
   const match = Math.min(acks ?? quorum, replicas.length);
   const others = replicas.length - match;
-  const settled = replicas.map((replica) => settledRow(replica, others === 0 || lags?.get(replica.id) != null, applyLags));
+  const settled = replicas.map((replica) => settledRow(replica, others === 0 || isKnownToHaveStored(replica, lags), applyLags));
   const isInSync = settled.every(({ status }) => status === 'match');
   const rest = acks === null && others > 0 ? { unknown: others } : { lag: others };
   const settleMs = others === 0 && applyLags === undefined ? 0 : waitedMs;
@@ -80,9 +80,23 @@ export function parityAfterLoad(
   };
 }
 
+/** Returns false if no lags were measured (no map), if this replica was not measured (no entry), or if it timed out (null). */
+function isKnownToHaveStored({ id }: ExistingReplica, lags: Lags | undefined): boolean {
+  return lags?.get(id) != null;
+}
+
+type ApplyState = 'appliesWhenStoring' | 'notMeasured' | 'timedOut' | 'applied';
+
+function applyStateOf({ id }: ExistingReplica, applyLags: Lags | undefined): ApplyState {
+  if (applyLags === undefined) return 'appliesWhenStoring';
+  if (!applyLags.has(id)) return 'notMeasured';
+  return applyLags.get(id) === null ? 'timedOut' : 'applied';
+}
+
 function settledRow(replica: ExistingReplica, hasStored: boolean, applyLags: Lags | undefined): ParityRow {
-  if (!hasStored || applyLags?.has(replica.id) === false) return positionRow(replica, 'unknown');
-  return positionRow(replica, applyLags?.get(replica.id) === null ? 'lag' : 'match');
+  const applyState = applyStateOf(replica, applyLags);
+  if (!hasStored || applyState === 'notMeasured') return positionRow(replica, 'unknown');
+  return positionRow(replica, applyState === 'timedOut' ? 'lag' : 'match');
 }
 
 function positionRow({ id, name }: ExistingReplica, status: 'match' | 'lag' | 'unknown'): ParityRow {

@@ -15,7 +15,10 @@ import { type LoadOutcome, runLoad } from '../../workload/load-generator.ts';
 import { withHealthChecks } from './health-checks.ts';
 import type { DatabasePlan, DatabaseStep } from './plan.ts';
 
-/** Number of consecutive failures, each of which may have taken seconds, that ends a level of `synchronous_commit` or the run. */
+/**
+ * After this many failed writes in a row, kvctl stops measuring the current value of `synchronous_commit`, because each failure may take
+ * seconds. If the server was unreachable for all of them, the whole run ends with an error.
+ */
 export const MAX_CONSECUTIVE_FAILURES = 3;
 /** The least latency that is assumed when choosing how many connections an open loop opens in advance. */
 const ASSUMED_LATENCY_MS: Ms = 20;
@@ -40,6 +43,7 @@ export async function* writeOneByOne({ plan, step, run, signal }: DatabaseStepCo
   const { load } = step;
   const limit = requestLimitOf(run, step);
   // The mix chooses the key and the value of each request. `limit` ends a load whose samples would not fit into memory.
+  // The label is only a part of each value. `q0` means quorum 0, as in the values of the load generator.
   const mix = new RequestMix({ label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 }, new Prng(plan.seed).fork('load'));
   const stop = () => void writer.close();
   signal.addEventListener('abort', stop);

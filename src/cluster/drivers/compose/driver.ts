@@ -78,11 +78,14 @@ export const composeDriver: Driver = {
 /** Returns the state of each node. If Docker lists none of the containers, another machine or container engine may have them. */
 async function observe(state: ClusterState): Promise<ObservedNode[]> {
   const observed = await observeContainers(state);
+  // This Docker has containers of the cluster, so its list is the truth.
   if (containerIds(observed).length > 0) return observed;
   // The state `elsewhere` means that the node may run where this kvctl cannot control it.
   const elsewhere = observed.map((item): ObservedNode => ({ ...item, state: 'elsewhere' }));
   const isOfThisMachine = isThisMachine(state.machine) || state.spec.store === 'memory' || (await hasVolumes(state));
+  // Another machine created the cluster, and the volumes with its data are not here.
   if (!isOfThisMachine) return elsewhere;
+  // If a node responds although Docker lists no container, another container engine runs it. Otherwise the containers were removed.
   return (await hasRespondingNode(state)) ? elsewhere : observed;
 }
 
