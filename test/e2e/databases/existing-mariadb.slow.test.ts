@@ -113,7 +113,10 @@ describe.each(['mariadb', 'mysql'] as const)('%s', (kind) => {
       link.delayMs = 60;
       return server.set('wait_point', 'AFTER_COMMIT').then(server.settle);
     });
-    expect(await estimateOf(server.standbyPorts[1])).toMatchObject({ ms: null, unknown_because: expect.stringContaining('way back') });
+    expect(await estimateOf(server.standbyPorts[1])).toMatchObject({
+      ms: null,
+      unknown_because: expect.stringContaining('faster than the commits do'),
+    });
     await server.set('wait_point', 'AFTER_SYNC');
     const overlapping = await estimateOf(server.standbyPorts[0], '--separate-loads', '--concurrency', '2');
     expect(overlapping).toMatchObject({ ms: null, unknown_because: expect.stringContaining('AFTER_SYNC') });
