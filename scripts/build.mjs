@@ -41,13 +41,14 @@ const require = createRequire(import.meta.url);
 const COMMAND_LINE = 'cli/main';
 
 /**
- * Node takes longer to load many small files than one large file, so the code that runs most often is kept in two chunks. Each has
+ * Node takes longer to load many small files than one large file, so the code that runs most often is kept in three chunks. Each has
  * the modules that match, and all that they import. A single chunk would double the time of `kvctl --help`.
  * @type {import('rolldown').CodeSplittingGroup[]}
  */
 const CHUNK_GROUPS = [
   { name: 'start', tags: ['$initial'] },
   { name: 'requests', test: /[\\/]src[\\/]cli[\\/](?:commands[\\/](?:get|put)|output[\\/]output)\.ts$/ },
+  { name: 'inspection', test: /[\\/]src[\\/]cli[\\/](?:commands[\\/]status|other-clusters)\.ts$/ },
 ];
 
 /** A node, and the thread in which it writes. */

@@ -19,6 +19,8 @@ const GOALS = { up: 2000, help: 200 };
 const QUICK = { '--help': ['--help'], put: ['put', 'greeting', 'hello'], get: ['get', 'greeting'], status: ['status'], parity: ['parity'] };
 
 const home = await mkdtemp(join(tmpdir(), 'kvctl-start-'));
+// Beside a Compose file, as in the checkout, `status` and `parity` also run `docker`, whose time would count as theirs.
+process.chdir(tmpdir());
 const environment = { KVCTL_HOME: home };
 const ups: number[] = [];
 const helps: number[] = [];
