@@ -59,7 +59,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
     });
-  const title = `restarting ${ids?.join(', ') ?? 'what is stopped or has failed'}`;
+  const title = `restarting ${ids?.join(', ') ?? 'the nodes that are down or have failed'}`;
   const nodes = await context.out.change(title, restartNodes, (restarted) => restarted.length > 0);
   const rows = nodes.map(({ id, url, pid, data_dir }) => ({ node: id, url, pid, removed: purge ? data_dir : null }));
   const lines = rows.map(({ node, url, pid, removed }) => {
