@@ -33,7 +33,7 @@ export interface RunObserver {
   onEvent(event: ExperimentEvent): void;
   /** `failed`: the testbed was not opened, or not left as it was found. Resolves when the observer has shown that. */
   onEnd(status: 'done' | 'failed'): Promise<void>;
-  /** `write` returns null if it fails. */
+  /** Runs `write`, which writes the report and returns null if that fails. The observer can show the progress meanwhile. */
   whileReporting<Report>(write: () => Promise<Report | null>): Promise<Report | null>;
 }
 
@@ -128,8 +128,10 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   const withTradeoffs = addTradeoffs(addAwayFollowers(outcome.result), raw.samples);
   const analysed = addTimelines(withTradeoffs, raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);
-  // Ctrl-C decides the exit code even after the last step, and the files must agree with it. Its data still count as complete.
-  return signal.aborted && !isInterrupted ? storeAndReport(withLateInterrupt(analysed)) : finished;
+  // If the user pressed Ctrl-C after the last step, as while the report was drawn, the exit code must still say so. The result is then
+  // stored again, so that the files agree with the exit code. The stored ending is not `interrupted`, because all steps have run.
+  const wasInterruptedLate = signal.aborted && !isInterrupted;
+  return wasInterruptedLate ? storeAndReport(withLateInterrupt(analysed)) : finished;
 }
 
 /** The temporary cluster of a killed run still uses the processors, which disturbs the measurement. */

@@ -49,15 +49,15 @@ export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
 
 /**
  * Groups the rows by the conditions that distinguish them, under a text like `n4 down`.
- * @param labelled returns the conditions that the label of a row shows already; the text leaves them out
+ * @param conditionsInLabel returns the conditions that the label of a row shows already; the text leaves them out
  */
 export function groupByDifferingConditions<Item extends Conditioned>(
   rows: readonly Item[],
-  labelled: (row: Item) => readonly string[],
+  conditionsInLabel: (row: Item) => readonly string[],
 ): Map<string, Item[]> {
   const differing = differingConditions(rows);
   const groups = Map.groupBy(rows, (row) => {
-    const unlabelled = pickConditions(row.conditions, (name) => differing.includes(name) && !labelled(row).includes(name));
+    const unlabelled = pickConditions(row.conditions, (name) => differing.includes(name) && !conditionsInLabel(row).includes(name));
     return describeConditions(unlabelled).join(', ');
   });
   groups.delete('');
@@ -96,13 +96,20 @@ export const AMOUNTS: readonly ConditionName[] = ['writes', 'writes_per_client',
  * Returns a phrase for each condition. The first one is the amount, like `100 writes`. With several loads, it becomes `100 writes per
  * quorum`, `per row` or `per load`.
  */
-function describeWithAmount(conditions: Conditions, [sweep, otherSweep]: readonly BenchResult[]): string[] {
+function describeWithAmount(conditions: Conditions, sweeps: readonly BenchResult[]): string[] {
   const phrases = describeConditions(conditions);
-  if (sweep === undefined || !AMOUNTS.some((name) => conditions[name])) return phrases;
-  if (otherSweep !== undefined) return phrases.with(0, `${phrases[0]} per load`);
+  const [firstSweep] = sweeps;
+  const hasAmount = AMOUNTS.some((name) => conditions[name]);
+  if (firstSweep === undefined || !hasAmount) return phrases;
+
+  const withAmountPer = (unit: string): string[] => phrases.with(0, `${phrases[0]} per ${unit}`);
+  if (sweeps.length > 1) return withAmountPer('load');
+
+  const { parameter, values } = firstSweep.sweep;
   // The rows of a split sweep are the segments of a single load.
-  if (sweep.sweep.values.length === 1 || sweep.is_split) return phrases;
-  return phrases.with(0, `${phrases[0]} per ${sweep.sweep.parameter === 'quorum' ? 'quorum' : 'row'}`);
+  const isSingleLoad = values.length === 1 || firstSweep.is_split;
+  if (isSingleLoad) return phrases;
+  return withAmountPer(parameter === 'quorum' ? 'quorum' : 'row');
 }
 
 function titled(subject: string, phrases: readonly string[]): string {

@@ -22,8 +22,8 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<MetricComparison>[] = [
     heading: 'metric',
     value: ({ figure: metric, unit }) => `${findFractionMetric(metric)?.name ?? metric} ${unit === 'share' ? '%' : unit}`,
   },
-  { heading: 'a', isNumber: true, priority: 'high', value: (change) => sideText(change, change.a) },
-  { heading: 'b', isNumber: true, priority: 'high', value: (change) => sideText(change, change.b) },
+  { heading: 'a', isNumber: true, priority: 'high', value: (change) => comparedValueText(change, change.a) },
+  { heading: 'b', isNumber: true, priority: 'high', value: (change) => comparedValueText(change, change.b) },
   {
     heading: 'change',
     isNumber: true,
@@ -44,7 +44,7 @@ export function comparisonTable(changes: readonly MetricComparison[], difference
 }
 
 /** Formats a value with as many decimals as the larger of the two values needs, so that both can be compared by eye. */
-function sideText({ unit, a, b }: MetricComparison, value: number | null): string | null {
+function comparedValueText({ unit, a, b }: MetricComparison, value: number | null): string | null {
   const scale = unit === 'share' ? 100 : 1;
   if (value === null) return null;
   return value === 0 ? '0' : (value * scale).toFixed(decimalsFor(Math.max(a ?? 0, b ?? 0) * scale));
@@ -57,18 +57,18 @@ function intervalText({ unit, change, ci95_low: low, ci95_high: high }: MetricCo
 }
 
 /** Longest list of rows in the sentence. */
-const MAX_LISTED = 3;
+const MAX_LISTED_ROWS = 3;
 
 /** Returns the conclusion: which run is slower or loses more, and where they cannot be distinguished. */
 export function comparisonSentence(changes: readonly MetricComparison[]): string {
   const means = changes.filter(({ figure: metric }) => metric === 'mean');
-  // `inconclusive` has both the changes within the noise and those that could not be judged.
+  // The verdict `inconclusive` covers both a change within the noise and a change that could not be judged at all.
   const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
   const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
-  const by = (some: readonly MetricComparison[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
+  const changeRange = (some: readonly MetricComparison[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
   const clauses = changes.flatMap(changedFractionClauses);
-  if (worse) clauses.push(`run b is slower by ${by(worse)} on average at ${rowsText(worse, means)}`);
-  if (better) clauses.push(`run b is faster by ${by(better)} on average at ${rowsText(better, means)}`);
+  if (worse) clauses.push(`run b is slower by ${changeRange(worse)} on average at ${rowsText(worse, means)}`);
+  if (better) clauses.push(`run b is faster by ${changeRange(better)} on average at ${rowsText(better, means)}`);
   if (same) clauses.push(`the mean latency is the same at ${rowsText(same, means)}`);
   const isAllNoise = noise.length === means.length;
   if (noise.length > 0 && !isAllNoise) clauses.push(`the difference is not significant at ${rowsText(noise, means)}`);
@@ -119,10 +119,11 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: MetricCompariso
 
 /** Returns a sentence for each metric, about the row in which it differs most. */
 export function observationSentences(differences: readonly ObservedDifference[]): string[] {
-  const sizeOf = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
+  const distance = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
   return OBSERVED_METRICS.flatMap((metric) => {
     const noun = metric.unit === 'share' ? metric.noun : metric.subject;
-    const [largest, ...others] = differences.filter((each) => each.figure === metric.observedAs).sort((x, y) => sizeOf(y) - sizeOf(x));
+    const ofMetric = differences.filter((each) => each.figure === metric.observedAs);
+    const [largest, ...others] = ofMetric.toSorted((x, y) => distance(y) - distance(x));
     if (largest === undefined) return [];
     const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
     const place = largest.row === WHOLE_RUN ? 'of all steps' : `at ${largest.row}`;
@@ -131,9 +132,10 @@ export function observationSentences(differences: readonly ObservedDifference[])
 }
 
 function observedText(observed: ObservedValue | null, metric: ReportedMetric): string {
-  return observed === null
-    ? 'not measured'
-    : valueText(metric, { value: observed.value, bound: observed.bound && { side: observed.bound } });
+  if (observed === null) return 'not measured';
+
+  const bound = observed.bound && { side: observed.bound };
+  return valueText(metric, { value: observed.value, bound });
 }
 
 const PARITY_COLUMNS: readonly ColumnDefinition<ParityChange>[] = [
@@ -152,7 +154,10 @@ export function parityComparisonTable(changes: readonly ParityChange[]): Table |
   return changes.every(({ a, b }) => areInSync(a) && areInSync(b)) ? null : tableOf(PARITY_COLUMNS, changes);
 }
 
-/** Says in which run followers stayed different from the leader; null if none did but some could not be read, or without rows. */
+/**
+ * Says whether the followers were in sync with the leader after each load. Returns null without rows, and if no follower was found to
+ * differ but some could not be read.
+ */
 export function parityComparisonSentence(changes: readonly ParityChange[]): string | null {
   if (changes.length === 0) return null;
   if (changes.every(({ a, b }) => areInSync(a) && areInSync(b)))
@@ -174,5 +179,5 @@ function findFractionMetric(metric: string): (typeof COMPARED_FRACTIONS)[number]
 
 function rowsText(some: readonly Pick<MetricComparison, 'row'>[], all: readonly Pick<MetricComparison, 'row'>[]): string {
   if (some.length === all.length) return all.length === 1 ? `${all[0]?.row}` : 'every row';
-  return some.length <= MAX_LISTED ? list(some.map(({ row }) => row)) : `${some.length} of ${all.length} rows`;
+  return some.length <= MAX_LISTED_ROWS ? list(some.map(({ row }) => row)) : `${some.length} of ${all.length} rows`;
 }

@@ -88,9 +88,14 @@ export interface ChartBlock {
   readonly draw?: (width: number) => string;
 }
 
-/** Returns what precedes the sections, for formats that have no parts. */
+/** Returns the blocks of all parts and then the summary, as one list. With `isExplained`, each part is followed by its explanation. */
 export function mainBlocks({ parts, summary }: ReportDocument, isExplained = true): Block[] {
-  return [...parts.flatMap(({ blocks, explanation }) => [...blocks, ...(isExplained ? textBlocks(...explanation) : [])]), ...summary];
+  const blocks: Block[] = [];
+  for (const part of parts) {
+    blocks.push(...part.blocks);
+    if (isExplained) blocks.push(...textBlocks(...part.explanation));
+  }
+  return [...blocks, ...summary];
 }
 
 /** Returns all charts, the main one first. */

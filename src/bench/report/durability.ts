@@ -240,9 +240,12 @@ function pointMarks({ points, color }: ChartCurve, mark: ChartSpec): ChartSpec {
 /** Labels each point with its quorum, on the side of the line where the expected fraction is not. */
 function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
   const named = rows.length > MAX_LABELLED_QUORUMS ? [] : rows;
-  const values = named.flatMap(({ quorum, avg_latency_ms: x, alone: { share, expected } }, i) =>
-    share === null ? [] : [{ x, y: share, text: `k = ${quorum}`, ...labelOffset(share, expected, named[i + 1]?.alone.share ?? 0) }],
-  );
+  const values = named.flatMap(({ quorum, avg_latency_ms: x, alone: { share: lostFraction, expected } }, index) => {
+    if (lostFraction === null) return [];
+
+    const nextLostFraction = named[index + 1]?.alone.share ?? 0;
+    return [{ x, y: lostFraction, text: `k = ${quorum}`, ...labelOffset(lostFraction, expected, nextLostFraction) }];
+  });
   return labelsBeside(values, COLORS.measured, 'middle');
 }
 

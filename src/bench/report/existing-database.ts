@@ -79,11 +79,11 @@ export function databaseTables({ replicas, commit_levels: levels, compared }: Da
 }
 
 export function explainDatabase({ compared, limits }: DatabaseResult): readonly string[] {
-  const far = compared.filter((row) => forecastError(row) > MAX_FORECAST_ERROR).map(({ quorum }) => quorum);
-  return [
-    ...(far.length === 0 ? [] : [`At ${quorums(far)} the forecast differs from the measurement by more than 10 %.`]),
-    ...limits.map((text) => `${capitalised(text)}.`),
-  ];
+  const mispredicted = compared.filter((row) => forecastError(row) > MAX_FORECAST_ERROR).map(({ quorum }) => quorum);
+  const limitations = limits.map((text) => `${capitalised(text)}.`);
+  if (mispredicted.length === 0) return limitations;
+
+  return [`At ${quorums(mispredicted)} the forecast differs from the measurement by more than 10 %.`, ...limitations];
 }
 
 /**
@@ -102,8 +102,9 @@ export function estimatedQuorums({ database, sweeps: [sweep] }: Pick<RunResult, 
 }
 
 /**
- * Begins with what matters more than a quorum: that no write succeeds now, or that a restart deletes all data. The present setting follows.
- * @param conclusion what the rows show, for a database without such a setting
+ * Returns the headline for an existing database. It begins with what matters more than a quorum: that no write succeeds now (`outage`), or
+ * that a restart deletes all data (`risk`). Then it describes the server's present replication setting.
+ * @param conclusion sentences about the measured rows, which are used if the server has no replication setting
  */
 export function databaseHeadline(
   database: DatabaseResult,
@@ -146,7 +147,7 @@ export function databaseMethod({ address, version }: DatabaseResult, cluster: Be
   const { delay = '0', followers = 0, store = 'postgres' } = cluster ?? {};
   const writes = descriptorOf(store)?.report.writes ?? null;
   const simulation = `kvctl bench --engine ${store} --followers ${followers} --delay ${delay} simulates these delays on this machine.`;
-  return {
+  const method: Record<string, string> = {
     Database: `${version} at ${address}. kvctl did not start it and changed none of its settings.`,
     Latency: 'time from the request to the response, of successful writes, including the network between this machine and the server.',
     Model:
@@ -154,7 +155,10 @@ export function databaseMethod({ address, version }: DatabaseResult, cluster: Be
     Overhead: 'latency minus that time, for each write: the network to the server and the disk of the server.',
     Parity:
       'from the replication positions that the server reports, or else from the quorum. kvctl does not read the data of the replicas.',
-    ...(writes === null ? {} : { Writes: writes }),
-    ...(delay === '0' || followers === 0 || traitsOf(store).engine === null ? {} : { Reproduce: simulation }),
   };
+  if (writes !== null) method['Writes'] = writes;
+
+  const canBeSimulated = delay !== '0' && followers !== 0 && traitsOf(store).engine !== null;
+  if (canBeSimulated) method['Reproduce'] = simulation;
+  return method;
 }

@@ -59,10 +59,11 @@ function lagWithAway(peak: PeakLag): string | null {
 /** Formats the greatest lag with its follower, like `120 ms, n3`. The follower is left out if the lag is 0 or unknown. */
 export function lagWithNode(peak: PeakLag | undefined): string | null {
   if (peak === undefined) return null;
-  return peak.max_ms && peak.away === undefined ? `${lagText(peak)}, ${peak.node}` : lagWithAway(peak);
+  const needsNodeName = Boolean(peak.max_ms) && peak.away === undefined;
+  return needsNodeName ? `${lagText(peak)}, ${peak.node}` : lagWithAway(peak);
 }
 
-/** Formats a difference with its sign and no unit. Smaller ones than 10 have a decimal. */
+/** Formats a difference with its sign and no unit, like `+12` or `−3.4`. Only a difference below 10 has a decimal. */
 export function signed(difference: number): string {
   const text = Math.abs(difference).toFixed(Math.abs(difference) < 9.95 ? 1 : 0);
   return Number(text) === 0 ? '0' : `${difference < 0 ? '−' : '+'}${text}`;

@@ -21,7 +21,10 @@ export function clusterMethod(result: RunResult): Terms {
 }
 
 export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult): Terms {
-  return { ...(stale.length === 0 ? {} : STALE), ...(timelines.length === 0 ? {} : OUTAGE), ...TIME_TERMS };
+  const terms: Record<string, string> = {};
+  if (stale.length > 0) Object.assign(terms, STALE);
+  if (timelines.length > 0) Object.assign(terms, OUTAGE);
+  return { ...terms, ...TIME_TERMS };
 }
 
 /** Runs of older versions did not record their warm-up. */
@@ -133,18 +136,19 @@ export const DURABILITY_TERMS: Terms = {
 
 /** Explains the databases of the sweeps, with the settings to write into the configuration of a real one. */
 function engineTerms(sweeps: readonly BenchResult[]): Terms {
-  const found = Object.fromEntries(
-    sweeps.flatMap(({ cluster, results: [first] }) => {
-      const { engine, store } = cluster;
-      if (engine === undefined || first === undefined || !traitsOf(store).hasGateway) return [];
-      const settings = Object.entries(engine.settings).map(([name, value]) => `${name} = ${value}`);
-      const text = `${engine.version}, unmodified. What a real one needs for quorum ${first.quorum}: ${settings.join('; ')}.`;
-      return [[traitsOf(store).title, text] as const];
-    }),
-  );
-  if (Object.keys(found).length === 0) return {};
+  const termsOfEngines: Record<string, string> = {};
+  for (const { cluster, results } of sweeps) {
+    const { engine, store } = cluster;
+    const [firstRow] = results;
+    if (engine === undefined || firstRow === undefined || !traitsOf(store).hasGateway) continue;
+
+    const settings = Object.entries(engine.settings).map(([name, value]) => `${name} = ${value}`);
+    const { title } = traitsOf(store);
+    termsOfEngines[title] = `${engine.version}, unmodified. What a real one needs for quorum ${firstRow.quorum}: ${settings.join('; ')}.`;
+  }
+  if (Object.keys(termsOfEngines).length === 0) return {};
   const text =
     'each follower of a real database has one constant delay, the i/(N + 1) quantile of --delay, because a TCP ' +
     'stream cannot reorder messages. The k-th smallest delay has the same mean as in kvctl’s own store, but no spread.';
-  return { ...found, Delays: text };
+  return { ...termsOfEngines, Delays: text };
 }

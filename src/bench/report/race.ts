@@ -15,7 +15,7 @@ import { analyseSweep } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 type Reordering = NonNullable<Row['reordering']>;
-type RacedRow = SweptRow & { readonly reordering: Reordering };
+type RowWithReordering = SweptRow & { readonly reordering: Reordering };
 
 const CHART_HEIGHT = 200;
 
@@ -44,27 +44,27 @@ export function explainRace({ messages, out_of_order: late }: Reordering): strin
 }
 
 export function raceTable(sweep: BenchResult): Table {
-  const column = (heading: string, field: keyof Reordering): ColumnDefinition<RacedRow> => ({
+  const column = (heading: string, field: keyof Reordering): ColumnDefinition<RowWithReordering> => ({
     heading,
     isNumber: true,
     value: ({ reordering }) => whole(reordering[field]),
   });
   const columns = [
-    { ...sweptHeading(sweep), value: ({ value }: RacedRow) => value },
+    { ...sweptHeading(sweep), value: ({ value }: RowWithReordering) => value },
     column('messages', 'messages'),
     column('out of order', 'out_of_order'),
     column('values', 'values'),
     column('wrong without versions', 'wrong_values'),
   ];
-  return tableOf(columns, rowsInRunOrder(sweep).filter(isRaced));
+  return tableOf(columns, rowsInRunOrder(sweep).filter(hasReordering));
 }
 
 /** Returns null unless messages arrived out of order in a sweep of several loads. */
 export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
   const facts = analyseSweep(sweep);
-  const [rows, race] = [facts.rows.filter(isRaced), totalReordering(sweep.results)];
+  const [rows, race] = [facts.rows.filter(hasReordering), totalReordering(sweep.results)];
   if (race === null || rows.length < 2) return null;
-  const wrongValuesText = ({ reordering: { wrong_values: wrong, values } }: RacedRow): string => `${wrong} of ${values}`;
+  const wrongValuesText = ({ reordering: { wrong_values: wrong, values } }: RowWithReordering): string => `${wrong} of ${values}`;
   const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: wrongValuesText(row), color: COLORS.model }));
   const panel = {
     title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
@@ -76,6 +76,6 @@ export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
   return chart(`${prefix}reordering`, panel, CHART_HEIGHT);
 }
 
-function isRaced(row: SweptRow): row is RacedRow {
+function hasReordering(row: SweptRow): row is RowWithReordering {
   return row.reordering !== undefined;
 }

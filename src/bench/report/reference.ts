@@ -18,11 +18,14 @@ export function referenceSections(
   ];
 }
 
+/** Formats the start of a run, which is given in ISO 8601, like `2025-11-21 01:45 UTC`. */
 export function startText(startedAt: string): string {
   return startedAt.replace(/T(\d\d:\d\d):[\d.]+Z$/, ' $1 UTC');
 }
 
 /** Returns a note on the settings of a running cluster that the command would not repeat; null if there are none. */
-function unrepeatedSettingsNote({ cluster_settings: settings, sweeps: [first] }: RunResult): string | null {
-  return settings === undefined || first === undefined || first.results.length === 0 ? null : describeUnrepeated(settings, first.cluster);
+function unrepeatedSettingsNote({ cluster_settings: settings, sweeps }: RunResult): string | null {
+  const [first] = sweeps;
+  if (settings === undefined || first === undefined || first.results.length === 0) return null;
+  return describeUnrepeated(settings, first.cluster);
 }

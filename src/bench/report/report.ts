@@ -91,7 +91,7 @@ function reportForKind(result: Run): ReportKind {
   }
 }
 
-/** Lost or wrong data displace every other result. */
+/** If the run found lost or wrong data (a violation), replaces the headline with that finding, and removes the recommendation. */
 function violationFirst({ verdict, reason }: RunResult, report: ReportKind): ReportKind {
   if (verdict !== 'violation') return report;
   return {

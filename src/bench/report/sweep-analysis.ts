@@ -64,7 +64,7 @@ export interface SweepFacts {
 const MIN_FRACTION_OF_EXPECTED = 0.1;
 /** Predicted means that differ by less than this fraction count as equal, as with constant delays. */
 const SAME_MODEL = 0.01;
-/** A smaller fraction of a mean is no exception to a trend. */
+/** A change between two neighbouring rows is an exception to the trend only if it exceeds this fraction of the first mean. */
 const MIN_EXCEPTION = 0.02;
 
 export function analyseSweep(result: BenchResult): SweepFacts {
@@ -87,7 +87,7 @@ export function analyseSweep(result: BenchResult): SweepFacts {
     isUnreliable: dependsOnUnreliableRow || compared.some((row) => row.verdict !== 'ok'),
     name: (named) => nameRows(parameter, named),
     trend,
-    exception: exceptionTo(trend, compared),
+    exception: findException(trend, compared),
   };
 }
 
@@ -116,18 +116,24 @@ function quorumTrend({ compared, changeMs, noiseMs, expectedChangeMs, expectsRis
   return !expectsRise || isRiseRuledOut ? 'flat' : 'undecided';
 }
 
-function exceptionTo(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['exception'] {
+type RowPair = readonly [from: MeasuredRow, to: MeasuredRow];
+
+/** Returns the two neighbouring rows that contradict the trend the most. Means of 100, 300, 250 and 400 ms rise, except for 300 → 250. */
+function findException(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['exception'] {
   if (rows.some((row) => typeof row.x !== 'number')) return null;
-  const changeOf = ([from, to]: readonly [MeasuredRow, MeasuredRow]) => to.avg_latency_ms - from.avg_latency_ms;
-  const pairs = rows.slice(1).map((to, i) => [rows[i] as MeasuredRow, to] as const);
-  const against = pairs.filter((pair) => {
-    if (Math.abs(changeOf(pair)) <= MIN_EXCEPTION * pair[0].avg_latency_ms) return false;
-    if (trend === 'rising') return changeOf(pair) < 0;
-    if (trend === 'falling') return changeOf(pair) > 0;
-    return trend === 'flat' && Math.abs(changeOf(pair)) > Math.max(noiseBetween(...pair), NEARLY_EQUAL * pair[0].avg_latency_ms);
-  });
-  const [largest = null] = against.toSorted((a, b) => Math.abs(changeOf(b)) - Math.abs(changeOf(a)));
-  return largest;
+
+  const neighbours = rows.slice(1).map((to, i): RowPair => [rows[i] as MeasuredRow, to]);
+  const exceptions = neighbours.filter((pair) => contradictsTrend(pair, trend));
+  const distanceMs = ([from, to]: RowPair): number => Math.abs(to.avg_latency_ms - from.avg_latency_ms);
+  return exceptions.toSorted((a, b) => distanceMs(b) - distanceMs(a))[0] ?? null;
+}
+
+function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
+  const changeMs = to.avg_latency_ms - from.avg_latency_ms;
+  if (Math.abs(changeMs) <= MIN_EXCEPTION * from.avg_latency_ms) return false;
+  if (trend === 'rising') return changeMs < 0;
+  if (trend === 'falling') return changeMs > 0;
+  return trend === 'flat' && Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */

@@ -52,11 +52,11 @@ const TIME_WITH_UNIT = /\d *m?s/;
 /** Returns the rows in the order in which they ran, which is that of the tables. */
 export function rowsInRunOrder({ results, sweep }: BenchResult): readonly SweptRow[] {
   const values = numberRepetitions(results.map(({ value }) => value));
-  const places = numberRepetitions(results.map(({ value }) => withoutUnit(sweep.parameter, value)));
-  const isNumeric = places.every((place) => NUMBER.test(place));
+  const positions = numberRepetitions(results.map(({ value }) => withoutUnit(sweep.parameter, value)));
+  const isNumeric = positions.every((position) => NUMBER.test(position));
   return results.map((row, i): SweptRow => {
-    const place = places[i] as string;
-    return { ...row, value: values[i] as string, x: isNumeric ? Number(place) : place };
+    const position = positions[i] as string;
+    return { ...row, value: values[i] as string, x: isNumeric ? Number(position) : position };
   });
 }
 
@@ -109,6 +109,7 @@ function withoutUnit(parameter: Parameter, value: string): string {
   return delays.ok ? formatDelays(delays.value) : value;
 }
 
+/** Makes repeated values distinct: `5, 7, 5` becomes `5, 7, 5 (2)`. */
 function numberRepetitions(values: readonly string[]): string[] {
   const occurrences = new Map<string, number>();
   return values.map((value) => {

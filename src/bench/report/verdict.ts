@@ -31,19 +31,19 @@ export const VERDICT_TONES = {
 export function verdictLine(result: RunResult): TonedLine {
   const { verdict } = result;
   const isDoubtfulSuccess = verdict === 'ok' && unexpectedLosses(result) > 0;
-  return { text: withVerdict(verdict, wholeReason(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
+  return { text: withVerdict(verdict, reasonWithRemarks(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
 }
 
-/** A scenario file has expectations, and does not use the word `threshold`. */
+/** Returns a line like `ok: …`. The verdict `threshold` is shown as "not as expected", because scenario files speak of expectations. */
 export function withVerdict(verdict: RunResult['verdict'], reason: string): string {
   return `${verdict === 'threshold' ? 'not as expected' : verdict}: ${reason}`;
 }
 
-function wholeReason(result: RunResult): string {
+function reasonWithRemarks(result: RunResult): string {
   const reason = shownReason(result);
   if (result.verdict === 'ok') return `${reason}${lossClause(result)}`;
   if (result.verdict !== 'inconclusive') return reason;
-  const omission = omittedByLost(result);
+  const omission = uncountedLossWarning(result);
   return expectationsClause(result) + (omission === null ? reason : `${reason}\n${omission}`);
 }
 
@@ -71,7 +71,7 @@ function unexpectedLosses(result: RunResult): number {
  * The threshold `lost` counts only the writes that a load lost while it ran. So `lost==0` can be met although a later step lost 20 of them.
  * Returns a warning in that case, and otherwise null.
  */
-function omittedByLost(result: RunResult): string | null {
+function uncountedLossWarning(result: RunResult): string | null {
   const lost = unexpectedLosses(result);
   if (lost === 0 || loadsWithThreshold(result).length === 0) return null;
   return `\`lost\` leaves out ${count(lost, 'lost write')}; to check all steps, add\n  expect: { all: [lost_total==0] }`;
@@ -79,7 +79,7 @@ function omittedByLost(result: RunResult): string | null {
 
 /** Returns what the verdict `ok` adds about lost writes. Their number is in the headline. */
 function lossClause(result: RunResult): string {
-  const omission = omittedByLost(result);
+  const omission = uncountedLossWarning(result);
   if (omission !== null) return `, but ${omission}`;
   if (unexpectedLosses(result) > 0) return '; lost writes do not fail this run';
   const { lost_writes: total } = result;
@@ -101,7 +101,7 @@ function describeMissed(missed: readonly ExpectationResult[]): string {
   return `${list(thresholds)} ${thresholds.length === 1 ? 'is' : 'are'} not met`;
 }
 
-/** The own check of a step is not an expectation. */
+/** Names the missed expectations, and counts the steps whose built-in check failed, such as a `get` with an unexpected response. */
 function describeFailures(result: RunResult): string {
   const stated = statedExpectations(result);
   const missed = result.expectations.filter((each) => !each.is_met && !each.is_inconclusive);
@@ -122,8 +122,8 @@ export function loadVerdict(result: RunResult): TonedLine | null {
   return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
 }
 
-/** Returns true for a benchmark of a cluster, unless an older version has not counted the reasons. */
-function hasReasonsOfFailures({ kind, database, lab, sweeps }: RunResult): boolean {
+/** Returns true for a benchmark of a cluster whose rows have the error codes of their failed writes. Older versions did not store them. */
+function hasFailureCodes({ kind, database, lab, sweeps }: RunResult): boolean {
   const isOfCluster = kind === 'bench' && database === undefined && lab === undefined;
   return isOfCluster && sweeps.some(({ results }) => results.some(({ errors = {} }) => Object.keys(errors).length > 0));
 }
@@ -143,7 +143,7 @@ function shownReason(result: RunResult): string {
     case 'failed_writes':
     case 'failed_reads':
       if (isScenario) return `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}`;
-      if (deciding[0].kind === 'failed_reads' || !hasReasonsOfFailures(result)) return result.reason;
+      if (deciding[0].kind === 'failed_reads' || !hasFailureCodes(result)) return result.reason;
       return 'writes failed; the reason is below the latency table';
     default:
       return result.reason;
@@ -170,8 +170,8 @@ export function uncheckedLines({ findings = [], expectations }: RunResult): stri
   // during that row, as by Ctrl-Z, because the suspension is then the reason.
   const wasSuspended = ({ kind, row }: Finding): boolean =>
     kind === 'slow_machine' && expectations.some((each) => each.step === row && each.was_suspended);
-  const others = findings.filter((finding) => !wasSuspended(finding));
-  return [...Map.groupBy(others, whatIsUnchecked)].flatMap(([text, [first, ...others]]) => {
+  const relevant = findings.filter((finding) => !wasSuspended(finding));
+  return [...Map.groupBy(relevant, whatIsUnchecked)].flatMap(([text, [first, ...others]]) => {
     if (text === null || first === undefined) return [];
     const row = others.length === 0 ? first.row : `${first.row} and ${others.length} more`;
     return [describeFinding({ ...first, row, text })];

@@ -65,7 +65,7 @@ export function currentSeries({ run, series }: FolderContents): FoundSeries | nu
   return [...series.runs.values()].filter(hasMeasured).some(isNewer) ? series : null;
 }
 
-/** A series that was interrupted before its first row must not hide a run. */
+/** Returns true if the run has stored a request. A series that was interrupted before its first request must not hide an earlier run. */
 function hasMeasured({ dir }: FoundRun): boolean {
   return (statSync(join(dir, RUN_FILES.samples), { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
@@ -92,7 +92,8 @@ export async function runIn(dir: string): Promise<FoundRun | null> {
 
 async function seriesIn(dir: string): Promise<FoundSeries | null> {
   const numbers = (await namesIn(dir)).filter((name) => /^[1-9]\d{0,5}$/.test(name)).map(Number);
-  const inside = await runsAt(numbers.sort((a, b) => a - b).map((number) => [number, join(dir, `${number}`)]));
+  const folders = numbers.sort((a, b) => a - b).map((number) => [number, join(dir, `${number}`)] as const);
+  const inside = await runsAt(folders);
   if (inside.size > 0) return numberedSeries(inside);
   if (!existsSync(join(dir, SERIES_FILE))) return null;
   const { runs: names } = await readDocument(dir, SERIES_FILE, seriesSchema);
@@ -122,7 +123,7 @@ async function runsAt(folders: readonly (readonly [number: number, dir: string])
   return runs;
 }
 
-/** Older versions did not store the number of runs. */
+/** Returns the value of `--runs` as the first readable run has recorded it. Older versions did not store it. */
 function recordedRunCount(runs: FoundSeries['runs']): number | undefined {
   return runs.values().find(({ outcome }) => outcome !== null)?.outcome?.runs;
 }

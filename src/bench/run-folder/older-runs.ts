@@ -55,8 +55,9 @@ export function upgradeRun(stored: StoredRun, spec: unknown = null): RunResult {
   const staleReads = stored.stale_reads.map((reads) => ({ ...reads, step: reads.step ?? reads.name.replace(/ quorum=\d+$/, '') }));
   const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
   const durability = upgradeDurability(stored.durability, spec);
-  const result = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
-  return { ...result, marks: marksWithBeginnings(result, actions).map(withOperands) };
+  const upgraded = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
+  const datedMarks = marksWithBeginnings(upgraded, actions);
+  return { ...upgraded, marks: datedMarks.map(withOperands) };
 }
 
 /** Older releases recorded only in the plan that the nodes skipped fsync. */
@@ -114,7 +115,8 @@ function inferLoad(name: string, row: StoredSweepRow, { parity }: StoredRun, act
     name,
     has_actions: planned === undefined ? suggestsActions : planned.length > 0,
     has_new_leader: (row.leaders?.length ?? 0) > 1,
-    // A comparison without a leader has one row, that of the leader.
+    // If the leader did not respond, the comparison has a single row, which is about the leader. A cluster with one follower also has a
+    // single row, so there the node of the row decides.
     ended_without_leader: compared.length === 1 && (followersOf(row) > 1 || compared[0]?.node === row.leaders?.at(-1)),
   };
 }
@@ -152,5 +154,8 @@ function withOperands(mark: Mark): Mark {
   const [, quorum] = /^quorum (?:\d+ → )?(\d+)/.exec(text) ?? [];
   if (quorum !== undefined) return { quorum: Number(quorum), ...mark };
   if (kind === 'partition') return { groups: text.replace(/^partition /, '').split(' | '), ...mark };
-  return kind === 'slow-disk' ? { by: (text.split(' by ').at(-1) ?? '').replace(/ ms$/, ''), ...mark } : mark;
+  if (kind !== 'slow-disk') return mark;
+
+  const slowdown = text.split(' by ').at(-1) ?? '';
+  return { by: slowdown.replace(/ ms$/, ''), ...mark };
 }

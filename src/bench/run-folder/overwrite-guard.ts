@@ -49,7 +49,7 @@ export function requireWritablePageFile(option: string, file: string, input: str
     throw new KvctlError('usage', `${option}: expected another file than the one that is read, got ${file}, which the page would replace`);
   const isReplaceable = attempt(expected, () => {
     closeSync(openSync(file, 'r+'));
-    return found.size === 0 || isOwnPage(file);
+    return found.size === 0 || isKvctlPage(file);
   });
   if (!isReplaceable)
     throw new KvctlError(
@@ -72,7 +72,7 @@ export async function writePage(option: string, file: string, text: string, sign
   });
 }
 
-/** In a shared directory, another user could make a link that chooses which file of this user is replaced. */
+/** Returns true for a symbolic link of another user. Following it would let that user choose which file is replaced. */
 function isForeignLink(file: string): boolean {
   const found = lstatSync(file);
   return found.isSymbolicLink() && host.isForeign(found);
@@ -112,17 +112,17 @@ const TABLE_BEGINS: Readonly<Record<string, RegExp>> = {
 /** Throws `io` if a report in this directory would replace files that kvctl did not write. A report of kvctl may be drawn again. */
 export function requireNoUserFilesReplaced(directory: string): void {
   const page = join(directory, REPORT_FILE);
-  const hasOwnPage = statOf(page)?.isFile() === true && isOwnPage(page);
+  const hasKvctlPage = statOf(page)?.isFile() === true && isKvctlPage(page);
   // kvctl's own page shows that the charts and logs beside it are kvctl's, too. A table must also begin as kvctl's tables do.
-  const isOwn = (path: string, name: string): boolean => {
-    if (!hasOwnPage) return false;
+  const isKvctlFile = (path: string, name: string): boolean => {
+    if (!hasKvctlPage) return false;
     const beginning = TABLE_BEGINS[name];
     return beginning === undefined || beginning.test(readBeginning(join(path, name), 1_000));
   };
   for (const [part, names] of REPORT_FILES) {
     const path = join(directory, part);
     if (!statOf(path)?.isDirectory()) continue;
-    const found = readdirSync(path).find((name) => names.test(name) && !isOwn(path, name));
+    const found = readdirSync(path).find((name) => names.test(name) && !isKvctlFile(path, name));
     if (found === undefined) continue;
     throw new KvctlError(
       'io',
@@ -137,7 +137,7 @@ export function hasSeriesReport(directory: string): boolean {
   return readBeginning(join(directory, 'summary.csv'), columns.length) === columns;
 }
 
-function isOwnPage(file: string): boolean {
+function isKvctlPage(file: string): boolean {
   return [PAGE_BEGIN, PLAYGROUND_BEGIN].some((begin) => readBeginning(file, begin.length) === begin);
 }
 

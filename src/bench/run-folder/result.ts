@@ -68,15 +68,16 @@ async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult
   const [anyRun] = found.values();
   if (anyRun === undefined) throw missingRunsError(dir, listed);
   const measured = [...found].filter(([, run]) => hasResults(run));
-  // If no run has results, reading one says so.
-  const [firstDir = anyRun.dir, ...laterDirs] = measured.filter(([number]) => number <= lastNumber).map(([, run]) => run.dir);
+  const plannedDirs = measured.filter(([number]) => number <= lastNumber).map(([, run]) => run.dir);
+  // If no planned run has results, another run is read. Unless that has results, `readRun` throws the error that says so.
+  const [firstDir = anyRun.dir, ...laterDirs] = plannedDirs;
   const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir)];
   for (const laterDir of laterDirs) runs.push(await readRun(laterDir));
-  const ofRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
+  const remarksOfRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
   // Runs above `lastNumber` are left over from an earlier, longer series in the same folder.
   const surplus = measured.filter(([number, run]) => number > lastNumber && run.dir !== firstDir);
   const leftOut = surplus.map(([number]) => `run ${number} is left out, because only ${plannedRuns} runs were planned`);
-  const remarks = [...ofRuns, ...leftOut, ...conditionRemarks(runs)];
+  const remarks = [...remarksOfRuns, ...leftOut, ...conditionRemarks(runs)];
   return { dir, kind: 'series', runs, plannedRuns, missingNumber, partOf: null, remarks };
 }
 

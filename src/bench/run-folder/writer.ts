@@ -55,7 +55,7 @@ export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: Fo
     });
   await run.writeJson(RUN_FILES.spec, withPlainMaps(plan));
   await run.writeJson(RUN_FILES.environment, environment);
-  // If the run is killed, the file keeps saying this.
+  // If the process is killed, the outcome stays `running`.
   await writeOutcome('running');
   return {
     run,

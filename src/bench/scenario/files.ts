@@ -11,13 +11,14 @@ import { type LoadedScenario, loadScenario } from './loader.ts';
 
 const DIRECTORY = 'scenarios';
 /**
- * The most that is read. The YAML parser has a lower limit, so a file that is somewhat too long gets its message, which names that limit.
+ * The largest file that is read. The YAML parser has a lower limit, so a file between the two limits gets the parser's error, which names
+ * the real limit.
  */
 const MAX_BYTES = 2 ** 20;
 /** The JSON schema with which editors complete and check scenario files. */
 export const SCENARIO_SCHEMA = join(packageRoot, DIRECTORY, 'scenario.schema.json');
 const ENDING = /\.ya?ml$/;
-/** People have scenarios in JSON, too, and name files as they like. */
+/** An argument with one of these endings is a path, and not the name of a scenario. JSON is valid YAML, so it is accepted, too. */
 const ENDING_OF_A_PATH = /\.(ya?ml|json)$/i;
 
 export interface ScenarioFile extends LoadedScenario {
@@ -67,14 +68,20 @@ function existsAsFile(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
 }
 
-/** Returns the names that are the same except for case and punctuation, or else those that begin in this way or differ in one letter. */
+/**
+ * Returns the names that differ from the typed one only in case and punctuation. If there are none, returns the names that begin with the
+ * typed text, or have one letter more or less.
+ */
 function similarNames(typed: string, names: readonly string[]): string[] {
   const lettersOf = (text: string) => text.toLowerCase().replace(/[^a-z0-9]/g, '');
   const word = lettersOf(typed);
   const same = names.filter((name) => lettersOf(name) === word);
   if (same.length > 0 || word.length < 3) return same;
-  const lacksOne = (short: string, long: string) => [...long].some((_, at) => long.slice(0, at) + long.slice(at + 1) === short);
-  return names.filter((name) => lettersOf(name).startsWith(word) || lacksOne(word, lettersOf(name)) || lacksOne(lettersOf(name), word));
+  const lacksOneLetter = (short: string, long: string) => [...long].some((_, at) => long.slice(0, at) + long.slice(at + 1) === short);
+  return names.filter((name) => {
+    const letters = lettersOf(name);
+    return letters.startsWith(word) || lacksOneLetter(word, letters) || lacksOneLetter(letters, word);
+  });
 }
 
 /** Puts the name of the file before each line, as compilers do, except before mistakes of `--set`. */

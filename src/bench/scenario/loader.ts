@@ -52,7 +52,8 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const read = readSource(text, setsThresholds ? ['accept_slow_machine=false', ...overrides] : overrides);
   if (!read.ok) return read;
   const source = read.value;
-  const normalized = withUsualSpelling(withoutEmptySections(withoutExtensions(source.data), source));
+  const withoutBlanks = withoutEmptySections(withoutExtensions(source.data), source);
+  const normalized = withUsualSpelling(withoutBlanks);
   const parsed = scenarioSchema.safeParse(normalized, WITH_FIELDS);
   const ofSchema = parsed.success ? [] : explainIssues(parsed.error.issues, source);
   const mistakes = [...ofSchema, ...protoSelectorMistakes(source)];
@@ -122,7 +123,7 @@ function indentationMistake({ section, fields }: UnindentedFields): FileMistake 
 type Issue = z.core.$ZodIssue;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
 
-/** Leaves out a missing field if an unknown one stands in its place, because that is one mistake. */
+/** Returns the mistakes for these issues. If the file has `vus` in place of a required field, only the unknown field is reported. */
 function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): FileMistake[] {
   const mistakes = issues.flatMap((issue) => explain(issue, source, base));
   const replaced = new Set(mistakes.flatMap(({ insteadOf = [] }) => insteadOf.map((path) => formatPath(path))));
@@ -150,11 +151,11 @@ function explain(issue: Issue, source: YamlSource, base: Path): FileMistake[] {
   let hint = issue.code === 'invalid_type' ? exampleAt(path) : '';
   // YAML ends an item of a list at the comma of `mean<0,5`.
   if (path[0] === 'expect' && typeof got === 'number') hint = '; a fraction is written with a point, as in mean<0.5';
-  return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${hint}` }];
+  return [{ path, message: `expected ${expectedBy(issue)}, got ${describeValue(got)}${hint}` }];
 }
 
-/** Explains the unknown field `key` of the mapping `holder`. It tries the most specific hint first, and lists the allowed fields last. */
-function unknownField(path: Path, key: string, holder: unknown, allowed: readonly string[]): FileMistake {
+/** Explains the unknown field `key` of a mapping. It tries the most specific hint first, and lists the allowed fields last. */
+function unknownField(path: Path, key: string, mapping: unknown, allowed: readonly string[]): FileMistake {
   const mistake = (hint: string, insteadOf: readonly string[] = []): FileMistake => ({
     path: [...path, key],
     message: `unknown field ${JSON.stringify(key)}: ${hint}`,
@@ -162,16 +163,18 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
   });
   const isInLoad = path.at(-1) === 'load' && isStep(path.slice(0, -1));
   if (isInLoad && (key === 'during' || key === 'quorum')) return mistake('it belongs beside `load`, with the same indentation');
-  const action = isInLoad || allowed.includes('during') ? meantField(key, ACTION_KINDS) : null;
-  if (action !== null && !allowed.includes(action) && meantField(key, allowed) === null) return mistake(duringHint(action));
   const meant = meantField(key, allowed);
+  const action = isInLoad || allowed.includes('during') ? meantField(key, ACTION_KINDS) : null;
+  const isMisplacedAction = action !== null && !allowed.includes(action) && meant === null;
+  if (isMisplacedAction) return mistake(duringHint(action));
+
   if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`, [meant]);
   // YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`.
-  if (/^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(holder, [key]) === null))
-    return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
+  const isRestOfText = /^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(mapping, [key]) === null);
+  if (isRestOfText) return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
   const fields = `the fields here are ${allowed.filter((field) => field !== '$schema').join(', ')}`;
   // If no field is known, the whole form was guessed, and an example shows the required fields.
-  const example = allowed.some((field) => valueAt(holder, [field]) !== undefined) ? '' : exampleAt(path);
+  const example = allowed.some((field) => valueAt(mapping, [field]) !== undefined) ? '' : exampleAt(path);
   if (example !== '') return mistake(`${fields}${example}`, allowed);
   if (!isStep(path) || key !== 'expect') return mistake(fields);
   const request = ['get', 'put', 'del'].find((kind) => allowed.includes(kind));
@@ -183,7 +186,9 @@ function unknownField(path: Path, key: string, holder: unknown, allowed: readonl
 function renamedKind(path: Path, got: unknown, kinds: readonly string[]): FileMistake | null {
   if (typeof got === 'string') {
     const meant = meantField(got.split(' ')[0] ?? '', kinds);
-    return meant === null ? null : { path, message: `expected a field with a value, got ${show(got)}${exampleAt([...path, meant])}` };
+    return meant === null
+      ? null
+      : { path, message: `expected a field with a value, got ${describeValue(got)}${exampleAt([...path, meant])}` };
   }
   const key = Object.keys(got ?? {}).find((name) => meantField(name, kinds) !== null);
   return key === undefined ? null : unknownField(path, key, got, kinds);
@@ -195,24 +200,32 @@ function renamedKind(path: Path, got: unknown, kinds: readonly string[]): FileMi
  */
 function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: unknown): FileMistake[] {
   const kinds = kindsAt(path);
-  if (kinds !== null) {
-    const found = typeof got === 'object' && got !== null ? kinds.filter((field) => Object.hasOwn(got, field)) : [];
-    // A sweep has the field `load`, too.
-    const meant = found.length === 2 && found.includes('sweep') && found.includes('load') ? 'sweep' : found[0];
-    const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
-    if (action !== undefined)
-      return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];
-    const renamed = meant === undefined ? renamedKind(path, got, kinds) : null;
-    if (renamed !== null) return [renamed];
-    if (meant === undefined) return [{ path, message: `expected one of ${kinds.join(', ')}, got ${show(got)}` }];
-    if (found.length > 1 && meant !== 'sweep')
-      return [{ path, message: `expected exactly one of ${kinds.join(', ')}, got ${found.join(' and ')}` }];
-    // The forms in the schema have the same order as these kinds.
-    return explainAll(issue.errors[kinds.indexOf(meant)] ?? [], source, path);
-  }
-  const best = issue.errors.toSorted((a, b) => misfit(a) - misfit(b))[0] ?? [];
-  if (misfit(best) >= NO_FIT) return [{ path, message: `expected ${expectedBy(issue)}, got ${show(got)}${exampleAt(path)}` }];
+  if (kinds !== null) return explainStepOrAction(issue, source, path, kinds);
+
+  const best = issue.errors.toSorted((a, b) => mismatchScore(a) - mismatchScore(b))[0] ?? [];
+  if (mismatchScore(best) >= WRONG_TYPE_SCORE)
+    return [{ path, message: `expected ${expectedBy(issue)}, got ${describeValue(got)}${exampleAt(path)}` }];
   return explainAll(best, source, path);
+}
+
+/** Explains an invalid step or action. It must have exactly one field of `kinds`, such as `load` or `kill`, which selects its form. */
+function explainStepOrAction(issue: UnionIssue, source: YamlSource, path: Path, kinds: readonly string[]): FileMistake[] {
+  const got = valueAt(source.data, path);
+  const found = typeof got === 'object' && got !== null ? kinds.filter((field) => Object.hasOwn(got, field)) : [];
+  const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
+  if (action !== undefined)
+    return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];
+
+  // A sweep has the field `load`, too.
+  const isSweep = found.length === 2 && found.includes('sweep') && found.includes('load');
+  const kind = isSweep ? 'sweep' : found[0];
+  if (kind === undefined)
+    return [renamedKind(path, got, kinds) ?? { path, message: `expected one of ${kinds.join(', ')}, got ${describeValue(got)}` }];
+  if (found.length > 1 && kind !== 'sweep')
+    return [{ path, message: `expected exactly one of ${kinds.join(', ')}, got ${found.join(' and ')}` }];
+
+  // The forms in the schema have the same order as these kinds.
+  return explainAll(issue.errors[kinds.indexOf(kind)] ?? [], source, path);
 }
 
 /** Returns the fields of which a step or an action must have exactly one, such as `load` or `kill`; null at any other place. */
@@ -226,15 +239,15 @@ function isStep(path: Path): boolean {
   return path.length === 2 && path[0] === 'steps';
 }
 
-const NO_FIT = 1000;
+const WRONG_TYPE_SCORE = 1000;
 
 /**
  * Returns how badly a value fits a form. A value of another type does not fit at all, and an unknown or missing field is worse than a
  * mistake within a field.
  */
-function misfit(branch: readonly Issue[]): number {
+function mismatchScore(branch: readonly Issue[]): number {
   return branch.reduce((sum, { path, code }) => {
-    if (path.length === 0 && (code === 'invalid_type' || code === 'invalid_value')) return sum + NO_FIT;
+    if (path.length === 0 && (code === 'invalid_type' || code === 'invalid_value')) return sum + WRONG_TYPE_SCORE;
     return sum + (code === 'unrecognized_keys' || code === 'invalid_type' ? 10 : 1);
   }, 0);
 }
@@ -253,7 +266,7 @@ function valueAt(data: unknown, path: Path): unknown {
   );
 }
 
-function show(value: unknown): string {
+function describeValue(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (typeof value === 'number' && !Number.isFinite(value)) return `${value}, which is not a finite number`;
   const text = JSON.stringify(value);

@@ -2,7 +2,7 @@
 import type { Path, YamlSource } from '../../io/yaml.ts';
 
 /** Fields whose values are numbers. */
-const NUMBERS: ReadonlySet<string> = new Set([
+const NUMBER_FIELDS: ReadonlySet<string> = new Set([
   'seed',
   'followers',
   'quorum',
@@ -18,22 +18,32 @@ const NUMBERS: ReadonlySet<string> = new Set([
   'warmup',
 ]);
 /** Fields whose values are one of a few words. */
-const WORDS: ReadonlySet<string> = new Set(['target', 'executor', 'read']);
+const KEYWORD_FIELDS: ReadonlySet<string> = new Set(['target', 'executor', 'read']);
 /** Fields with data of the user, and with texts that have their own rules. */
-const AS_THEY_ARE: ReadonlySet<string> = new Set(['value', 'key', 'expect', 'name', 'description', 'why', 'shows', 'sweep', 'settings']);
+const VERBATIM_FIELDS: ReadonlySet<string> = new Set([
+  'value',
+  'key',
+  'expect',
+  'name',
+  'description',
+  'why',
+  'shows',
+  'sweep',
+  'settings',
+]);
 
 /** Returns the data with numbers and words as the schema has them. */
 export function withUsualSpelling(data: unknown): unknown {
   if (Array.isArray(data)) return data.map(withUsualSpelling);
   if (typeof data !== 'object' || data === null) return data;
-  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, AS_THEY_ARE.has(name) ? value : respell(name, value)]));
+  return Object.fromEntries(Object.entries(data).map(([name, value]) => [name, VERBATIM_FIELDS.has(name) ? value : respell(name, value)]));
 }
 
 function respell(name: string, value: unknown): unknown {
   if (typeof value !== 'string') return withUsualSpelling(value);
-  if (NUMBERS.has(name) && /^ *\d+(\.\d+)? *$/.test(value)) return Number(value);
+  if (NUMBER_FIELDS.has(name) && /^ *\d+(\.\d+)? *$/.test(value)) return Number(value);
   if (name === 'store') return storeNamed(value);
-  return WORDS.has(name) ? value.trim().toLowerCase() : value;
+  return KEYWORD_FIELDS.has(name) ? value.trim().toLowerCase() : value;
 }
 
 /** The optional sections, with `*` for the index of a step, or for a selector of `expect`. */

@@ -42,39 +42,42 @@ function applyOverrides(document: Document, overrides: readonly string[]): Resul
  * or its name.
  */
 function applyOverride(document: Document, text: string): Result<null> {
-  const expected = (why: string) =>
+  const failBecause = (why: string) =>
     fail(`--set: expected a path and a value like steps.0.load.writes=20, got ${JSON.stringify(text)} (${why})`);
   const [segments, valueText] = splitOverride(document.toJS(), text);
-  if (segments.some((segment) => segment === '')) return expected('no path');
+  if (segments.some((segment) => segment === '')) return failBecause('no path');
   const value = parseYaml(valueText);
-  if (!value.ok) return expected('no YAML value');
+  if (!value.ok) return failBecause('no YAML value');
   const [top = ''] = segments;
-  if (top.startsWith('x-') && !document.has(top)) return expected(`no ${top} in the file`);
+  if (top.startsWith('x-') && !document.has(top)) return failBecause(`no ${top} in the file`);
   const path: (string | number)[] = [];
   for (const segment of segments) {
-    const holder = document.getIn(path, true);
-    if (holder !== undefined && !isCollection(holder)) return expected(`nothing is below ${formatPath(path)}`);
-    const place = isSeq(holder) ? indexIn(holder.toJS(document) as unknown[], segment) : segment;
-    if (place === null) return expected(`no ${segment} among ${formatPath(path)}`);
-    path.push(place);
+    const parent = document.getIn(path, true);
+    if (parent !== undefined && !isCollection(parent)) return failBecause(`nothing is below ${formatPath(path)}`);
+
+    const key = isSeq(parent) ? indexIn(parent.toJS(document) as unknown[], segment) : segment;
+    if (key === null) return failBecause(`no ${segment} among ${formatPath(path)}`);
+    path.push(key);
   }
   const node = document.createNode(value.value.toJS());
-  // `source` is the value as the user typed it. Below, the new value takes over the anchor of the old one, so that aliases still find it.
+  // `source` is the value as the user typed it.
   if (isScalar(node)) node.source = valueText.trim();
+
+  // The new value takes over the anchor of the old value, so that aliases still find it.
   const before = document.getIn(path, true);
   if ((isCollection(before) || isScalar(before)) && before.anchor !== undefined) node.anchor = before.anchor;
   document.setIn(path, node);
-  return hasLostAlias(document) ? expected('an alias stands for a part of what this replaces') : ok(null);
+  return hasDanglingAlias(document) ? failBecause('an alias stands for a part of what this replaces') : ok(null);
 }
 
-function hasLostAlias(document: Document): boolean {
-  let isLost = false;
+function hasDanglingAlias(document: Document): boolean {
+  let isDangling = false;
   visit(document, {
     Alias: (_key, alias) => {
-      isLost ||= alias.resolve(document) === undefined;
+      isDangling ||= alias.resolve(document) === undefined;
     },
   });
-  return isLost;
+  return isDangling;
 }
 
 /**
@@ -89,12 +92,12 @@ function splitOverride(data: unknown, text: string): [segments: string[], valueT
 }
 
 function hasPath(data: unknown, segments: readonly string[]): boolean {
-  let place = data;
+  let current = data;
   for (const segment of segments) {
-    if (typeof place !== 'object' || place === null) return false;
-    const key = Array.isArray(place) ? indexIn(place, segment) : segment;
-    if (key === null || !Object.hasOwn(place, key)) return false;
-    place = (place as Record<string | number, unknown>)[key];
+    if (typeof current !== 'object' || current === null) return false;
+    const key = Array.isArray(current) ? indexIn(current, segment) : segment;
+    if (key === null || !Object.hasOwn(current, key)) return false;
+    current = (current as Record<string | number, unknown>)[key];
   }
   return true;
 }

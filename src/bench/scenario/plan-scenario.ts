@@ -180,9 +180,11 @@ class ScenarioPlanner {
   }
 
   #planLoad(step: Extract<StepConfig, { load: unknown }>, name: string, path: Path): void {
-    const wanted = 'quorum' in step ? step.quorum : undefined;
-    if (wanted !== undefined)
-      this.#requireOk([...path, 'quorum'], this.#planner.act(freeName('quorum', this.#usedNames), { kind: 'quorum', quorum: wanted }));
+    const requestedQuorum = 'quorum' in step ? step.quorum : undefined;
+    if (requestedQuorum !== undefined) {
+      const quorumStep = freeName('quorum', this.#usedNames);
+      this.#requireOk([...path, 'quorum'], this.#planner.act(quorumStep, { kind: 'quorum', quorum: requestedQuorum }));
+    }
     const { quorum } = this.#planner;
     const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: this.#loadOf(step.load, path) };
     this.#checkReadNodes(step.load, path);
@@ -191,10 +193,12 @@ class ScenarioPlanner {
     // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
     // the time at which a period begins.
     const isSplit = changes.length > 0;
+    // A load without a quorum of its own records which earlier step has set the quorum.
+    const quorumOrigin = requestedQuorum === undefined ? this.#quorumOrigin : {};
     const sweep = {
       name,
       parameter: isSplit ? 'from' : 'quorum',
-      rows: [{ ...row, isSplit, ...(wanted === undefined && this.#quorumOrigin) }],
+      rows: [{ ...row, isSplit, ...quorumOrigin }],
       isInForce: true,
       prepare: () => ok(during),
     } as const;
@@ -208,7 +212,10 @@ class ScenarioPlanner {
     }
   }
 
-  /** The last parameter changes from row to row. Each combination of the others gets a table. */
+  /**
+   * Plans one table for each combination of all parameters but the last, whose values become the rows. `{ delay: [10, 50], quorum: 1-3 }`
+   * gives two tables with three rows each.
+   */
   #planSweep(config: SweepConfig, name: string, path: Path): void {
     const sweepPath: Path = [...path, 'sweep'];
     const parameters = this.#file.fieldsAt(sweepPath) as SweepParameter[];
@@ -238,7 +245,7 @@ class ScenarioPlanner {
     return (only === undefined ? this.#planner.defaultQuorums : [only]).map(String);
   }
 
-  /** Also makes the row a target of expectations. */
+  /** Returns the name, the label and the load of one row of a sweep. It also registers the row, so that thresholds can refer to it. */
   #sweptRow({ config, name, path }: SweepInPlanning, values: SweptValues): Pick<MeasureStep, 'step' | 'label' | 'load' | 'quorumFrom'> {
     const step = nameWith(name, values);
     const words = Object.entries(values).map(([parameter, text]) => `${parameter.replace('_', ' ')} ${text}`);
@@ -329,7 +336,7 @@ class ScenarioPlanner {
    */
   #warnOfDiscardedSteps(path: Path): void {
     const inForce = kindsBetween(this.#initial, this.#planner.condition);
-    const names = this.#actionSteps.flatMap(({ name, kind }) => (inForce.has(kind) ? [`"${name}"`] : []));
+    const names = this.#actionSteps.filter(({ kind }) => inForce.has(kind)).map(({ name }) => `"${name}"`);
     this.#actionSteps = [];
     if (names.length === 0) return;
     const steps = `${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
@@ -437,10 +444,12 @@ class ScenarioPlanner {
 
 /** Returns each combination of the values of these parameters. `lists` has the values in the order of the parameters. */
 function combinations(parameters: readonly SweepParameter[], lists: readonly (readonly string[])[]): SweptValues[] {
-  return parameters.reduce<SweptValues[]>(
-    (known, parameter, index) => known.flatMap((values) => (lists[index] ?? []).map((value) => ({ ...values, [parameter]: value }))),
-    [{}],
-  );
+  let combined: SweptValues[] = [{}];
+  for (const [index, parameter] of parameters.entries()) {
+    const values = lists[index] ?? [];
+    combined = combined.flatMap((earlier) => values.map((value) => ({ ...earlier, [parameter]: value })));
+  }
+  return combined;
 }
 
 /** Returns a name like `latency delay=50 quorum=3`. */

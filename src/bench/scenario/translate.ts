@@ -100,7 +100,8 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
 
 /** Returns whether a step needs nodes that were started with fault injection. */
 function needsInjection({ steps }: Scenario): boolean {
-  const actions = steps.flatMap((step) => [step, ...('during' in step ? (step.during ?? []) : [])]);
+  const timedActions = steps.flatMap((step) => ('during' in step ? (step.during ?? []) : []));
+  const actions = [...steps, ...timedActions];
   return ACTION_KINDS.some((kind) => TRAITS[kind].needsInjection && actions.some((action) => kind in action));
 }
 
@@ -173,7 +174,8 @@ export function actionOf(config: Partial<Record<ActionKind, unknown>>, kind: Act
     }
     case 'promote': {
       const given = config[kind] as ScenarioPromotion;
-      return typeof given === 'string' ? { kind, nodes: given } : { kind, nodes: given.node, ...(given.force && { isForced: true }) };
+      if (typeof given === 'string') return { kind, nodes: given };
+      return given.force ? { kind, nodes: given.node, isForced: true } : { kind, nodes: given.node };
     }
     default:
       return { kind, nodes: config[kind] as string };
@@ -216,14 +218,18 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
     const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(numberOrText(value))}`);
     // Numbers keep their spelling, because it is part of the names of rows.
-    normalized.push(typeof numberOrText(value) === 'number' && parameter !== 'failover' ? value : `${parsed.data}`);
+    const keepsSpelling = typeof numberOrText(value) === 'number' && parameter !== 'failover';
+    normalized.push(keepsSpelling ? value : `${parsed.data}`);
   }
-  return new Set(normalized).size < normalized.length ? fail(`expected every value once, got ${values.join(', ')}`) : ok(normalized);
+
+  const hasDuplicate = new Set(normalized).size < normalized.length;
+  return hasDuplicate ? fail(`expected every value once, got ${values.join(', ')}`) : ok(normalized);
 }
 
 /** Returns the load with those of the swept values that belong to a load. */
 export function withParameters(load: ScenarioLoad, values: SweptValues): ScenarioLoad {
-  return { ...load, ...Object.fromEntries(SWEPT_LOAD.flatMap((field) => (field in values ? [[field, Number(values[field])]] : []))) };
+  const sweptFields = SWEPT_LOAD.filter((field) => field in values);
+  return { ...load, ...Object.fromEntries(sweptFields.map((field) => [field, Number(values[field])])) };
 }
 
 /** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */
@@ -326,7 +332,7 @@ function matches(selector: string, { subject, step, kind, valueSelectors }: Expe
   return wordsOf(selector).every((word) => word === step || valueSelectors.includes(word));
 }
 
-/** A value may contain spaces, but no space before `name=`. */
+/** Splits a selector like `crash quorum=3 delay=50` before each `name=`. It does not split at other spaces, which a value may contain. */
 function wordsOf(selector: string): string[] {
   return selector.split(/ (?=[a-z_]+=)/);
 }
@@ -347,8 +353,11 @@ function whyUnmatched(selector: string, targets: readonly ExpectationTarget[], {
   if (parameter !== undefined) {
     const known = [...values].filter((value) => value.startsWith(`${parameter}=`));
     if (known.length > 0) return `no result has ${unknown}: select ${known.join(' or ')}`;
-    return `${parameter in SWEPT_VALUES ? `no step sweeps ${parameter}` : `no result has ${unknown}`}: ${choice}`;
+    const reason = parameter in SWEPT_VALUES ? `no step sweeps ${parameter}` : `no result has ${unknown}`;
+    return `${reason}: ${choice}`;
   }
+
+  const quoted = JSON.stringify(unknown);
   const isStep = stepNames(scenario.steps).includes(unknown);
-  return `${isStep ? `the step ${JSON.stringify(unknown)} has no figures` : `no step is named ${JSON.stringify(unknown)}`}: ${choice}`;
+  return isStep ? `the step ${quoted} has no figures: ${choice}` : `no step is named ${quoted}: ${choice}`;
 }

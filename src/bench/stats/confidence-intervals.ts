@@ -13,7 +13,7 @@ import { BATCHES, batchOf, mean, meanInterval95, standardDeviation, student95 } 
 
 export type Interval = readonly [low: number, high: number];
 
-/** `hits` of `trials` things had the property that is counted. */
+/** A proportion as two counts, such as 7 stale reads (`hits`) among 55 reads (`trials`). */
 export interface Trials {
   readonly hits: number;
   readonly trials: number;
@@ -33,8 +33,10 @@ export function wilson({ hits, trials }: Trials, z: number = Z95): Interval {
 
 /** Returns Newcombe's interval of the proportion in `b` minus that in `a`. Both need trials. */
 export function newcombe(a: Trials, b: Trials, z: number = Z95): Interval {
-  const [proportionA, proportionB] = [a.hits / a.trials, b.hits / b.trials];
-  const [[lowA, highA], [lowB, highB]] = [wilson(a, z), wilson(b, z)];
+  const proportionA = a.hits / a.trials;
+  const proportionB = b.hits / b.trials;
+  const [lowA, highA] = wilson(a, z);
+  const [lowB, highB] = wilson(b, z);
   const change = proportionB - proportionA;
   return [change - Math.hypot(proportionB - lowB, highA - proportionA), change + Math.hypot(highB - proportionB, proportionA - lowA)];
 }
@@ -82,9 +84,9 @@ export function bootstrap(a: readonly number[], b: readonly number[], { percenti
   const resamples = Math.max(MIN_RESAMPLES, Math.min(MAX_RESAMPLES, Math.floor(MAX_DRAWS / (a.length + b.length))));
   const changes = ['mean', ...percentiles].map(() => new Float64Array(resamples));
   for (let i = 0; i < resamples; i++) {
-    const counts = draw(a.length, prng);
+    const counts = drawBatchCounts(a.length, prng);
     const before = statisticsOfA(counts);
-    const after = statisticsOfB(isPaired ? counts : draw(b.length, prng));
+    const after = statisticsOfB(isPaired ? counts : drawBatchCounts(b.length, prng));
     for (const [statistic, change] of changes.entries()) change[i] = (after[statistic] as number) - (before[statistic] as number);
   }
   const tail = Math.floor(resamples * 0.025);
@@ -107,7 +109,7 @@ function countBatches(n: number): number {
 }
 
 /** Returns how often each batch of n values is drawn in one resample. */
-function draw(n: number, prng: Prng): Uint32Array {
+function drawBatchCounts(n: number, prng: Prng): Uint32Array {
   const counts = new Uint32Array(countBatches(n));
   for (let i = 0; i < counts.length; i++) {
     const chosen = Math.floor(prng.next() * counts.length);

@@ -10,7 +10,7 @@ const BLOCKS = 100;
 const MIN_VALUES = 20;
 const MIN_CORRELATION = 0.7;
 
-/** Takes latencies in the order of their requests. */
+/** Returns true if neighbouring parts of a load have similar latencies, which shows a drift. `values` are in the order of the requests. */
 export function areCorrelated(values: readonly number[]): boolean {
   if (values.length < MIN_VALUES) return false;
   return neighbourCorrelation(batchMeans(values, Math.min(BLOCKS, values.length))) >= MIN_CORRELATION;

@@ -62,6 +62,7 @@ function survivalKth(distributions: readonly Distribution[], k: number, x: numbe
  * does not with fails[i]; both are given, because computing one from the other would lose the digits of small probabilities.
  */
 function probabilityOfFewer(bound: number, happens: readonly number[], fails: readonly number[]): number {
+  // `exactly[n]` is the probability that exactly n of the events so far have happened.
   const exactly = new Array<number>(bound).fill(0);
   exactly[0] = 1;
   for (let event = 0; event < happens.length; event++) {

@@ -9,7 +9,7 @@ import { mean } from './statistics.ts';
 export interface LockedLoad {
   /** The key of each write, in the order in which the writes were sent. */
   readonly keys: readonly string[];
-  /** How many writes are under way at any time: each answer lets the next one go. */
+  /** The number of clients. Each sends its next write when it has the response to its previous write. */
   readonly inFlight: number;
   /** How long a write takes if it does not wait for a lock. */
   readonly writeMs: Ms;

@@ -29,7 +29,7 @@ export type Connect = () => LoadClient;
  * Timeout of a request. It is far above the quorum timeout of the nodes (5 s), so only a node that is stuck reaches it. A load never ends
  * later than this after its duration.
  */
-const GIVE_UP_MS = 30_000;
+const REQUEST_TIMEOUT_MS = 30_000;
 /** Timeout of a read that waits for no other node. */
 export const READ_TIMEOUT_MS: Ms = 5_000;
 
@@ -71,15 +71,15 @@ async function databaseConnectorOf(
   const ports = nodes.map(({ url }) => databasePortOf(Number(new URL(url).port), nodes.length));
   const server = nodes.findIndex(({ id }) => id === node.id);
   const DatabaseEngine = await DATABASES[engine].engine();
-  // Tells whether the server at a port is the one that kvctl has started for this cluster.
-  const owns = ownersIn(clusterPaths(name).stateFile);
-  const isManagedServer = (index: number) => owns(index, ports[index] as number);
+  // Returns true if the server at a port is the one that kvctl has started for this cluster.
+  const isStartedByKvctl = ownersIn(clusterPaths(name).stateFile);
+  const isManagedServer = (index: number) => isStartedByKvctl(index, ports[index] as number);
   const options = { ports, linkPorts: [], password: access.token ?? '', session, isManagedServer };
   return () => new DatabaseConnection(new DatabaseEngine(options), server, settings, opening);
 }
 
 export function toNode(url: string): Connect {
-  return () => new LoadConnection(url, GIVE_UP_MS);
+  return () => new LoadConnection(url, REQUEST_TIMEOUT_MS);
 }
 
 /** Returns the function that connects to a node for reads. The node returns what it has, whatever its role is. */
@@ -97,7 +97,7 @@ export async function readConnectorOf(cluster: LoadedCluster, node: NodeAddress)
  */
 export class MovingTarget {
   /** For each open connection, the function that reconnects it. */
-  readonly #moves = new Set<() => void>();
+  readonly #reconnectors = new Set<() => void>();
   #target: Connect;
   #node: string;
 
@@ -113,14 +113,14 @@ export class MovingTarget {
       current = this.#target();
       client.node = this.#node;
     };
-    this.#moves.add(move);
+    this.#reconnectors.add(move);
     const client: LoadClient & { node: string } = {
       node: this.#node,
       open: () => current.open(),
       put: (key, valueText, quorum) => current.put(key, valueText, quorum),
       get: (key) => current.get(key),
       close: () => {
-        this.#moves.delete(move);
+        this.#reconnectors.delete(move);
         return current.close();
       },
     };
@@ -130,7 +130,7 @@ export class MovingTarget {
   moveTo(target: Connect, node: string): void {
     this.#node = node;
     this.#target = target;
-    for (const move of this.#moves) move();
+    for (const move of this.#reconnectors) move();
   }
 }
 
@@ -154,8 +154,9 @@ class DatabaseConnection implements LoadClient {
   }
 
   /**
-   * Signs in, or else deletes and reads a key that cannot exist, because the first request of each kind is slower: PostgreSQL reads its
-   * catalogues and prepares the statement. A failure is ignored here, because the measured requests will show it.
+   * Prepares the connection, so that the first measured request is not slower than the others. An engine with `signIn` signs in. Any other
+   * engine deletes and reads a key that cannot exist, so that PostgreSQL, for example, reads its catalogues and prepares the statements. A
+   * failure is ignored here, because the measured requests will show it.
    */
   async open(): Promise<void> {
     if (this.#engine.signIn !== undefined) return this.#signIn();
@@ -166,7 +167,7 @@ class DatabaseConnection implements LoadClient {
   /** Without the quorum, a sign-in would delay the load until it has timed out. */
   async #signIn(): Promise<void> {
     if (this.#opening.lacksQuorum) return;
-    await this.#time(async () => {
+    await this.#timeRequest(async () => {
       await this.#engine.signIn?.(this.#server);
       return { error: null, ...NO_RESULT };
     });
@@ -175,7 +176,7 @@ class DatabaseConnection implements LoadClient {
   put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
     const quorum = requested ?? this.#settings.quorum;
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
-    return this.#time(async () => {
+    return this.#timeRequest(async () => {
       const outcome = await this.#engine.write(this.#server, { key, value, quorum, timeoutMs });
       const { seq, acks, failureReason } = outcome;
       if (failureReason === null) return { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) };
@@ -185,7 +186,7 @@ class DatabaseConnection implements LoadClient {
   }
 
   get(key: string): Promise<LoadResponse> {
-    return this.#time(async () => {
+    return this.#timeRequest(async () => {
       const row = await this.#engine.read(this.#server, key, { primary: this.#server });
       return { error: null, ...NO_RESULT, version: row === null ? null : formatSeq(row.seq) };
     });
@@ -215,7 +216,7 @@ class DatabaseConnection implements LoadClient {
   }
 
   /** Sends a request, and measures its time. Never rejects: an error and a timeout are responses, too. */
-  #time(ask: () => Promise<ConnectionOutcome>): Promise<LoadResponse> {
+  #timeRequest(ask: () => Promise<ConnectionOutcome>): Promise<LoadResponse> {
     return new Promise((resolve) => {
       const startMs = performance.now();
       const settle = (outcome: ConnectionOutcome) => {
@@ -224,7 +225,7 @@ class DatabaseConnection implements LoadClient {
         resolve({ startMs, endMs: performance.now(), ok: status === 200, status, storeMs: null, quorumMs: null, ...outcome });
       };
       this.#cutOff = () => settle({ error: 'unreachable', ...NO_RESULT });
-      const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : GIVE_UP_MS, this.#cutOff);
+      const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : REQUEST_TIMEOUT_MS, this.#cutOff);
       ask().then(settle, (error) => settle({ ...this.#failureOf(error), ...NO_RESULT }));
     });
   }

@@ -2,6 +2,7 @@
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
 import type { Connect } from './connect.ts';
 
+/** Sends one request on the connection that it is given. */
 export type Ask = (connection: LoadClient) => Promise<LoadResponse>;
 
 export class ConnectionPool {

@@ -29,7 +29,7 @@ interface Closable {
   close(): Promise<unknown>;
 }
 
-/** An abort closes the connections at once, which ends the requests that are under way. */
+/** Runs `work`, and then closes the connections. An abort closes them at once, which ends the requests that are under way. */
 export async function closingAfter<T>(connections: Closable, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
   const closeOnAbort = (): void => void connections.close();
   signal.addEventListener('abort', closeOnAbort);

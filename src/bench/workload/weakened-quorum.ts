@@ -8,7 +8,7 @@ import { KvClient } from '../../store/client/kv-client.ts';
 import type { LoadClient } from '../../store/client/load-client.ts';
 import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
 
-/** The gateway reads the settings this often. It responds without asking the database. */
+/** How often a load asks the gateway whether the quorum is weakened. The gateway responds without a request to the database. */
 const POLL_MS: Ms = 1_000;
 
 export async function viaGatewayIfWeakened(
@@ -18,9 +18,9 @@ export async function viaGatewayIfWeakened(
 ): Promise<() => LoadClient> {
   const client = new KvClient({ ...access, timeoutMs: POLL_MS });
   let isWeakened = false;
-  let dueMs = 0;
+  let nextPollMs = 0;
   const poll = async (): Promise<void> => {
-    dueMs = performance.now() + POLL_MS;
+    nextPollMs = performance.now() + POLL_MS;
     const response = await client.quorum(leader.url).catch(() => null);
     // The gateway, which is kvctl's process in front of the database, reports an `effective_quorum` only while the quorum is weakened.
     if (response !== null) isWeakened = response.effective_quorum !== undefined;
@@ -30,13 +30,19 @@ export async function viaGatewayIfWeakened(
     const database = toDatabase();
     const gateway = toGateway();
     return {
-      open: async () => void (await Promise.all([database.open(), isWeakened && gateway.open()])),
+      open: async () => {
+        const opened = [database.open()];
+        if (isWeakened) opened.push(gateway.open());
+        await Promise.all(opened);
+      },
       get: (key) => database.get(key),
       put: (...write) => {
-        if (performance.now() >= dueMs) void poll();
+        if (performance.now() >= nextPollMs) void poll();
         return (isWeakened ? gateway : database).put(...write);
       },
-      close: async () => void (await Promise.all([database.close(), gateway.close()])),
+      close: async () => {
+        await Promise.all([database.close(), gateway.close()]);
+      },
     };
   };
 }

@@ -77,8 +77,11 @@ export function spreadLabels(values: readonly number[], gap: number, top: number
     }
     pools.push(pool);
   });
-  const room = Math.max(0, top - (values.length - 1) * gap);
-  const shifted = pools.flatMap(({ sum, size }) => new Array<number>(size).fill(Math.min(room, Math.max(0, sum / size))));
+  const highestAllowed = Math.max(0, top - (values.length - 1) * gap);
+  const shifted = pools.flatMap(({ sum, size }) => {
+    const meanOnAxis = Math.min(highestAllowed, Math.max(0, sum / size));
+    return new Array<number>(size).fill(meanOnAxis);
+  });
   const positions = new Array<number>(values.length);
   order.forEach(({ index }, i) => {
     positions[index] = (shifted[i] as number) + i * gap;

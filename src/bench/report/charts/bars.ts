@@ -19,8 +19,8 @@ import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
 import { metricPoint, valueFormatter } from './metric-points.ts';
 import { sweptBands } from './swept-axis.ts';
 
-/** Narrower bars have no room for words, in px with the gap beside them. */
-const MIN_WORDED_BAR = 66;
+/** The least width of a bar, in px and including its gap, that has room for a text like `3 in sync`. A narrower bar shows only `3`. */
+const MIN_BAR_WIDTH_FOR_WORDS = 66;
 
 export function barsPanel(facts: SweepFacts, metric: ReportedMetric): Panel {
   const bars = facts.rows.map((row) => rowBar(row, metric));
@@ -54,11 +54,11 @@ interface Bar {
 export function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
   const { top, encoding: y } = fromZeroWithLabelRoom(heights, title, 'height');
-  const haveTextsRoom = haveRoom(bars, facts, size, top);
+  const showsTexts = doTextsFit(bars, facts, size, top);
   // If the texts have no room, only the cross stays. Without it, a row in which every write failed would look like a measured 0.
   const withoutWords = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
   return {
-    data: { values: haveTextsRoom ? bars : withoutWords },
+    data: { values: showsTexts ? bars : withoutWords },
     encoding: { x: sweptBands(facts, size.width).encoding, y, color: COLOR },
     layer: [
       { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, size.width) } },
@@ -73,10 +73,10 @@ interface PlotSize {
   readonly height: number;
 }
 
-/** Returns false if texts at these heights of an axis from 0 to `top` would overlap. The axis then shows their values. */
-function haveRoom(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, size: PlotSize, top: number): boolean {
-  const { toPx: placeOf } = sweptBands(facts, size.width);
-  const boxes = texts.map(({ x, height, text }) => centredBox(text, placeOf(x), size.height * (1 - height / top)));
+/** Returns true if the texts overlap neither each other nor the labels of the vertical axis, which runs from 0 to `top`. */
+function doTextsFit(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, size: PlotSize, top: number): boolean {
+  const { toPx } = sweptBands(facts, size.width);
+  const boxes = texts.map(({ x, height, text }) => centredBox(text, toPx(x), size.height * (1 - height / top)));
   return areApart(boxes) && boxes.every(isRightOfAxis);
 }
 
@@ -103,13 +103,13 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
     return segments;
   };
   return {
-    title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${parityMoment(facts)}`,
+    title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${describeWhenCompared(facts)}`,
     subtitle: [sweepCaption(facts.result)],
-    alt: altText(`Followers in sync ${parityMoment(facts)}`, facts, (row) =>
+    alt: altText(`Followers in sync ${describeWhenCompared(facts)}`, facts, (row) =>
       row.successes === 0 ? 'no write succeeded' : `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
     ),
     draw: (width, height) => {
-      const hasWords = width / facts.rows.length >= MIN_WORDED_BAR;
+      const hasWords = width / facts.rows.length >= MIN_BAR_WIDTH_FOR_WORDS;
       return stackedBars(facts, { width, height }, segmentsOf(hasWords), {
         scale: { domain: [0, Math.max(1, facts.followers)] },
         axis: {
@@ -144,7 +144,7 @@ interface BarSegment {
 function stackedBars(facts: SweepFacts, size: PlotSize, segments: readonly BarSegment[], y: ChartSpec): ChartSpec {
   const { width } = size;
   const texts = segments.map((segment) => ({ ...segment, height: (segment.from + segment.to) / 2 }));
-  const shown = haveRoom(texts, facts, size, Math.max(1, facts.followers)) ? texts : [];
+  const shown = doTextsFit(texts, facts, size, Math.max(1, facts.followers)) ? texts : [];
   return {
     encoding: { x: sweptBands(facts, width).encoding },
     layer: [
@@ -170,7 +170,7 @@ function stackedBars(facts: SweepFacts, size: PlotSize, segments: readonly BarSe
  * Says when the followers were compared. The leader's trace, which records each acknowledgement of a follower, gives the exact state.
  * Without a trace, the followers were read after the load.
  */
-function parityMoment({ rows }: SweepFacts): string {
+function describeWhenCompared({ rows }: SweepFacts): string {
   const isExact = rows.every(({ successes, parity_method: method }) => successes === 0 || method?.source === 'trace');
   return isExact ? 'when the last write was acknowledged' : 'when they were read after the last write';
 }

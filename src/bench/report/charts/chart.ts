@@ -162,7 +162,8 @@ function pagePicture(name: string, { title, subtitle, alt, draw }: Panel, size: 
 export function wrapToWidth(text: string, width: number, fontSize: number): string | string[] {
   const lines: string[] = [];
   // A phrase of a caption stays together if it fits a line.
-  const words = text.split(/(?<= · )/).flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
+  const phrases = text.split(/(?<= · )/);
+  const words = phrases.flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
   for (const word of words) {
     const line = `${lines.at(-1) ?? ''}${word}`;
     if (lines.length > 0 && widthOf(line.trimEnd(), fontSize) <= width) lines[lines.length - 1] = line;

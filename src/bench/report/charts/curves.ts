@@ -51,11 +51,11 @@ const STROKE = {
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
 /** With more points than this, their values would hide the line. */
-const MAX_LABELLED = 8;
+const MAX_LABELLED_POINTS = 8;
 /** A curve that falls by less than this fraction of the axis counts as flat. */
 const MAX_FLAT_FALL = 0.02;
 /** A point below this fraction of the axis has its label right above it. */
-const AT_FOOT = 0.07;
+const NEAR_BOTTOM_FRACTION = 0.07;
 /** Distance between the baselines of two labels, in px. */
 const LINE_HEIGHT = 15;
 
@@ -126,11 +126,9 @@ export function endLabels(
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, formatValue)}`.trim() }];
   });
-  const right = places.findLast((place) => ends.some((end) => end.x === place));
-  return namesBeside(
-    ends.filter((end) => end.x === right),
-    plot,
-  );
+  const rightmostX = places.findLast((x) => ends.some((end) => end.x === x));
+  const rightmostEnds = ends.filter((end) => end.x === rightmostX);
+  return namesBeside(rightmostEnds, plot);
 }
 
 /** Puts the name of each series beside its last point, wherever the series ends. */
@@ -145,9 +143,11 @@ export function namesBeside(
   { top, height, foot = 0 }: Pick<PlotArea, 'top' | 'height' | 'foot'>,
   dx = 12,
 ): ChartSpec[] {
+  // The names must stay above the strip of `foot` px, which other labels take. These values are in units of the vertical axis.
   const lowest = foot === 0 ? 0 : ((foot + LINE_HEIGHT / 2) / height) * top;
+  const gap = (LINE_HEIGHT / height) * top;
   const aboveLowest = points.map((point) => point.y - lowest);
-  const positions = spreadLabels(aboveLowest, (LINE_HEIGHT / height) * top, top - lowest).map((position) => position + lowest);
+  const positions = spreadLabels(aboveLowest, gap, top - lowest).map((position) => position + lowest);
   return points.map(({ x, label, color, style }, i) => ({
     data: pointData([{ x, y: positions[i] as number }]),
     mark: {
@@ -163,24 +163,24 @@ export function namesBeside(
 }
 
 /** How far a value may reach beyond the upper edge of the plot, and beyond the last point, in px. Other labels begin there. */
-const BEYOND = { top: 6, right: 12 };
+const MAX_OVERHANG_PX = { top: 6, right: 12 };
 
 /**
  * Puts values beside the points of a line, except the last one, which endLabels labels. A value is left out if it has no room beside
  * the others.
  */
-export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx: placeOf }: SweptAxis): ChartSpec {
+export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx }: SweptAxis): ChartSpec {
   const { top, height, foot = 0 } = plot;
-  const labelled = points.length > MAX_LABELLED ? [] : points.slice(0, -1);
-  const right = placeOf(points.at(-1)?.x ?? 0) + BEYOND.right;
+  const labelled = points.length > MAX_LABELLED_POINTS ? [] : points.slice(0, -1);
+  const right = toPx(points.at(-1)?.x ?? 0) + MAX_OVERHANG_PX.right;
   const taken: LabelBox[] = [];
   const hasRoom = (box: LabelBox): boolean => box.left >= 0 && box.left + box.width <= right && !taken.some((other) => overlap(box, other));
   const beside = labelled.flatMap((point, i) => {
     const text = pointText(point, numberText);
     const width = labelWidth(text);
-    const [x, y] = [placeOf(point.x), height * (1 - point.y / top)];
-    const boxes = offsetsFor(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
-      const upperEdge = Math.max(-BEYOND.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
+    const [x, y] = [toPx(point.x), height * (1 - point.y / top)];
+    const boxes = candidateOffsets(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
+      const upperEdge = Math.max(-MAX_OVERHANG_PX.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
       return { left: x + dx, top: upperEdge, width, height: LABEL_HEIGHT };
     });
     const box = boxes.find(hasRoom);
@@ -195,11 +195,11 @@ export function pointLabels(points: readonly ChartPoint[], color: string, plot: 
  * Returns the possible distances of a label from its point in px, the best first. The label stands above its point, on the side where the
  * line leaves room. Below, it would hide the model.
  */
-function offsetsFor(point: ChartPoint, next: ChartPoint, top: number, width: number): { dx: number; dy: number }[] {
+function candidateOffsets(point: ChartPoint, next: ChartPoint, top: number, width: number): { dx: number; dy: number }[] {
   const right = { dx: 7, dy: -16 };
   const left = { dx: -width - 2, dy: -19 };
   const middle = { dx: -10, dy: -22 };
-  if (point.y < top * AT_FOOT) return [middle, left, right];
+  if (point.y < top * NEAR_BOTTOM_FRACTION) return [middle, left, right];
   const isFalling = next.y < point.y - top * MAX_FLAT_FALL;
   return isFalling ? [right, middle, left] : [left, middle, right];
 }

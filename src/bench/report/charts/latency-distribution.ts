@@ -2,7 +2,7 @@
  * Histograms of the write latencies, one per row of the sweep, with an outline of what the delays alone predict. The prediction uses the
  * same bins, because a constant delay has no density that could be drawn as a curve.
  *
- * That prediction is called the *model*. The histograms are stacked below each other in one plot, and each is called a row.
+ * That prediction is called the *model*. The histograms are stacked below each other in one plot.
  */
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
@@ -15,12 +15,12 @@ import { roundUp } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, type Panel, quorumShade, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { shortLabels } from './short-labels.ts';
 
-/** Number of bins of the axis. It is small enough that 100 writes still fill them. */
+/** The largest number of bins, for rows with few and with many writes. With 30 bins, even 100 writes show a shape. */
 const BINS = { few: 30, many: 60 } as const;
 const MANY_WRITES = 1000;
 
 /** Height in px below each row with its mean, and below the lowest row. */
-const FOOT = 16;
+const MEAN_LABEL_HEIGHT = 16;
 /** Distance between rows without their means, in px. */
 const GAP = 3;
 /** Smallest height of a row, in px, that has room for its mean. */
@@ -50,21 +50,22 @@ const MAX_LABEL = 16;
 
 /** Returns null if no write succeeded. */
 export function latencyDistribution(facts: SweepFacts, distributions: readonly LatencyDistribution[]): Panel | null {
-  const filled = facts.rows.flatMap((row) => {
+  const nonEmpty = facts.rows.flatMap((row) => {
     const distribution = distributions.find((each) => each.row === row.row);
     return distribution === undefined || distribution.latencies.length === 0 ? [] : [{ ...distribution, swept: row }];
   });
-  if (filled.length === 0) return null;
+  if (nonEmpty.length === 0) return null;
   // The slowest hundredth does not determine the scale. Otherwise a single stall of a second would press all other writes into one bin.
-  const p99s = filled.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99));
-  // The latency that the horizontal axis must reach.
-  const reach = Math.max(...p99s) * 1.02;
-  const hasManyWrites = filled.some(({ latencies }) => latencies.length >= MANY_WRITES);
-  const binWidthMs = roundUp(reach / (hasManyWrites ? BINS.many : BINS.few));
-  const values = filled.map(({ swept }) => (facts.isQuorumSweep ? `k = ${swept.x}` : `${swept.x}`));
+  const p99s = nonEmpty.map(({ latencies }) => percentile(Float64Array.from(latencies).sort(), 99));
+  const axisEndMs = Math.max(...p99s) * 1.02;
+  const hasManyWrites = nonEmpty.some(({ latencies }) => latencies.length >= MANY_WRITES);
+  const binWidthMs = roundUp(axisEndMs / (hasManyWrites ? BINS.many : BINS.few));
+  const binCount = Math.ceil(axisEndMs / binWidthMs);
+
+  const values = nonEmpty.map(({ swept }) => (facts.isQuorumSweep ? `k = ${swept.x}` : `${swept.x}`));
   const labels = shortLabels(values, MAX_LABEL);
-  const rows = filled.map((distribution, index) => ({
-    ...buildHistogram(facts, distribution, distribution.swept, binWidthMs, Math.ceil(reach / binWidthMs)),
+  const rows = nonEmpty.map((distribution, index) => ({
+    ...buildHistogram(facts, distribution, distribution.swept, binWidthMs, binCount),
     label: labels[index] as string,
   }));
   const model = rows.some((row) => row.bins.some((bin) => bin.expected !== null)) ? '; outline: model' : '';
@@ -113,18 +114,17 @@ function buildHistogram(
   };
 }
 
-/** The vertical axis is not shown. Row i from the top begins at n - 1 - i of it. */
+/** Draws the histograms below each other. On the hidden vertical axis, each is 1 high: of three histograms, the first is from 2 to 3. */
 function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
   const top = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
   const hasMeans = height / rows.length >= MIN_ROW_WITH_MEAN;
-  // In units of the vertical axis, on which a row is 1 high: `foot` is the room below the lowest row, and `fill` the height of a row's
-  // highest bar.
-  const foot = (FOOT * rows.length) / (height - FOOT);
-  const fill = 1 - ((hasMeans ? FOOT : GAP) * rows.length) / (height - FOOT);
+  // These two lengths are in units of the vertical axis.
+  const bottomMargin = (MEAN_LABEL_HEIGHT * rows.length) / (height - MEAN_LABEL_HEIGHT);
+  const tallestBar = 1 - ((hasMeans ? MEAN_LABEL_HEIGHT : GAP) * rows.length) / (height - MEAN_LABEL_HEIGHT);
   const baseOf = (i: number) => rows.length - 1 - i;
   // Each row has a scale of its own. At quorum 0 all writes are in one bin, and a common scale would flatten the other rows.
   const highest = rows.map((row) => Math.max(...row.bins.flatMap((bin) => [bin.fraction, bin.expected ?? 0])));
-  const heightOf = (i: number, fraction: number) => (fraction / (highest[i] as number)) * fill;
+  const heightOf = (i: number, fraction: number) => (fraction / (highest[i] as number)) * tallestBar;
   const bars = rows.flatMap((row, i) =>
     row.bins
       .filter((bin) => bin.fraction > 0)
@@ -151,7 +151,7 @@ function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: n
   return {
     encoding: {
       x: onAxis('ms', [0, top], { title: 'latency of a write, ms', grid: true, tickCount: Math.min(6, Math.floor(width / 66)) }),
-      y: onAxis('base', [-foot, rows.length], { title: caption, labels: false, grid: false, ...UPRIGHT_TITLE }),
+      y: onAxis('base', [-bottomMargin, rows.length], { title: caption, labels: false, grid: false, ...UPRIGHT_TITLE }),
     },
     layer: [
       {

@@ -37,7 +37,7 @@ export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFail
       encoding: { x: x.encoding, y: y.encoding },
       layer: [
         ...curveLayers(series),
-        ...intervals.flatMap((ofCurve, index) => (ofCurve.length === 0 ? [] : errorBars(ofCurve, lineColor(index)))),
+        ...intervals.flatMap((bars, index) => (bars.length === 0 ? [] : errorBars(bars, lineColor(index)))),
         // The values of several lines would overlap.
         ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
         ...endLabels(named, plot),
@@ -52,17 +52,20 @@ export function failureLegend({ rows }: SweepFacts): string[] {
   return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
 }
 
-/** Marks failed writes at the lower end of the axis, where a row without a latency would have no point. Words need room. */
-function failureMarks(failing: SweepFacts['rows'], { toPx: placeOf }: SweptAxis): ChartSpec {
+/**
+ * Draws a text like `× 3 failed` at the bottom of the plot for each row with failed writes, so that even a row without a latency is
+ * visible. If the texts would overlap, only the crosses are drawn.
+ */
+function failureMarks(failing: SweepFacts['rows'], { toPx }: SweptAxis): ChartSpec {
   // The field `ms` is the vertical position of a mark, and `dx` moves its text away from the labels of the vertical axis.
-  const worded = failing.map(({ x, fails, requests }) => {
+  const labels = failing.map(({ x, fails, requests }) => {
     const text = `× ${fails === requests ? 'all' : fails} failed`;
-    const centred = centredBox(text, placeOf(x));
+    const centred = centredBox(text, toPx(x));
     const dx = isRightOfAxis(centred) ? 0 : -centred.left;
     return { mark: { x, ms: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
   });
-  const hasRoom = areApart(worded.map(({ box }) => box));
-  const values = worded.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));
+  const hasRoom = areApart(labels.map(({ box }) => box));
+  const values = labels.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));
   return {
     data: { values },
     mark: { type: 'text', color: COLORS.bad, baseline: 'bottom', dx: { expr: 'datum.dx' }, dy: -5, fontWeight: 'bold' },

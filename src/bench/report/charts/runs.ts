@@ -81,9 +81,10 @@ export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Pan
   const marksFailures = metric === REPORTED_METRICS.latency && sweeps.length === 1;
   if (marksFailures) legend.push(...failureLegend(facts));
   legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), metric));
-  const described = strong.map(({ label, points }) =>
-    `${label} ${list(points.map((point) => `${pointText(point, format)} at ${point.x}`))}`.trim(),
-  );
+  const described = strong.map(({ label, points }) => {
+    const values = points.map((point) => `${pointText(point, format)} at ${point.x}`);
+    return `${label} ${list(values)}`.trim();
+  });
   const rows = sweeps.flatMap(rowsInAxisOrder);
   return {
     title: `${title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,

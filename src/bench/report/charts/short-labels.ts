@@ -32,11 +32,15 @@ export function shortLabels(texts: readonly string[], maxLength: number): string
 function withoutSharedParts(texts: readonly string[], maxLength: number): string[] {
   const all = texts.map((text) => text.split(BETWEEN_PARTS));
   const joined = (): string[] => all.map((parts) => parts.join('').replaceAll(/…+/g, GAP));
-  const [first = [], second] = all;
-  if (second === undefined) return [...texts];
-  for (let index = 1; index < first.length - 1 && joined().some(({ length }) => length > maxLength); index++) {
-    const isShared = all.every((parts) => parts[index] === first[index]);
-    if (isShared) for (const parts of all) parts[index] = GAP;
+  const [firstParts = []] = all;
+  if (all.length < 2) return [...texts];
+
+  for (let index = 1; index < firstParts.length - 1; index++) {
+    if (joined().every(({ length }) => length <= maxLength)) break;
+
+    const isShared = all.every((parts) => parts[index] === firstParts[index]);
+    if (!isShared) continue;
+    for (const parts of all) parts[index] = GAP;
   }
   return joined();
 }

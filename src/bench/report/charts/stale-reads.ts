@@ -120,13 +120,17 @@ function fractionText(share: number): string {
   return `${numberText(share * 100)} %`;
 }
 
+/** Draws the name of each line just above its first point, or just below it if the point is at the top of the plot. */
 function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): ChartSpec[] {
   const gap = 0.04 * top;
-  // Without room above its line, a name stands below it.
-  const firsts = series.flatMap(({ points: [first], ...line }) =>
-    first === undefined ? [] : [{ ...line, ...first, y: first.y + (first.y + gap > top ? -gap : gap) }],
-  );
-  return namesBeside(firsts, { top, height }, 8);
+  const namePositions = series.flatMap(({ points, ...line }) => {
+    const [first] = points;
+    if (first === undefined) return [];
+
+    const hasRoomAbove = first.y + gap <= top;
+    return [{ ...line, ...first, y: hasRoomAbove ? first.y + gap : first.y - gap }];
+  });
+  return namesBeside(namePositions, { top, height }, 8);
 }
 
 /** Returns a title like `40 % of the reads at a follower miss the write right after its ack, none from 100 ms on`. */
@@ -149,18 +153,25 @@ function staleFinding(reads: StaleReads): string {
 
 /** The axis has ticks at the times that the scenario asked for, as far as there is room for their labels. */
 function timeAxis(points: readonly AnsweredPoint[], width: number): ChartSpec {
-  const last = Math.max(...points.map((point) => point.sent_ms), 1e-3);
-  const least = Math.min(...points.map((point) => point.after_ms).filter((time) => time > 0), last);
-  const isLogarithmic = points.length > 2 && last / least >= LOGARITHMIC_FROM;
-  // This scale is linear up to the smallest time and logarithmic after it, so that it can show 0.
-  const place = (time: number) => (isLogarithmic ? Math.log1p(time / least) / Math.log1p(last / least) : time / last) * width;
+  const lastMs = Math.max(...points.map((point) => point.sent_ms), 1e-3);
+  const positiveTimes = points.map((point) => point.after_ms).filter((time) => time > 0);
+  const smallestMs = Math.min(...positiveTimes, lastMs);
+  const isLogarithmic = points.length > 2 && lastMs / smallestMs >= LOGARITHMIC_FROM;
+
+  const toPx = (timeMs: number): number => {
+    if (!isLogarithmic) return (timeMs / lastMs) * width;
+    // The scale `symlog` is linear up to the smallest time and logarithmic after it, so that it can show 0.
+    return (Math.log1p(timeMs / smallestMs) / Math.log1p(lastMs / smallestMs)) * width;
+  };
+
   const ticks: number[] = [];
-  for (const { after_ms } of points.toSorted((a, b) => a.after_ms - b.after_ms)) {
-    const before = ticks.at(-1);
-    if (before === undefined || (after_ms <= last && place(after_ms) - place(before) >= TICK_GAP)) ticks.push(after_ms);
+  for (const { after_ms: timeMs } of points.toSorted((a, b) => a.after_ms - b.after_ms)) {
+    const previous = ticks.at(-1);
+    if (previous === undefined || (timeMs <= lastMs && toPx(timeMs) - toPx(previous) >= TICK_GAP)) ticks.push(timeMs);
   }
-  const linear = { domain: [0, last], nice: false };
-  const scale = isLogarithmic ? { type: 'symlog', constant: least, ...linear } : linear;
+
+  const linear = { domain: [0, lastMs], nice: false };
+  const scale = isLogarithmic ? { type: 'symlog', constant: smallestMs, ...linear } : linear;
   const axis = { values: ticks, format: ',.6~f', title: 'time from the write’s acknowledgement to the read, ms' };
   return { field: 'x', type: 'quantitative', scale, axis };
 }

@@ -28,7 +28,8 @@ const BAR_CHART_HEIGHT = 240;
 /** Returns what the names of a sweep's charts begin with: its own name, unless it is the only sweep with several rows. */
 export function chartPrefix({ kind, sweeps }: RunResult, sweep: BenchResult): string {
   const withSeveralRows = sweeps.filter(({ results }) => results.length > 1);
-  return kind === 'bench' || (withSeveralRows.length === 1 && sweep === withSeveralRows[0]) ? '' : `${slug(sweep.name)}-`;
+  const isMainSweep = withSeveralRows.length === 1 && sweep === withSeveralRows[0];
+  return kind === 'bench' || isMainSweep ? '' : `${slug(sweep.name)}-`;
 }
 
 /** Returns the name of the chart that shows the main metric by what was swept, without the prefix. */

@@ -25,11 +25,11 @@ export interface SweptAxis {
 }
 
 /** A scale suits the values if their smallest gap is at least this fraction of the mean gap. */
-const EVEN_ENOUGH = 0.25;
+const MIN_EVENNESS = 0.25;
 /** Least distance between two points on a plot of the usual width, in px. A point is 8 px wide, and a small plot half as wide. */
 const MIN_GAP = 18;
 /** From this ratio of the smallest gap to the mean gap on, values are evenly spaced. Putting them side by side would gain no room. */
-const EVEN = 0.99;
+const EVENLY_SPACED = 0.99;
 /** Room before the first and after the last value, as a fraction of their distance. */
 const MARGIN = 0.06;
 /** Font size of an axis' title, and how far it may reach beyond the plot, in px. */
@@ -56,8 +56,8 @@ export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
   if (!values.every((value) => typeof value === 'number')) return pointsAt(values, '');
   if (parameter === 'quorum') return quorumAxis(values, width);
   const numbers = ascending(values);
-  if (areSpread(numbers)) return numberAxis(numbers, linearScale(numbers, 0), titled(''), width);
-  const hasRatios = numbers.every((value) => value > 0) && areSpread(numbers.map(Math.log));
+  if (suitLinearScale(numbers)) return numberAxis(numbers, linearScale(numbers, 0), titled(''), width);
+  const hasRatios = numbers.every((value) => value > 0) && suitLinearScale(numbers.map(Math.log));
   if (hasRatios) return numberAxis(numbers, logarithmicScale(numbers), titled('; logarithmic axis'), width);
   return pointsAt(numbers, '; not to scale');
 }
@@ -84,14 +84,14 @@ function ascending(numbers: readonly number[]): number[] {
  * Returns true if a linear scale keeps these ascending numbers apart, as it does for 1, 2 and 4, but not for 1, 2 and 100. It ignores the
  * real width of the plot, so that all sizes of a chart have one scale.
  */
-function areSpread(numbers: readonly number[]): boolean {
+function suitLinearScale(numbers: readonly number[]): boolean {
   const gaps = numbers.slice(1).map((value, index) => value - (numbers[index] as number));
   if (gaps.length === 0) return true;
   // The smallest gap as a fraction of the whole range. `evenness` is its ratio to the mean gap, which is 1 for evenly spaced numbers.
   const fraction = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
   const evenness = fraction * gaps.length;
   const smallestPx = (fraction * SIZE.width) / (1 + 2 * MARGIN);
-  return evenness >= EVEN || (evenness >= EVEN_ENOUGH && smallestPx >= MIN_GAP);
+  return evenness >= EVENLY_SPACED || (evenness >= MIN_EVENNESS && smallestPx >= MIN_GAP);
 }
 
 interface Scale {
@@ -102,8 +102,9 @@ interface Scale {
 
 function linearScale(values: readonly number[], leastMargin: number): Scale {
   const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
-  // A single value has no distance to take a fraction of. It gets half of itself as a margin, and 0 gets 0.5.
-  const margin = Math.max(leastMargin, (high - low) * MARGIN) || Math.abs(high) / 2 || 0.5;
+  let margin = Math.max(leastMargin, (high - low) * MARGIN);
+  // A single value spans no range. Its margin is half of the value, or 0.5 if the value is 0.
+  if (margin === 0) margin = high === 0 ? 0.5 : Math.abs(high) / 2;
   const [from, to] = [low - margin, high + margin];
   return { spec: { domain: [from, to], nice: false, zero: false }, toFraction: (value) => (value - from) / (to - from) };
 }
@@ -116,33 +117,33 @@ function logarithmicScale(values: readonly number[]): Scale {
 }
 
 function numberAxis(values: readonly number[], { spec, toFraction }: Scale, title: string | string[], width: number): SweptAxis {
-  const placeOf = (value: AxisValue): number => toFraction(Number(value)) * width;
-  const axis = { ...numberLabels(values, placeOf), title };
-  return { encoding: { field: 'x', type: 'quantitative', scale: spec, axis }, toPx: placeOf };
+  const toPx = (value: AxisValue): number => toFraction(Number(value)) * width;
+  const axis = { ...numberLabels(values, toPx), title };
+  return { encoding: { field: 'x', type: 'quantitative', scale: spec, axis }, toPx };
 }
 
 function sideBySide(domain: readonly AxisValue[], scale: ChartSpec, title: string | string[], width: number): SweptAxis {
   const pitch = width / Math.max(1, domain.length);
-  const placeOf = (value: AxisValue): number => (domain.indexOf(value) + 0.5) * pitch;
-  const labels = domain.every((value) => typeof value === 'number') ? numberLabels(domain, placeOf) : textLabels(domain, placeOf, pitch);
-  return { encoding: { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } }, toPx: placeOf };
+  const toPx = (value: AxisValue): number => (domain.indexOf(value) + 0.5) * pitch;
+  const labels = domain.every((value) => typeof value === 'number') ? numberLabels(domain, toPx) : textLabels(domain, toPx, pitch);
+  return { encoding: { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } }, toPx };
 }
 
-function numberLabels(values: readonly number[], placeOf: SweptAxis['toPx']): ChartSpec {
+function numberLabels(values: readonly number[], toPx: SweptAxis['toPx']): ChartSpec {
   const textOf = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 12 });
-  const haveAllRoom = areApart(values.map((value) => centredBox(textOf(value), placeOf(value))));
+  const haveAllRoom = areApart(values.map((value) => centredBox(textOf(value), toPx(value))));
   // If each label gets the room of the longest, evenly spaced values keep evenly spaced labels.
   const longest = values.map(textOf).reduce((a, b) => (b.length > a.length ? b : a), '');
-  const shown = haveAllRoom ? values : keepLabelsThatFit(values, (value) => centredBox(longest, placeOf(value)));
+  const shown = haveAllRoom ? values : keepLabelsThatFit(values, (value) => centredBox(longest, toPx(value)));
   return { ...labelsAt(shown, shown.map(textOf)), labelAngle: 0 };
 }
 
 /** Labels that are wider than their categories are slanted. */
-function textLabels(values: readonly AxisValue[], placeOf: SweptAxis['toPx'], pitch: number): ChartSpec {
+function textLabels(values: readonly AxisValue[], toPx: SweptAxis['toPx'], pitch: number): ChartSpec {
   const lines = values.map((value) => `${value}`.split(BETWEEN_NODES));
   if (lines.flat().every((line) => labelWidth(line) <= pitch)) return { ...labelsAt(values, lines), labelAngle: 0 };
   const texts = shortLabels(values.map(String), MAX_SLANTED);
-  const boxOf = (value: AxisValue): LabelBox => ({ left: placeOf(value), top: 0, width: SLANTED_PITCH, height: LABEL_HEIGHT });
+  const boxOf = (value: AxisValue): LabelBox => ({ left: toPx(value), top: 0, width: SLANTED_PITCH, height: LABEL_HEIGHT });
   const shown = keepLabelsThatFit(values, boxOf);
   const labels = shown.map((value) => texts[values.indexOf(value)] as string);
   return { ...labelsAt(shown, labels), labelAngle: -45, labelAlign: 'right', labelBaseline: 'middle' };

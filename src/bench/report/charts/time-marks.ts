@@ -67,10 +67,12 @@ export function markStrip(result: Run, scale: TimeScale): MarkStrip {
 
 /** Leaves out the actions that only end a fault, because the end of its bar shows them. A crowded kind has no labels. */
 function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
-  // A recovery is an action that ends a fault at that fault's `until_ms`, as `restart` ends `kill`.
-  const isRecovery = ({ kind, at_ms: atMs, until_ms: untilMs }: Mark): boolean =>
-    untilMs === null &&
-    marks.some((fault) => fault.until_ms === atMs && TRAITS[fault.kind as MarkKind]?.endedBy.includes(kind as MarkKind));
+  const recovers = (action: Mark, fault: Mark): boolean => {
+    const endingKinds = TRAITS[fault.kind as MarkKind]?.endedBy ?? [];
+    return fault.until_ms === action.at_ms && endingKinds.includes(action.kind as MarkKind);
+  };
+  // A recovery is an action without a duration that ends a fault, as `restart` ends `kill`.
+  const isRecovery = (mark: Mark): boolean => mark.until_ms === null && marks.some((fault) => recovers(mark, fault));
   const faults = marks.filter((mark) => !isRecovery(mark));
   const placed: PlacedMark[] = [];
   for (const [kind, ofKind] of Map.groupBy(faults, (mark) => mark.kind)) {
@@ -98,8 +100,8 @@ function placeMarks(marks: readonly Mark[], scale: TimeScale, labelOf: (mark: Ma
     to: toPx(mark.until_ms ?? mark.at_ms, scale),
     labelWidth: widthOf(labels[i] as string, FONT_SIZE) + 8,
   }));
-  const places = assignLanes(spans, scale.width, maxLanes);
-  return marks.map((mark, i) => ({ mark, label: labels[i] as string, ...(places[i] as (typeof places)[number]) }));
+  const placements = assignLanes(spans, scale.width, maxLanes);
+  return marks.map((mark, i) => ({ mark, label: labels[i] as string, ...(placements[i] as LanePlacement) }));
 }
 
 function toPx(atMs: number, { endMs, width }: TimeScale): number {
@@ -268,15 +270,17 @@ const GAP_PX = 6;
  * @param maxLanes number of lanes
  */
 export function assignLanes(spans: readonly Span[], width: number, maxLanes: number): LanePlacement[] {
-  const ends: number[] = [];
+  // The right end of the last span or label in each lane, in px.
+  const laneEnds: number[] = [];
   return spans.map(({ from, to, labelWidth }) => {
     const labelFrom = from + labelWidth <= width ? from : Math.max(0, from - labelWidth);
     const start = Math.min(from, labelFrom);
     const end = Math.max(to, labelFrom + labelWidth);
-    const free = ends.findIndex((taken) => taken + GAP_PX <= start);
-    const lane = free === -1 ? ends.length : free;
+    const freeLane = laneEnds.findIndex((laneEnd) => laneEnd + GAP_PX <= start);
+    const lane = freeLane === -1 ? laneEnds.length : freeLane;
     if (lane >= maxLanes) return { lane: null, labelFrom };
-    ends[lane] = end;
+
+    laneEnds[lane] = end;
     return { lane, labelFrom };
   });
 }

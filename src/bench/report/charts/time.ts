@@ -106,9 +106,12 @@ export function requestsPanel(
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
   const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.toFraction(point.latency_ms) * height], most);
   const shownFailed = thinOut(failed, (point) => [xOf(point), point.isUnreplicated ? height : 0], most);
-  const at = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
-  const dotOf = (point: TimePoint) => ({ ...at(point, point.latency_ms), ...(colorOf && { color: colorOf(point.node ?? '') }) });
-  const failedAt = axis.toLatency(1 - FAILED_ROW_PX / height);
+  const toPosition = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
+  const toDot = (point: TimePoint) => {
+    const position = toPosition(point, point.latency_ms);
+    return colorOf === undefined ? position : { ...position, color: colorOf(point.node ?? '') };
+  };
+  const failedRowY = axis.toLatency(1 - FAILED_ROW_PX / height);
   const { crosses = [], triangles } = Object.groupBy(shownFailed, (point) => (point.isUnreplicated ? 'triangles' : 'crosses'));
   const y = {
     field: 'ms',
@@ -118,23 +121,23 @@ export function requestsPanel(
     axis: { title, values: successful.length === 0 ? [] : axis.ticks, format: ',.6~f', ...UPRIGHT_TITLE },
   };
   const unreplicated = {
-    data: { values: triangles?.map((point) => at(point, failedAt)) },
+    data: { values: triangles?.map((point) => toPosition(point, failedRowY)) },
     mark: { type: 'point', shape: 'triangle-up', color: COLORS.text, strokeWidth: 1.2, size: 50 },
     encoding: { y },
   };
   const layer = [
     {
-      data: { values: shownSuccessful.map(dotOf) },
+      data: { values: shownSuccessful.map(toDot) },
       mark: { type: 'point', filled: true, color: COLORS.measured, opacity: 0.6, size: 14 },
       encoding: colorOf === undefined ? { y } : { y, color: COLOR },
     },
     {
-      data: { values: crosses.map((point) => at(point, failedAt)) },
+      data: { values: crosses.map((point) => toPosition(point, failedRowY)) },
       mark: { type: 'point', shape: 'cross', angle: 45, filled: true, color: COLORS.bad, opacity: 0.8, size: 50 },
       encoding: { y },
     },
     {
-      data: { values: failed.length === 0 ? [] : [{ s: 0, ms: failedAt, text: `× ${failed.length} failed` }] },
+      data: { values: failed.length === 0 ? [] : [{ s: 0, ms: failedRowY, text: `× ${failed.length} failed` }] },
       mark: { type: 'text', align: 'right', baseline: 'middle', dx: -8, color: COLORS.bad, fontWeight: 'bold' },
       encoding: { y, ...TEXT },
     },
@@ -214,23 +217,23 @@ const CELL_SIZES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48] as const;
 const COLUMN_STRIDE = 1e5;
 
 /**
- * Keeps the first point in every cell of a grid, so that points are only removed where others cover them, and outliers stay. The grid is as
- * fine as `most` allows. With the coarsest grid, more than `most` points may be left.
+ * Reduces the points to at most `maxPoints`. It keeps the first point in every cell of a grid, so that points are only removed where others
+ * cover them, and outliers stay. It uses the finest grid that leaves few enough points. Even the coarsest grid may leave too many.
  */
-export function thinOut<T>(points: readonly T[], place: (point: T) => readonly [x: number, y: number], most: number): readonly T[] {
-  if (points.length <= most) return points;
+export function thinOut<T>(points: readonly T[], toPx: (point: T) => readonly [x: number, y: number], maxPoints: number): readonly T[] {
+  if (points.length <= maxPoints) return points;
   // Each grid thins out what the finer one left, so that most of a million points are visited only once or twice.
   let kept: readonly T[] = points;
   for (const cell of CELL_SIZES) {
     const taken = new Set<number>();
     kept = kept.filter((point) => {
-      const [x, y] = place(point);
+      const [x, y] = toPx(point);
       const cellId = Math.floor(x / cell) * COLUMN_STRIDE + Math.floor(y / cell);
       if (taken.has(cellId)) return false;
       taken.add(cellId);
       return true;
     });
-    if (kept.length <= most) return kept;
+    if (kept.length <= maxPoints) return kept;
   }
   return kept;
 }

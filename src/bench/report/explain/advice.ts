@@ -18,7 +18,7 @@ const FAILOVER = 'Keeping these writes when the primary fails is the job of your
 
 /**
  * Returns the recommendation for a database that is planned, or that kvctl has started.
- * @param basis what an estimate leaves out
+ * @param basis a clause that follows the latency if that is an estimate, like `, estimated from the delays alone`; otherwise empty
  * @param unreachable the number of followers that did not respond during the measurement
  */
 export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis: string, unreachable: number): readonly string[] {
@@ -26,15 +26,17 @@ export function explainChoice(answer: QuorumTradeoffs, chosen: Evaluation, basis
   if (advice === undefined) return [];
   const { quorum } = chosen.setting;
   // `is_doubted` marks a mean that is not reliable.
-  const isExact = source === 'measured' && !chosen.is_estimated && !quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
+  const isUnreliable = quorums.some((row) => row.quorum === quorum && row.is_doubted === true);
+  const isExact = source === 'measured' && !chosen.is_estimated && !isUnreliable;
   const cost = chosen.ms === null ? '' : `, at ${isExact ? '' : 'about '}${ms(chosen.ms)} per write${basis}`;
-  return [
+  const sentences = [
     `Recommended: quorum ${quorum}${cost}.`,
     `A write then waits until ${awaitedClause(store, chosen, advice.topology)}.`,
     ...consequenceTexts(store, chosen, advice.topology),
-    ...(unreachable > 0 ? [`In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable already.`] : []),
-    FAILOVER,
   ];
+  if (unreachable > 0)
+    sentences.push(`In this run ${count(unreachable, 'replica')} ${unreachable === 1 ? 'was' : 'were'} unreachable already.`);
+  return [...sentences, FAILOVER];
 }
 
 /** Returns why no settings are compared; null if they are. */
@@ -81,13 +83,15 @@ function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: 
   const { timeout_ms: timeoutMs } = topology.primary;
   const timeout = timeoutMs === undefined ? 'a timeout (10 s by default)' : `the timeout of ${timeoutMs / 1_000} s`;
   const limit = withoutQuorum === 'waits for a time' ? `, or until ${timeout}` : '';
-  const stage = `${quorum === 1 ? 'has' : 'have'} ${STAGES[level] ?? (isDurable ? 'stored' : 'received')} it${limit}`;
-  if (quorum === awaited.length) return `${namesOf(awaited)} ${stage}`;
-  if (!isOrdered) return `${quorum} of ${namesOf(awaited)} ${stage}`;
-  return `the first ${quorum === 1 ? '' : `${quorum} `}connected of ${namesOf(awaited)} ${stage}`;
+  const verb = STAGES[level] ?? (isDurable ? 'stored' : 'received');
+  const predicate = `${quorum === 1 ? 'has' : 'have'} ${verb} it${limit}`;
+
+  if (quorum === awaited.length) return `${namesOf(awaited)} ${predicate}`;
+  if (!isOrdered) return `${quorum} of ${namesOf(awaited)} ${predicate}`;
+  return `the first ${quorum === 1 ? '' : `${quorum} `}connected of ${namesOf(awaited)} ${predicate}`;
 }
 
-/** In which zones a write is, and what happens to it when replicas are down. */
+/** Returns sentences that say in which zones the copies of a write are, and what happens to writes while replicas are down. */
 function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const awaited = membersOf(setting, topology);
@@ -144,7 +148,7 @@ function conditionTexts({ replicas }: Topology): readonly string[] {
   });
 }
 
-/** Names can occur twice, and ids cannot. */
+/** Lists replicas like `near (n2) and far (n3)`. The id is added because two replicas can have the same name. */
 function namesOf(replicas: readonly TopologyReplica[]): string {
   return list(replicas.map(({ id, name }) => (name === id ? id : `${name} (${id})`)));
 }

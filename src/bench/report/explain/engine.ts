@@ -42,12 +42,11 @@ export function engineFinding(sweeps: readonly BenchResult[]): string {
   const common = otherQuorums.reduce((shared, quorums) => shared.intersection(quorums), firstQuorums);
   if (common.size === 0) return 'No quorum was measured on more than one database, so there is nothing to compare';
   const quorum = Math.max(...common);
-  const costs = measured.flatMap(({ name, rows }) => rows.filter((row) => row.quorum === quorum).map((row) => ({ name, row })));
-  const isUnreliable = ({ row }: (typeof costs)[number]) => row.verdict !== 'ok';
-  const areAllUnreliable = costs.every(isUnreliable);
-  const texts = costs.map((cost) => {
-    const caveat = !areAllUnreliable && isUnreliable(cost) ? ' (inconclusive)' : '';
-    return `${ms(cost.row.avg_latency_ms ?? 0)} on ${cost.name}${caveat}`;
+  const compared = measured.flatMap(({ name, rows }) => rows.filter((row) => row.quorum === quorum).map((row) => ({ name, row })));
+  const areAllUnreliable = compared.every(({ row }) => row.verdict !== 'ok');
+  const texts = compared.map(({ name, row }) => {
+    const caveat = !areAllUnreliable && row.verdict !== 'ok' ? ' (inconclusive)' : '';
+    return `${ms(row.avg_latency_ms ?? 0)} on ${name}${caveat}`;
   });
   return `${areAllUnreliable ? 'Unreliable: a' : 'A'} write with quorum ${quorum} takes ${list(texts)}`;
 }

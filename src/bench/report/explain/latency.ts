@@ -64,8 +64,8 @@ function conclusion(facts: SweepFacts): string {
     case 'falling':
       return `the mean latency falls ${span}`;
     case 'flat':
-      if (Math.abs(facts.changeMs) > noiseMs) return `the mean latency hardly rises ${span}${expectation(facts)}`;
-      return `the mean latency is the same within the noise${expectation(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
+      if (Math.abs(facts.changeMs) > noiseMs) return `the mean latency hardly rises ${span}${predictedChangeClause(facts)}`;
+      return `the mean latency is the same within the noise${predictedChangeClause(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
     default:
       return `${facts.isSeries ? 'these runs do' : 'this run does'} not show whether the mean latency changes ${span}`;
   }
@@ -77,8 +77,11 @@ function meanText({ isUnreliable, name }: SweepFacts, row: MeasuredRow): string 
   return `${latencyText(row.avg_latency_ms)}${mark} at ${name([row])}`;
 }
 
-/** Returns the change that the delays predict, if the run would have shown it. */
-function expectation({ changeMs, noiseMs, expectedChangeMs, ends }: SweepFacts): string {
+/**
+ * Returns a clause with the change that the delays predict, for a run whose latency was flat. It is empty unless the predicted change is
+ * notable, and differs from the measured change by more than the noise.
+ */
+function predictedChangeClause({ changeMs, noiseMs, expectedChangeMs, ends }: SweepFacts): string {
   if (expectedChangeMs === null || Math.abs(expectedChangeMs - changeMs) <= noiseMs) return '';
   const isNotable = Math.abs(expectedChangeMs) > NEARLY_EQUAL * (ends?.[0].avg_latency_ms ?? 0);
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
@@ -101,7 +104,10 @@ export function explainRise(facts: SweepFacts): string | null {
   );
 }
 
-/** Explains why the model is a straight line, if it is that of one uniform delay for all followers. */
+/**
+ * Explains the slope of the model if all followers have the same uniform delay. With 0-600 ms and 5 followers, the model is 100 ms at
+ * quorum 1, 200 ms at quorum 2, and so on. Returns an empty text for other delays.
+ */
 function slopeText({ compared, followers, result }: SweepFacts): string {
   const [low = Number.NaN, high = Number.NaN] = result.cluster.delay.split('-').map(Number);
   const stepMs = (high - low) / (followers + 1);

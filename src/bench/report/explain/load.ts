@@ -61,11 +61,11 @@ function quoteServer(rows: SweepFacts['rows'], code: string): string | null {
 function whyQuorumWasMissed(rows: SweepFacts['rows']): string | null {
   const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
   // Each of these three functions returns its cause as a clause, or null if that cause does not explain the row.
-  const causes = new Set(missed.map((row) => missingFollowers(row) ?? suspension(row) ?? longDelay(row, missed)));
+  const causes = new Set(missed.map((row) => missingFollowersCause(row) ?? suspensionCause(row) ?? longDelayCause(row, missed)));
   return causes.size === 1 ? ([...causes][0] ?? null) : null;
 }
 
-function missingFollowers(row: Row): string | null {
+function missingFollowersCause(row: Row): string | null {
   const { unreachable } = row.parity_at_last_ack;
   // The followers were counted after the load, so the number holds only if nothing happened during it.
   const isCause = !isDisturbed(row.load) && unreachable > 0 && followersOf(row) - unreachable < row.quorum;
@@ -73,12 +73,12 @@ function missingFollowers(row: Row): string | null {
 }
 
 /** kvctl is suspended if its process does not run for a while, as after Ctrl-Z. The writes that wait meanwhile can time out. */
-function suspension({ fails, suspended_fails: suspended }: Row): string | null {
+function suspensionCause({ fails, suspended_fails: suspended }: Row): string | null {
   return suspended === fails ? 'they timed out while kvctl was suspended' : null;
 }
 
 /** The rows of a sweep may have different delays, so the sentence names those of all rows that missed their quorum. */
-function longDelay({ quorum_timeout: timeout }: Row, missed: readonly Row[]): string | null {
+function longDelayCause({ quorum_timeout: timeout }: Row, missed: readonly Row[]): string | null {
   if (timeout === undefined) return null;
   const delays = new Set(missed.map(({ delay }) => delayCondition(delay)));
   const cause = describeLongDelay([...delays], timeout.ms);

@@ -20,7 +20,7 @@ type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum
 
 /** A slow follower is named if the increase to its quorum is this many times as large as every other increase. */
 const OUTSTANDING_INCREASE = 1.5;
-const CONDITION = ', if a follower is promoted when the leader fails';
+const IF_PROMOTED = ', if a follower is promoted when the leader fails';
 
 /** Returns true if a terminal shows the recommendation without --wide: for zones, and to explain the choice in a table of settings. */
 export function isRecommendationAsked(answer: QuorumTradeoffs | undefined): boolean {
@@ -73,26 +73,30 @@ function estimateClause({ store = 'sqlite' }: QuorumTradeoffs): string {
 /** Gives the reason for the choice in one line. A quorum survives failures if writes can go on and no acknowledged write is lost. */
 function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly Row[]): string {
   const { followers, leader_zone: zone } = answer;
-  const survived = (quorum: number): number => toleratedFailures(answer, quorum);
+  const survivableFailures = (quorum: number): number => toleratedFailures(answer, quorum);
   const all = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
   // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
-  const best = all.reduce((lowest, quorum) => (survived(quorum) > survived(lowest) ? quorum : lowest), 1);
-  const failures = survived(best) === 1 ? 'any one failed node' : `any ${survived(best)} failed nodes`;
-  if (survived(best) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
-  if (rows.some(({ parity_at_last_ack: { unreachable } }) => unreachable > 0))
-    return `With all followers up, quorum ${best} is the lowest that survives ${failures}${CONDITION}.`;
-  // `alike` are the lower quorums that survive as many failures as the chosen one, and are hardly faster. So `first` is the quorum that
-  // protection alone asks for.
-  const first = alike[0] ?? chosen;
-  const isChosenForZone =
-    zone !== undefined && first.quorum > best && first.quorum >= quorumAgainstZone(answer) && quorumAgainstZone(answer) > best;
+  const safest = all.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
+  if (survivableFailures(safest) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
+
+  const failures = survivableFailures(safest) === 1 ? 'any one failed node' : `any ${survivableFailures(safest)} failed nodes`;
+  const wasFollowerUnreachable = rows.some((row) => row.parity_at_last_ack.unreachable > 0);
+  if (wasFollowerUnreachable) return `With all followers up, quorum ${safest} is the lowest that survives ${failures}${IF_PROMOTED}.`;
+
+  // `alike` are the lower quorums that survive as many failures as the chosen quorum, and are hardly faster. So the first of them is the
+  // lowest quorum that gives the chosen protection.
+  const lowestSufficient = (alike[0] ?? chosen).quorum;
+  const isChosenForZone = zone !== undefined && quorumAgainstZone(answer) > safest && lowestSufficient >= quorumAgainstZone(answer);
   if (isChosenForZone) return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
-  if (answer.quorums.some(({ quorum, ms: mean }) => quorum === best && mean == null))
-    return `No quorum is recommended: no write succeeded at quorum ${best}.`;
-  if (first.quorum !== best) return `Also measure quorum ${best}, the lowest that survives ${failures}${CONDITION}.`;
-  if (alike.length > 0) return `Recommended: quorum ${chosen.quorum}, as fast as quorum ${best}; both survive ${failures}${CONDITION}.`;
-  const isFastest = answer.quorums.every(({ quorum, ms: mean }) => survived(quorum) < survived(best) || mean == null || mean >= chosen.ms);
-  return `Recommended: quorum ${best}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}${CONDITION}.`;
+
+  const didAllWritesFail = answer.quorums.some(({ quorum, ms: mean }) => quorum === safest && mean == null);
+  if (didAllWritesFail) return `No quorum is recommended: no write succeeded at quorum ${safest}.`;
+  if (lowestSufficient !== safest) return `Also measure quorum ${safest}, the lowest that survives ${failures}${IF_PROMOTED}.`;
+  if (alike.length > 0) return `Recommended: quorum ${chosen.quorum}, as fast as quorum ${safest}; both survive ${failures}${IF_PROMOTED}.`;
+
+  const equallySafe = answer.quorums.filter(({ quorum }) => survivableFailures(quorum) >= survivableFailures(safest));
+  const isFastest = equallySafe.every(({ ms: mean }) => mean == null || mean >= chosen.ms);
+  return `Recommended: quorum ${safest}, the ${isFastest ? 'fastest' : 'lowest'} that survives ${failures}${IF_PROMOTED}.`;
 }
 
 /** Names the follower that makes one quorum far slower than the one before, as with means of 10, 12 and 400 ms at quorums 1 to 3. */
@@ -105,7 +109,7 @@ export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string
   return isOutstanding ? [`At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.`] : [];
 }
 
-/** A leader and all followers in its zone fail together. */
+/** Says whether the quorum protects against the failure of the leader's zone. Returns an empty text for a cluster without zones. */
 function zoneText(answer: QuorumTradeoffs, { quorum }: ExplainedQuorum): string {
   const { leader_zone: zone, followers, elects_by_majority: elects = true } = answer;
   if (zone === undefined) return '';

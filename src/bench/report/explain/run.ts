@@ -28,7 +28,7 @@ function explainSkippedSteps({ steps }: RunResult): string | null {
   return `The run ended early: ${skipped} of ${count(steps.length, 'step')} never began.`;
 }
 
-/** Returns why the latencies of a sweep are as they are. kvctl knows that only of the nodes that it has started. */
+/** Returns the sentences that explain why the latency of a sweep rises, and why it differs from the model. */
 export function explainLatency(sweep: BenchResult): readonly string[] {
   return applyExplanations(sweep, [explainRise, explainOverhead]);
 }

@@ -97,9 +97,10 @@ function exactnessCell(losses: LossCount | undefined): number | null {
 
 /** Names the columns whose number is only a lower or an upper bound of the true value, separated by spaces. */
 function columnsWithBound(side: Bound['side'], row: RowValues): string {
-  const bounded = ROW_METRICS.filter(
-    (metric) => metric.column && typeof csvCell(metric, row) === 'number' && metric.bound?.(storedEvidence(row))?.side === side,
-  );
+  const bounded = ROW_METRICS.filter((metric) => {
+    const hasNumericCell = metric.column && typeof csvCell(metric, row) === 'number';
+    return hasNumericCell && metric.bound?.(storedEvidence(row))?.side === side;
+  });
   return bounded.map(({ column }) => column).join(' ');
 }
 

@@ -21,7 +21,8 @@ export function runRows(result: RunResult): readonly FlatRow[] {
     return rowsInRunOrder(only).map((row) => ({ ...writeCells(only, row), ...readAndLastCells(result, only, row) }));
   const measured = [...sweepRows(result), ...staleRows(result), ...durabilityRows(result), ...faultRows(result)];
   const rows = measured.length > 0 ? alignColumns(measured, result) : stepRows(result);
-  return result.kind === 'run' && !result.compares_engines ? rows.map((row) => ({ ...row, ...lossTotalCells(result) })) : rows;
+  const isScenario = result.kind === 'run' && !result.compares_engines;
+  return isScenario ? rows.map((row) => ({ ...row, ...lossTotalCells(result) })) : rows;
 }
 
 function stepRows({ steps }: RunResult): FlatRow[] {

@@ -69,7 +69,7 @@ function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): Serie
   const hasMeans = meansMs.length > 0;
   const reads = row?.reads;
   const lag = greatestLag(row?.lag);
-  // The fields that are only lower bounds. The stale reads are if some reads were `unjudged`: the write that they missed may be lost.
+  // The names of the fields that are only lower bounds. An `unjudged` read missed a write that may have been lost, so it may be stale too.
   const bounded: (keyof SeriesRow)[] = [];
   if (staleBound(reads?.unjudged) !== null) bounded.push('reads_stale', 'stale_share');
   if (lagBound(lag) !== null) bounded.push('lag_max_ms');

@@ -46,7 +46,9 @@ function openingParts({ headline: { text, reason } }: ReportDocument): string[] 
 
 /** Returns the advice and the verdict. The verdict is left out if the headline says the same (`headlineAt` is `verdict`). */
 function closingParts({ advice, verdict, headlineAt }: ReportDocument): string[] {
-  return [...advice, ...(verdict === null || headlineAt === 'verdict' ? [] : [verdict.text])].map(markdownText);
+  const showsVerdict = verdict !== null && headlineAt !== 'verdict';
+  const texts = showsVerdict ? [...advice, verdict.text] : advice;
+  return texts.map(markdownText);
 }
 
 function blockParts(block: Block, level: string, isWide: boolean): string[] {

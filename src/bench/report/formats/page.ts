@@ -19,14 +19,14 @@ const CELL_GAP = 2;
 export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
   const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
   const blocks = summary.map((block) => {
-    if (block.kind === 'table' && block.table.answer !== undefined) return answeredTable(block.table.answer, block, pictures);
+    if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
     const html = block.kind === 'charts' ? summaryChart(block, pictures, block === summary[0]) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));
   // `isAdviceAsked` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
   const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceAsked;
-  const layout = parts.length > 0 || isSplit(summary) ? ' split' : '';
+  const layout = parts.length > 0 || hasChartsBesideTables(summary) ? ' split' : '';
   return page(headline.text, [
     '<header>',
     paragraph(title, 'about'),
@@ -47,7 +47,10 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   ]);
 }
 
-/** A part has two halves: the plot beside its explanation and tables, or else the explanation beside the tables. Panels take both. */
+/**
+ * Lays out a part in two halves. The plot is on the left and the explanation on the right; without a plot, the explanation is on the left.
+ * Narrow tables go into the right half, and wide tables below both halves. A chart with several panels takes the whole width.
+ */
 function partHtml({ title, explanation, blocks }: ReportPart, pictures: Pictures): string {
   const answers = blocks.flatMap((block) => (block.kind === 'table' ? (block.table.answer ?? []) : []));
   const text = [...answers.map((answer) => paragraph(answer, 'result')), ...explanation.map((each) => paragraph(each))].join('');
@@ -70,13 +73,13 @@ function withoutAnswer(block: Block): Block {
   return { ...block, table: { ...block.table, notes: notes.filter((note) => note !== answer) } };
 }
 
-function answeredTable(answer: string, block: Block, pictures: Pictures): string {
+function tableWithAnswerHeading(answer: string, block: Block, pictures: Pictures): string {
   const html = blockHtml(withoutAnswer(block), pictures, 'h2');
   return `<div class="answer"><h2>${escapeHtml(answer)}</h2></div>\n<div class="table">${html}</div>`;
 }
 
 /** On a wide screen, the charts are beside the tables if there are about as many of both, and if the tables are narrow. */
-function isSplit(summary: readonly Block[]): boolean {
+function hasChartsBesideTables(summary: readonly Block[]): boolean {
   const charts = summary.filter((block) => block.kind === 'charts' && block.charts[0].large !== undefined);
   const tables = summary.flatMap((block) => ('table' in block ? [block.table] : []));
   return charts.length > 0 && tables.length <= charts.length + 1 && tables.every((each) => fits(mainColumns(each), HALF_SCREEN, CELL_GAP));
@@ -112,12 +115,18 @@ function listItem({ text, tone }: TonedLine): string {
 
 /** Returns the chart in one size for wide screens and one for phones. The headline is the title of a chart that begins the page. */
 function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): string {
-  const [{ large, onPage: [small] = [] }] = block.charts;
-  const [wide, narrow] = [large, small].map((picture) => {
-    const svg = pictures.get(picture?.name ?? '');
-    if (picture === undefined || svg === undefined) return null;
+  const [mainChart] = block.charts;
+  const { large } = mainChart;
+  const figureHtml = (picture: ChartBlock['charts'][0]['large']): string | null => {
+    if (picture === undefined) return null;
+
+    const svg = pictures.get(picture.name);
+    if (svg === undefined) return null;
     return isFirst ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
-  });
+  };
+
+  const wide = figureHtml(large);
+  const narrow = figureHtml(mainChart.onPage?.[0]);
   if (!wide || !narrow) return sectionChart(block, pictures);
   // The first line of a subtitle is the workload, which is text of the page already.
   const legend = (large?.subtitle ?? []).slice(1).map((line) => paragraph(line, 'small legend'));

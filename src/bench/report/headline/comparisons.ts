@@ -72,7 +72,10 @@ function stepNames({ measurements }: LoadExperiment): string[] {
   return [...new Set(measurements.map(({ place }) => place.step))];
 }
 
-/** The first sentence names the step of an experiment that has only one, so its places do not repeat it. */
+/**
+ * Says where a measurement was made, like `at quorum 2`. If the experiment has only one step, the step is left out, because the first
+ * sentence of the headline names it.
+ */
 function describePlaceIn(experiment: LoadExperiment, place: MeasurementPlace): string {
   return describePlace(stepNames(experiment).length === 1 ? { ...place, step: '' } : place);
 }
@@ -98,8 +101,8 @@ function describeDifferences(name: ReportedMetricName, [first, ...others]: Paral
 }
 
 function describeChanges(name: ReportedMetricName, series: MeasurementSeries, changes: readonly MetricChange[]): string {
-  const size = ({ before, after }: MetricChange): number => Math.abs(after.value - before.value);
-  const largest = changes.toSorted((a, b) => size(b) - size(a)).slice(0, MAX_CHANGES);
+  const magnitude = ({ before, after }: MetricChange): number => Math.abs(after.value - before.value);
+  const largest = changes.toSorted((a, b) => magnitude(b) - magnitude(a)).slice(0, MAX_CHANGES);
   const named = changes.filter((change) => largest.includes(change));
   const clauses = named.map((change, index) => describeChange(name, series, change, named[index - 1]));
   if (changes.length > MAX_CHANGES) clauses.push(`changes ${count(changes.length - MAX_CHANGES, 'more time')}`);
@@ -107,8 +110,9 @@ function describeChanges(name: ReportedMetricName, series: MeasurementSeries, ch
 }
 
 /**
- * Returns `rises from 128 ms to 762 ms after "kill n2"`. Two loads are named, too, because they may have no single event between them.
- * @param previous the change that the sentence names before this one; its value is not repeated
+ * Returns `rises from 128 ms to 762 ms after "kill n2"`. A change between two loads also names their steps, because there may be no single
+ * event between them.
+ * @param previous the preceding change in the sentence; if it ends with the value at which this change begins, that value is not repeated
  */
 function describeChange(
   name: ReportedMetricName,
@@ -144,7 +148,7 @@ function describeDirection({ before, after }: MetricChange): string {
   return after.value > before.value ? 'rises' : 'falls';
 }
 
-/** The clauses have lists of their own, so a comma also precedes the last one. */
+/** Returns `a, and b`. A comma also precedes the last clause, because a clause can contain a list with "and". */
 function joinClauses(clauses: readonly string[]): string {
   return clauses.length === 1 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
 }
@@ -186,8 +190,8 @@ function describeNumber(some: number, all: number): string {
 
 /** Adds up the failed or stale requests, like `7 of 55 reads were stale`. */
 function describeTotal({ name, values: allValues, isDiffering }: NamedMetric, experiment: LoadExperiment): string {
-  // If only one measurement has such requests, and it differs from the others, the sentence is about that one alone. A total would spread
-  // them over all measurements.
+  // If all failed or stale requests are in one measurement, and the measurements differ beyond noise, the sentence is about that
+  // measurement alone. A total would suggest that the requests were spread over all measurements.
   const affected = allValues.filter(({ value, bound }) => value > 0 || bound !== null);
   const values = isDiffering && affected.length === 1 ? affected : allValues;
   const total = addCounts(values);

@@ -63,8 +63,8 @@ function findDifference(name: ReportedMetricName, series: MeasurementSeries, exc
 }
 
 function findChanges(series: MeasurementSeries, values: readonly MeasuredValue[], exceeds: NoiseTest): SeriesDifference | null {
-  // A write counts for the phase in which it was due. If it then waits through a pause of the next phase, it raises the mean of its own
-  // phase. Such a value must not pass for an effect of the event that began this phase.
+  // A write belongs to the phase in which it was due. A write that is due just before `pause n1` waits through the pause, and so raises the
+  // mean of the phase before the pause. That high mean is no effect of the event that began its phase, so it never counts as higher.
   const isHigher: NoiseTest = (high, low) => !high.measurement.precedesOutage && exceeds(high, low);
   const changes: MetricChange[] = [];
   for (const after of values) {
@@ -98,7 +98,7 @@ export function findTrend({ series, values, low, high }: Levels): MetricChange |
   const [before, after] = [values[0], values.at(-1)];
   if (!series.isOrdered || before === undefined || after === undefined) return null;
   const areExtremes = (low.includes(before) && high.includes(after)) || (high.includes(before) && low.includes(after));
-  // The times of a `stale-reads` step are points on one curve, and no settings to choose from.
-  const areAlone = series.variable.kind === 'time' || (low.length === 1 && high.length === 1);
-  return areExtremes && areAlone ? { before, after } : null;
+  // The times of a `stale-reads` step are points on one curve, so its first and last point may have equals. The rows of a sweep may not.
+  const areOnlyExtremes = series.variable.kind === 'time' || (low.length === 1 && high.length === 1);
+  return areExtremes && areOnlyExtremes ? { before, after } : null;
 }

@@ -42,7 +42,7 @@ export function explainDamage(result: Run, loads: LabelledLoads): string[] {
   const losses = lossSentences(result, loads);
   const unknownLosses = explainUnknownLosses(loads);
   const outages = explainOutages(loads);
-  // Without a proven loss, the doubt must not displace a result as the first sentence.
+  // The first sentence becomes the headline. Unless a loss is proven, an outage matters more than the remark that losses are unknown.
   return losses.length > 0 ? [...losses, ...unknownLosses, ...outages] : [...outages, ...unknownLosses];
 }
 
@@ -70,7 +70,7 @@ function isLikeBench(experiment: LoadExperiment): boolean {
   return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(isFailure);
 }
 
-/** `rows` are the loads of the sweep. It also says what fresher reads cost, as `bench` does. */
+/** Returns the sentences that `bench` would print. `rows` are the loads of this sweep, and `all` the loads of the whole run. */
 function explainQuorumSweep(rows: LabelledLoads, all: LabelledLoads): string[] {
   const [first] = rows;
   if (first === undefined) return [];
@@ -100,7 +100,7 @@ function explainWorst(name: ReportedMetricName, loads: LabelledLoads): string[] 
   return worst === undefined ? [] : explainMetric(name, worst);
 }
 
-/** For a scenario without measurements. */
+/** Returns the headline of a scenario without measurements: how many `get` steps missed a write, or else that the scenario ended. */
 function explainSteps({ steps }: Run): string[] {
   const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
   // A `get` step has a `contradiction` if its response contradicts an acknowledged write.

@@ -74,8 +74,8 @@ function summariseEnded(outages: readonly ShownOutage[], loadCount: number): str
 
 /** Returns the time of these outages if they all follow the same event; otherwise nothing. */
 function commonTime(outages: readonly ShownOutage[]): string {
-  const [time = '', otherTime] = new Set(outages.map(({ when }) => when));
-  return otherTime === undefined ? time : '';
+  const times = [...new Set(outages.map(({ when }) => when))];
+  return times.length === 1 ? (times[0] ?? '') : '';
 }
 
 function describeRow({ load }: ShownOutage): string {

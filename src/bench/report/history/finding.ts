@@ -49,7 +49,10 @@ function isStaleRead(read: ShownOperation, operations: readonly ShownOperation[]
   const written = findWriteInterval(read.value, operations);
   if (written === null) return false;
   return operations.some(({ f: kind, outcome, value, end }) => {
-    if (kind === 'cas' || outcome !== 'ok' || value === read.value || end === null || end >= read.call) return false;
+    const showsOtherValue = kind !== 'cas' && outcome === 'ok' && value !== read.value;
+    const endedBeforeRead = end !== null && end < read.call;
+    if (!showsOtherValue || !endedBeforeRead) return false;
+
     const newer = findWriteInterval(value, operations);
     return newer !== null && written.end < newer.call;
   });
@@ -61,11 +64,15 @@ function isReadBeforeWrite({ value, end }: ShownOperation, operations: readonly 
   return written !== null && end !== null && end < written.call;
 }
 
-/** Returns when this value was written; null if several operations may have written it, or one that may still happen. */
+/**
+ * Returns the interval in which the value was written; it has no end if the write may still take effect. Returns null if the interval is
+ * unknown: several operations, a compare-and-set or no operation may have written the value.
+ */
 function findWriteInterval(value: string, operations: readonly ShownOperation[]): { readonly call: number; readonly end: number } | null {
   const writers = operations.filter((each) => each.f !== 'read' && each.value === value);
   const [writer] = writers;
   // Every key is absent at first, which a read returns as `null`. That value counts as written before all operations.
   if (writer === undefined) return value === 'null' ? { call: -1, end: -1 } : null;
-  return writers.length === 1 && writer.f === 'write' ? { call: writer.call, end: writer.end ?? Number.POSITIVE_INFINITY } : null;
+  if (writers.length > 1 || writer.f !== 'write') return null;
+  return { call: writer.call, end: writer.end ?? Number.POSITIVE_INFINITY };
 }

@@ -183,18 +183,19 @@ export function timelineSvg(
   const width = Math.round(right + RIGHT_MARGIN_PX);
   const height = bottom + AXIS_PX;
   const first = moments[0] ?? 0;
+  const laneTop = (lane: number): number => TOP_MARGIN_PX + lane * LANE_PX;
+  const wrongFrame = wrong === null ? [] : wrongParts(wrong, laneTop(findLane(lanes, wrong)), x);
+
   return [
     `<svg class="operations" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" style="max-width:none">` +
       `<style>${STYLE}</style>`,
     ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP_MARGIN_PX}" y2="${bottom}"/>`),
-    ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, TOP_MARGIN_PX + lane * LANE_PX, right)),
+    ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, laneTop(lane), right)),
     ...marks.map(({ position, text }) => markParts(text, (x(Math.max(0, position - 1)) + x(position)) / 2, bottom)),
     ...lanes.flatMap(({ operations: inLane }, lane) =>
-      inLane.map((each) => barParts(each, TOP_MARGIN_PX + lane * LANE_PX, x, moments.length, { first, unit })),
+      inLane.map((each) => barParts(each, laneTop(lane), x, moments.length, { first, unit })),
     ),
-    ...(wrong === null
-      ? []
-      : wrongParts(wrong, TOP_MARGIN_PX + lanes.findIndex(({ operations: inLane }) => inLane.includes(wrong)) * LANE_PX, x)),
+    ...wrongFrame,
     ...effectParts(operations, order, lanes, x),
     ...axisParts(moments, x, bottom, { first, unit }),
     '</svg>',
@@ -257,6 +258,11 @@ function clientLanes(operations: readonly ShownOperation[]): Lane[] {
   return lanes;
 }
 
+/** Returns the index of the lane that has the operation. */
+function findLane(lanes: readonly Lane[], operation: ShownOperation): number {
+  return lanes.findIndex(({ operations }) => operations.includes(operation));
+}
+
 function laneParts(name: string, isFirst: boolean, top: number, right: number): string[] {
   const line = `<line class="lane" x1="0" x2="${right}" y1="${top}" y2="${top}"/>`;
   const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(short(name, MAX_LANE_NAME_LENGTH))}</text>`;
@@ -306,7 +312,7 @@ function effectParts(
   const effects = order.map((index, i) => {
     const operation = operations[index] as ShownOperation;
     after = Math.max(after, operation.call);
-    return { number: i + 1, after, lane: lanes.findIndex(({ operations: inLane }) => inLane.includes(operation)) };
+    return { number: i + 1, after, lane: findLane(lanes, operation) };
   });
   return [...Map.groupBy(effects, (effect) => effect.after)].flatMap(([moment, together]) =>
     together.map(({ number, lane }, i) => {
@@ -335,12 +341,14 @@ function barTooltip(operation: ShownOperation, { first, unit }: TimeOrigin): str
 
 function axisParts(moments: readonly number[], x: (position: number) => number, bottom: number, { first, unit }: TimeOrigin): string[] {
   const parts: string[] = [`<line class="lane" x1="0" x2="${x(moments.length)}" y1="${bottom}" y2="${bottom}"/>`];
-  let free = Number.NEGATIVE_INFINITY;
+  let freeFromPx = Number.NEGATIVE_INFINITY;
   for (const [position, time] of moments.entries()) {
     const text = momentText(time, first, unit);
-    const half = (text.length * CHARACTER_PX) / 2;
-    if (x(position) - half < free) continue;
-    free = x(position) + half + 4;
+    const halfWidth = (text.length * CHARACTER_PX) / 2;
+    const overlapsPrevious = x(position) - halfWidth < freeFromPx;
+    if (overlapsPrevious) continue;
+
+    freeFromPx = x(position) + halfWidth + 4;
     parts.push(`<text class="axis" x="${x(position)}" y="${bottom + 16}" text-anchor="middle">${escapeHtml(text)}</text>`);
   }
   return parts;

@@ -53,9 +53,10 @@ export function orderTitle({ key }: ShownOrder): string {
 /** Returns an order like `write 1 (line 1), read 1 (line 5), write 2 (line 3)`. */
 export function orderText({ operations, order }: ShownOrder): string {
   const textOf = ({ text, line }: ShownOperation) => `${text} (line ${line})`;
-  const left = operations.filter(({ f, outcome }, i) => f !== 'read' && outcome === 'info' && !order.includes(i)).map(textOf);
-  const taken = order.map((i) => textOf(operations[i] as ShownOperation));
-  return [taken.join(', '), ...(left.length === 0 ? [] : [`${left.join(', ')} need not have happened`])].join('; ');
+  const ordered = order.map((i) => textOf(operations[i] as ShownOperation)).join(', ');
+  const omittedWrites = operations.filter(({ f: kind, outcome }, i) => kind !== 'read' && outcome === 'info' && !order.includes(i));
+  if (omittedWrites.length === 0) return ordered;
+  return `${ordered}; ${omittedWrites.map(textOf).join(', ')} need not have happened`;
 }
 
 /** Returns what to say about the keys whose order is not shown; null if there are none, or if the history is not linearizable. */
@@ -118,7 +119,7 @@ export interface ViolationText {
 export function violationText(violation: ShownViolation, width: number): ViolationText {
   const shown = violation.operations.slice(0, MAX_OPERATIONS);
   const more = violation.operations.length - shown.length;
-  const labels = columns(
+  const labels = alignColumns(
     shown.map((operation) => [`  line ${operation.line}`, `client ${processText(operation)}`, operation.text, detailsText(operation)]),
   );
   const moments = 1 + shown.reduce((most, { call, end }) => Math.max(most, call, end ?? 0), 0);
@@ -146,7 +147,8 @@ function bar({ call, end }: ShownOperation, moments: number, step: number): stri
   return `${' '.repeat(call * step)}|${'-'.repeat(Math.max(0, length - 1))}${end === null ? '>' : '|'}`;
 }
 
-function columns(rows: readonly (readonly string[])[]): string[] {
+/** Returns a line for each row, in which the cells are padded to the widths of their columns. */
+function alignColumns(rows: readonly (readonly string[])[]): string[] {
   const widths = (rows[0] ?? []).map((_, column) => rows.reduce((most, row) => Math.max(most, displayWidth(row[column] as string)), 0));
   return rows.map((row) =>
     row

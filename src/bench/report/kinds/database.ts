@@ -40,11 +40,12 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const [sweep] = measuredSweeps(result);
   const advice = sweep && existingAdvice(database, sweep);
   // Null unless the run made only reads.
-  const ofReads = explainOnlyReads(labelledLoads(withLoads(result)));
+  const readSentences = explainOnlyReads(labelledLoads(withLoads(result)));
+  const warnings = [database.outage, database.risk].filter((warning) => warning !== undefined);
   const headline =
     sweep === undefined
-      ? headlineFrom([database.outage, database.risk].filter((alarm) => alarm !== undefined))
-      : databaseHeadline(database, sweep, advice, ofReads ?? explainConclusion(analyseSweep(sweep)));
+      ? headlineFrom(warnings)
+      : databaseHeadline(database, sweep, advice, readSentences ?? explainConclusion(analyseSweep(sweep)));
   return { headline, body: (input) => databaseBody(input, database, advice) };
 }
 
@@ -60,10 +61,8 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
   const estimated = estimatedQuorums(result);
   // The notes explain estimated and missing latencies. They are shown only without a table of the settings, which has them already.
   const reasonsForUnknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
-  const notes = [
-    ...(estimated.length === 0 ? [] : [estimateNote(store)]),
-    ...[...reasonsForUnknown].map((reason) => `Latencies are left out, because ${reason}.`),
-  ];
+  const notes = [...reasonsForUnknown].map((reason) => `Latencies are left out, because ${reason}.`);
+  if (estimated.length > 0) notes.unshift(estimateNote(store));
   const title = `Distribution and throughput${estimated.length === 0 ? '' : `, estimated for ${quorums(estimated)}`}`;
   return {
     title: databaseTitle(database),
@@ -97,8 +96,10 @@ function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[
       ? ''
       : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
   const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
-  // Puts a mark before each estimated mean. The first cell of a row is its quorum.
-  const mean = table.columns.findIndex(({ heading }) => heading === 'mean');
-  const rows = table.rows.map((row) => (estimated.includes(Number(row[0])) ? row.with(mean, `${ESTIMATE_MARK}${row[mean]}`) : row));
+  const meanColumn = table.columns.findIndex(({ heading }) => heading === 'mean');
+  const rows = table.rows.map((cells) => {
+    const quorum = Number(cells[0]);
+    return estimated.includes(quorum) ? cells.with(meanColumn, `${ESTIMATE_MARK}${cells[meanColumn]}`) : cells;
+  });
   return titledBlocks({ title, table: { ...table, rows } });
 }

@@ -33,7 +33,7 @@ const TARGETS: Readonly<Record<string, string>> = {
   running: 'running cluster',
 };
 
-/** Returns the seed and the place of a cluster of kvctl. */
+/** Returns the small print that names the seed and the kind of cluster, like `seed 7` and `temporary cluster`. */
 export function clusterCircumstances({ seed, target }: RunResult): string[] {
   return [`seed ${seed}`, TARGETS[target] ?? target];
 }

@@ -58,9 +58,13 @@ export function readsSection(result: RunResult): ReportSection {
 }
 
 /** Returns the chart of latency and stale reads; null unless the sweeps have several rows with writes and with reads at followers. */
-export function readsTradeoff(result: RunResult, [first, ...others]: readonly BenchResult[]): Chart | null {
-  const rows = first?.results.filter((row) => row.successes > 0 && mayHaveStaleReads(row)) ?? [];
-  if (first === undefined || rows.length < 2) return null;
+export function readsTradeoff(result: RunResult, candidates: readonly BenchResult[]): Chart | null {
+  const [first, ...others] = candidates;
+  if (first === undefined) return null;
+
+  const rowsWithBoth = first.results.filter((row) => row.successes > 0 && mayHaveStaleReads(row));
+  if (rowsWithBoth.length < 2) return null;
+
   const sweeps = [first, ...others] as const;
   const prefix = others.length === 0 ? chartPrefix(result, first) : '';
   return tradeoffChart(prefix, { sweeps, runs: [], caption: sweepsCaptionParts(sweeps).join(' · ') });
@@ -70,15 +74,15 @@ export function readsTradeoff(result: RunResult, [first, ...others]: readonly Be
  * Returns the parity after each load, and the parity at `parity` steps unless it adds nothing. A narrow terminal splits these tables,
  * because no follower may be left out.
  */
-export function parityBlocks(result: Run, ofLoads: TitledTable | null = parityTable(result)): Block[] {
+export function parityBlocks(result: Run, tableOfLoads: TitledTable | null = parityTable(result)): Block[] {
   // A comparison that a `parity` step has made is stored with the moment `looked`.
   const stepComparisons = result.parity.filter(({ moment }) => moment === 'looked');
   const areAllStepsInSync = stepComparisons.every(({ rows }) => rows.every(hasCaughtUp));
   // If all followers were in sync at these steps, the steps need no table, provided that the report says so elsewhere. It does in the notes
-  // of `ofLoads`, and in the list of responses that a scenario without measurements gets.
-  const isOutcomeShownElsewhere = ofLoads !== null || result.loads.length + result.stale_reads.length === 0;
-  const ofSteps = areAllStepsInSync && isOutcomeShownElsewhere ? null : parityStepsTable(result);
-  return titledBlocks(ofLoads, ofSteps).map((block) => ({ ...block, isWhole: true }));
+  // of `tableOfLoads`, and in the list of responses that a scenario without measurements gets.
+  const isOutcomeShownElsewhere = tableOfLoads !== null || result.loads.length + result.stale_reads.length === 0;
+  const tableOfSteps = areAllStepsInSync && isOutcomeShownElsewhere ? null : parityStepsTable(result);
+  return titledBlocks(tableOfLoads, tableOfSteps).map((block) => ({ ...block, isWhole: true }));
 }
 
 /**

@@ -22,8 +22,8 @@ import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } fr
 export function programReport(result: Run, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   // Null unless the run made only reads.
-  const ofReads = explainOnlyReads(labelledLoads(result));
-  const headline = sweep !== undefined && ofReads === null ? labHeadline(lab, sweep) : headlineFrom(ofReads ?? []);
+  const readSentences = explainOnlyReads(labelledLoads(result));
+  const headline = sweep !== undefined && readSentences === null ? labHeadline(lab, sweep) : headlineFrom(readSentences ?? []);
   return { headline, body: (input) => programBody(input, lab) };
 }
 

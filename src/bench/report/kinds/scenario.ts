@@ -65,12 +65,14 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
   const loneSweep = findLoneSweep(result);
   const isLikeBench = loneSweep?.sweep.parameter === 'quorum' && loneSweep.results.length > 1;
   const layout = isLikeBench ? benchLayout(input, loneSweep, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
-  const ofLoads = [
+  const chartsWithFiles = [
     ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
     ...fileCharts(result, loads),
     ...changesFiles(result, loads),
+    ...staleFileCharts(result),
+    ...unprefixedCharts(input),
+    loneLoadsTimeline(input, loads),
   ];
-  const ofFiles = [...ofLoads, ...staleFileCharts(result), ...unprefixedCharts(input), loneLoadsTimeline(input, loads)];
   // A violation displaces the headline, which would name the lost writes and the outages of all steps.
   const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainDamage(result, loads)) : [];
   return {
@@ -90,7 +92,7 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
       stepsSection(result),
       { ...expectationSection(result), level: 'detail' },
     ],
-    fileCharts: ofFiles.filter((each) => each !== null),
+    fileCharts: chartsWithFiles.filter((each) => each !== null),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
 }
@@ -110,7 +112,7 @@ function findLoneSweep(result: RunResult): BenchResult | undefined {
   return isPlain ? sweeps[0] : undefined;
 }
 
-/** The places of the measurements, the parity and their explanations. */
+/** The blocks whose arrangement differs between a scenario that is a plain sweep of the quorum and any other scenario. */
 type Layout = Pick<ReportDocument, 'parts' | 'summary' | 'sections'>;
 
 /** Begins as the report of `bench` does: with one part for the latency and one for the parity, each with its explanation. */

@@ -71,8 +71,8 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
   const planned = count(plannedRuns, 'run');
   const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
   const rows = measured.flatMap((result) => result.sweeps.flatMap((sweep) => sweep.results));
-  const byName = [...Map.groupBy(rows, ({ row }) => row).values()];
-  const changes = new Set(byName.flatMap((ofRow) => [...groupByDifferingConditions(ofRow, () => ['seed']).keys()]));
+  const runsOfEachRow = [...Map.groupBy(rows, ({ row }) => row).values()];
+  const changes = new Set(runsOfEachRow.flatMap((ofRow) => [...groupByDifferingConditions(ofRow, () => ['seed']).keys()]));
   const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));
   return [
     `${runs} from seed ${results[0]?.seed}`,
@@ -83,11 +83,14 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
 }
 
 function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
-  const [sweep, otherSweep] = sweeps;
-  if (sweep === undefined) return headlineFrom(lossesOfRuns(results));
+  const [sweep] = sweeps;
+  const losses = lossesOfRuns(results);
+  if (sweep === undefined) return headlineFrom(losses);
+
   const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
-  const ofWrites = otherSweep === undefined ? explainTrend(sweep, results) : [`${engineFinding(sweeps)}.`];
-  return headlineFrom([...lossesOfRuns(results), ...(explainOnlyReads(loads) ?? [...ofWrites, ...explainStaleReads(loads)])]);
+  const writeSentences = sweeps.length === 1 ? explainTrend(sweep, results) : [`${engineFinding(sweeps)}.`];
+  const findings = explainOnlyReads(loads) ?? [...writeSentences, ...explainStaleReads(loads)];
+  return headlineFrom([...losses, ...findings]);
 }
 
 /** Returns a sentence if writes were lost. That can happen if the pooled runs are runs of a scenario. */
@@ -108,8 +111,8 @@ function explainTrend(pooled: BenchResult, results: readonly RunResult[]): reado
   if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
   const facts = analyseSweep(pooled);
   const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
-  const trendsOfRuns = new Set(complete.map((run) => analyseSweep(run).trend));
-  const [commonTrend] = trendsOfRuns.size === 1 ? trendsOfRuns : [];
-  const trend = facts.trend === 'undecided' ? (commonTrend ?? facts.trend) : facts.trend;
+  const trendsOfRuns = [...new Set(complete.map((run) => analyseSweep(run).trend))];
+  const commonTrend = trendsOfRuns.length === 1 ? trendsOfRuns[0] : undefined;
+  const trend = facts.trend === 'undecided' && commonTrend !== undefined ? commonTrend : facts.trend;
   return explainConclusion({ ...facts, isSeries: true, trend }, '--runs');
 }

@@ -59,7 +59,10 @@ export function groupComparableLoads(loads: LabelledLoads): LabelledLoad[][] {
   return [...Map.groupBy(loads, groupName).values()];
 }
 
-/** Two single loads are no neighbours if a sweep or a load with phases ran between them. */
+/**
+ * Splits a group of single loads wherever another kind of load ran between them. The steps "load a, load b, a sweep, load c" give the
+ * groups [a, b] and [c].
+ */
 function splitAtOtherLoads(group: LabelledLoads, all: LabelledLoads): LabelledLoads[] {
   if (!group.every(isSingleLoad)) return [group];
   // Counts the loads before this one that are not in the group. Neighbours have the same count.
@@ -116,8 +119,8 @@ export function isSingleLoad({ sweep, timeline }: LabelledLoad): boolean {
 
 /** Returns true if these loads are the rows of one sweep of the quorum. */
 export function isQuorumSweep(loads: LabelledLoads): boolean {
-  const [sweep, other] = distinctSweeps(loads);
-  return sweep?.sweep.parameter === 'quorum' && other === undefined && loads.length > 1;
+  const sweeps = distinctSweeps(loads);
+  return sweeps.length === 1 && sweeps[0]?.sweep.parameter === 'quorum' && loads.length > 1;
 }
 
 /** Returns true if nothing happened during any of these loads. */

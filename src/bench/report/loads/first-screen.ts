@@ -72,9 +72,9 @@ export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], 
 
 /** Returns the sweep if all loads are its rows, wrote, and had no events. */
 export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | undefined {
-  const [sweep, other] = distinctSweeps(loads);
-  const areSteady = loads.every(({ timeline, rows }) => timeline === undefined && !rows.some(hasOnlyReads));
-  return areSteady && other === undefined ? sweep : undefined;
+  const sweeps = distinctSweeps(loads);
+  const areSteadyWithWrites = loads.every(({ timeline, rows }) => timeline === undefined && !rows.some(hasOnlyReads));
+  return areSteadyWithWrites && sweeps.length === 1 ? sweeps[0] : undefined;
 }
 
 function firstTable(result: Run, loads: readonly LabelledLoad[], focus: LoadExperiment | null): TitledTable | null {

@@ -33,20 +33,20 @@ export const GAP_LEGEND = 'A line of lag has a gap where the lag is unknown. In 
 /** Draws a line for each follower, and names them from the greatest lag down. `topMs` is the upper end of the axis. */
 export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: FollowerPlotOptions): TimelinePlot {
   const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
-  const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(betweenGaps);
+  const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(splitAtGaps);
   // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
   const points = pieces.flatMap((ofNode, piece) =>
     ofNode.filter(({ atMs }) => atMs <= endMs).map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, color: colorOf(node), piece })),
   );
-  const peaks = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
-  const names = peaks.slice(0, MAX_NAMES).map((peak, place) => ({
+  const greatestFirst = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
+  const names = greatestFirst.slice(0, MAX_NAMES).map((peak, rank) => ({
     text: `${peak.node}: ${lagText(peak) ?? 'unknown'}`,
     color: colorOf(peak.node),
-    dy: place * LINE_HEIGHT,
+    dy: rank * LINE_HEIGHT,
   }));
   const layer = [
     {
-      data: { values: unobserved(samples, pieces, endMs) },
+      data: { values: unobservedPeriods(samples, pieces, endMs) },
       mark: { type: 'rect', color: COLORS.quiet, opacity: 0.15 },
       encoding: { x2: { field: 'to' } },
     },
@@ -66,7 +66,7 @@ export function lagPlot(samples: readonly LagSample[], topMs: number, { width, e
 }
 
 /** Splits the samples of one follower at its gaps. */
-function betweenGaps(ofNode: readonly LagSample[]): LagSample[][] {
+function splitAtGaps(ofNode: readonly LagSample[]): LagSample[][] {
   const pieces: LagSample[][] = [[]];
   for (const sample of ofNode) {
     if (sample.lagMs === null) pieces.push([]);
@@ -76,14 +76,23 @@ function betweenGaps(ofNode: readonly LagSample[]): LagSample[][] {
 }
 
 /** Returns the times, in seconds, that no piece of any line covers. */
-function unobserved(samples: readonly LagSample[], pieces: readonly (readonly LagSample[])[], endMs: number): { s: number; to: number }[] {
-  const spans = pieces.map((piece) => ({ fromMs: piece[0]?.atMs ?? 0, toMs: piece.at(-1)?.atMs ?? 0 }));
+function unobservedPeriods(
+  samples: readonly LagSample[],
+  pieces: readonly (readonly LagSample[])[],
+  endMs: number,
+): { s: number; to: number }[] {
+  const covered = pieces.map((piece) => ({ fromMs: piece[0]?.atMs ?? 0, toMs: piece.at(-1)?.atMs ?? 0 }));
+  covered.sort((a, b) => a.fromMs - b.fromMs);
+  // An empty span at the last sample lets the loop also find a gap after the last piece.
   const lastMs = samples.at(-1)?.atMs ?? 0;
+  covered.push({ fromMs: lastMs, toMs: lastMs });
+
   const periods: { s: number; to: number }[] = [];
-  let coveredMs = samples[0]?.atMs ?? 0;
-  for (const { fromMs, toMs } of [...spans.sort((a, b) => a.fromMs - b.fromMs), { fromMs: lastMs, toMs: lastMs }]) {
-    if (fromMs > coveredMs && coveredMs < endMs) periods.push({ s: coveredMs / 1000, to: Math.min(fromMs, endMs) / 1000 });
-    coveredMs = Math.max(coveredMs, toMs);
+  let coveredUntilMs = samples[0]?.atMs ?? 0;
+  for (const { fromMs, toMs } of covered) {
+    const followsGap = fromMs > coveredUntilMs && coveredUntilMs < endMs;
+    if (followsGap) periods.push({ s: coveredUntilMs / 1000, to: Math.min(fromMs, endMs) / 1000 });
+    coveredUntilMs = Math.max(coveredUntilMs, toMs);
   }
   return periods;
 }

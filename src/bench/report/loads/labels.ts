@@ -64,8 +64,8 @@ function sweptValueTexts(swept: Conditions): string[] {
 
 /** Returns ` in "crash"` for the title of a table whose loads are all of this step, and otherwise nothing. */
 export function inStep(loads: readonly LabelledLoad[]): string {
-  const [step, other] = new Set(loads.map((load) => load.step));
-  return step && other === undefined ? ` in "${step}"` : '';
+  const steps = [...new Set(loads.map((load) => load.step))];
+  return steps.length === 1 && steps[0] !== '' ? ` in "${steps[0]}"` : '';
 }
 
 /** Returns the first columns of a table of these loads: the step and the conditions if they differ, and the swept values. */
@@ -116,8 +116,8 @@ function differenceNotes(all: readonly Labelled[]): string[] {
 
 /** Returns the conditions with which the loads began. It also names the leader, because an event like `kill n1` does not say who led. */
 export function startNote(loads: readonly LabelledLoad[]): string {
-  const [leader, other] = new Set(loads.map(({ firstLeader }) => firstLeader));
-  const parts = [other === undefined ? `leader ${leader}` : '', chartNote(loads)];
+  const leaders = [...new Set(loads.map(({ firstLeader }) => firstLeader))];
+  const parts = [leaders.length > 1 ? '' : `leader ${leaders[0]}`, chartNote(loads)];
   return `At the start: ${parts.filter((part) => part !== '').join(', ')}.`;
 }
 

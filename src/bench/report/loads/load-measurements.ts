@@ -45,18 +45,20 @@ export function loadMeasurements(loads: readonly LabelledLoad[]): LoadMeasuremen
 export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const { timeline } = load;
   if (timeline === undefined) return wholeLoadMeasurements(load);
-  return timeline.phases.map((phase, index) => ({
-    ...phase,
-    ...loadFields(
-      load,
-      timeline.outages.filter((outage) => outage.began_in === index),
-    ),
-    phase: index,
-    down: downCondition(phase.down),
-    lost: index + 1 === timeline.phases.length ? lostIn(load.lastRow) : undefined,
-    // A phase is stored as unreliable if too much of its mean is kvctl's own overhead.
-    isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
-  }));
+  return timeline.phases.map((phase, index) => {
+    const outages = timeline.outages.filter((outage) => outage.began_in === index);
+    const isLastPhase = index === timeline.phases.length - 1;
+    return {
+      ...phase,
+      ...loadFields(load, outages),
+      phase: index,
+      down: downCondition(phase.down),
+      // Lost writes are counted for the whole load, and shown with its last phase.
+      lost: isLastPhase ? lostIn(load.lastRow) : undefined,
+      // A phase is stored as unreliable if too much of its mean is kvctl's own overhead.
+      isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
+    };
+  });
 }
 
 /** Returns one measurement, unless the load is split and its timeline is missing. */

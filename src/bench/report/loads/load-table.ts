@@ -109,7 +109,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     heading: 'writes',
     unit: '/s',
     ...NUMBER,
-    // It must not stay without the column of the concurrency or the rate that explains it.
+    // A narrow terminal drops this column first, because it would mislead without the column of the concurrency or the rate.
     priority: 'lowest',
     metric: 'throughput',
     neededBy: ['throughput'],
@@ -196,7 +196,10 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   return { title: 'Phases', table: tableOf(columns, measurements, [startNote(loads), ...cellNotes(measurements), THIN_NOTE]) };
 }
 
-/** Returns the metrics that get their optional columns in the table of one sweep. That of the quorum has the same columns in every run. */
+/**
+ * Returns the metrics that get their optional columns in the table of one sweep. A sweep of the quorum gets none, so that its table has the
+ * same columns in every run.
+ */
 export function notableNames(loads: readonly LabelledLoad[]): ReportedMetricName[] {
   return isQuorumSweep(loads) ? [] : notableMetrics(loadMeasurements(loads)).map(({ name }) => name);
 }
@@ -214,7 +217,7 @@ function shownColumns(measurements: readonly LoadMeasurement[], named: readonly 
   return shown;
 }
 
-/** The count of a whole load stands in its last line. */
+/** Returns a column of lost writes. They are counted for a whole load, so only the last line of a load shows them. */
 function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | undefined): OptionalColumn {
   const hasLoss = ({ load }: LoadMeasurement): boolean => Boolean(countIn(load.lastRow)?.lost);
   return {
@@ -226,7 +229,7 @@ function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | un
   };
 }
 
-/** The heading has the unit. */
+/** Returns the function that formats a rate for a cell. It leaves out the unit, which is in the heading. */
 function rateCell(name: ReportedMetricName): LoadColumn['value'] {
   return (measurement) => {
     const rate = REPORTED_METRICS[name].read(measurement);
@@ -241,7 +244,10 @@ function nameColumn(maxEventsLength: number): LoadColumn {
   return { heading: 'load', value: (measurement) => (beginsLoad(measurement) ? measurement.load.sweep.step : eventsCell(measurement)) };
 }
 
-/** Events change the quorum and the nodes that are down. Any other condition stands only in the first line of its load. */
+/**
+ * Returns a column for each condition that differs. The quorum and the nodes that are down can change during a load, so each line shows
+ * them. Any other condition is shown only in the first line of its load.
+ */
 function conditionColumns(measurements: readonly LoadMeasurement[]): LoadColumn[] {
   const loads = measurements.map(({ load }) => load);
   const names = new Set(labelledConditions(loads));
@@ -302,7 +308,7 @@ function cellNotes(measurements: readonly LoadMeasurement[]): string[] {
   return notes;
 }
 
-/** Beside failed writes, a reader would assume that reads failed, too. */
+/** Returns "No read failed." if writes failed while all reads succeeded. Without the note, a reader would assume that reads failed, too. */
 function servedReadsNotes(measurements: readonly LoadMeasurement[]): string[] {
   const hasReadsBesideFailures = measurements.some(({ reads, failed }) => reads > 0 && failed > 0);
   return hasReadsBesideFailures && measurements.every((measurement) => measurement.reads_failed === 0) ? ['No read failed.'] : [];

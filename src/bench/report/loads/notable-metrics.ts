@@ -53,9 +53,11 @@ export function compareMeasurements<Source extends Measurement>(
   // of a false difference.
   const standardErrors = zAmong(values.length);
   const exceeds = (high: MetricValue, low: MetricValue): boolean => {
-    const greatest = atMost(low);
+    const highestPossible = atMost(low);
+    if (high.value <= highestPossible.value) return false;
+
     // The continuity correction takes half a request off a count, so that one failure among very few requests is no difference yet.
-    return high.value > greatest.value && isBeyondNoise(withContinuityCorrection(high), greatest, standardErrors);
+    return isBeyondNoise(withContinuityCorrection(high), highestPossible, standardErrors);
   };
   return {
     name,

@@ -59,7 +59,8 @@ function alreadyDown({ load, outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
   const before = load.timeline?.phases[Math.max(0, outage.began_in - 1)];
   const first = load.timeline?.phases[outage.began_in];
-  return before?.down.filter((id) => first?.down.includes(id)).join(' ') || null;
+  const downInBoth = before?.down.filter((id) => first?.down.includes(id)) ?? [];
+  return downInBoth.length === 0 ? null : downInBoth.join(' ');
 }
 
 function outageTimes({ outage }: OutageEntry): string | null {

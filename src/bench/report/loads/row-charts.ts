@@ -98,8 +98,8 @@ function chartOfMetrics(loads: readonly LabelledLoad[], metrics: readonly Report
   const panels = metrics.map((metric) => changesPanel(loads, metric));
   const name = `changes-by-${sweep === undefined ? 'load' : slug(sweep.sweep.parameter)}`;
   const height = sweep === undefined ? BAR_HEIGHT * loads.length : undefined;
-  const [only, second] = panels;
-  if (only !== undefined && second === undefined) return chart(name, only, height);
+  const [firstPanel] = panels;
+  if (firstPanel !== undefined && panels.length === 1) return chart(name, firstPanel, height);
   const nouns = capitalised(list(metrics.map(({ noun }) => noun)));
   const variable = sweep === undefined ? 'load' : PARAMETERS[sweep.sweep.parameter].noun;
   return chartOfPanels(name, `${nouns} by ${variable}`, panels, height);
@@ -128,16 +128,16 @@ export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): C
     return latencyCharts(result, comparable).flatMap((drawn) => drawn.chart ?? []);
   }
   const charts = groups.flatMap((group) => metricsWithFiles(group).map((name) => metricChart(result, group, name)));
-  return [...charts, ...situationsChart(loads)];
+  return [...charts, ...quorumSweepsChart(loads)];
 }
 
 /** Compares the sweeps of the quorum, if there are several: by their outages if a leader was replaced, and otherwise by latency. */
-function situationsChart(loads: readonly LabelledLoad[]): Chart[] {
-  const ofQuorums = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
-  const sweeps = distinctSweeps(ofQuorums);
+function quorumSweepsChart(loads: readonly LabelledLoad[]): Chart[] {
+  const quorumLoads = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
+  const sweeps = distinctSweeps(quorumLoads);
   if (sweeps.length < 2) return [];
   const metric = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
-  return [chart('situations', curvesPanel(ofQuorums, metric))];
+  return [chart('situations', curvesPanel(quorumLoads, metric))];
 }
 
 /** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
@@ -155,9 +155,10 @@ function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
 }
 
 function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
-  const [first, other] = distinctSweeps(loads) as [BenchResult, BenchResult?];
+  const sweeps = distinctSweeps(loads);
+  const first = sweeps[0] as BenchResult;
   const parameter = slug(first.sweep.parameter);
-  if (other !== undefined) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
+  if (sweeps.length > 1) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
   const prefix = chartPrefix(result, first);
   if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(analyseSweep(first)));
   // `gap` is the name of an outage in file names.

@@ -49,7 +49,10 @@ export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
   return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
 }
 
-/** The only row of a step is compared at all its times. Several rows are compared with each other, at their earliest time. */
+/**
+ * Returns one measurement for the writes of a row, and one for its reads at each time. If the step has only this row, the headline compares
+ * the stale reads of all its times. If the step has several rows, it compares the rows, so only the earliest time gets its stale reads.
+ */
 function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
   const { step, writes = 0, failed = 0, points } = row;
   const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
@@ -67,8 +70,10 @@ function failureNotes(result: RunResult): string[] {
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
     const place = `${whereClause({ ...row, step: '' })} in "${step}"`;
-    const ofWrites = failed === 0 ? [] : [`${failed} of ${writes} writes failed${place}.`];
-    return failedReads === 0 ? ofWrites : [...ofWrites, `${failedReads} of ${reads} reads failed${place}.`];
+    const notes: string[] = [];
+    if (failed > 0) notes.push(`${failed} of ${writes} writes failed${place}.`);
+    if (failedReads > 0) notes.push(`${failedReads} of ${reads} reads failed${place}.`);
+    return notes;
   });
 }
 
@@ -126,7 +131,7 @@ function readNodesText({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
 }
 
-/** Has the counts and the model if there is one time, and else the percentage at each time. */
+/** With one time of reading, the table has the counts and the model. With several times, it has a column of percentages for each time. */
 function tableByTime(labels: readonly StaleColumn[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
   const percentage = (share: number | null): string | null => (share === null ? null : numberText(share * 100));
   if (times.length > 1) {

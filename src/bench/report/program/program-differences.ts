@@ -35,8 +35,8 @@ export function explainDifferences({ differences, experiments = [] }: Difference
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
     const wasAdvised = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
-    const found = [...missingWrites(experiment, loads, wasValueRead), ...reorderedWrites(experiment, !wasAdvised)];
-    return found.length > 0 ? found : nothingFound(experiment, failures);
+    const found = [...explainMissingWrites(experiment, loads, wasValueRead), ...explainReorderedWrites(experiment, !wasAdvised)];
+    return found.length > 0 ? found : explainUnknownCause(experiment, failures);
   });
 }
 
@@ -52,7 +52,7 @@ export function foundMissing({ missing_spaced: spaced, missing_concurrent: concu
 }
 
 /** `wasValueRead` is true if a follower that differs has returned a value, so that kvctl reads it correctly. */
-function missingWrites(experiment: StoredExperiment, { followers, rows }: MeasuredLoads, wasValueRead: boolean): string[] {
+function explainMissingWrites(experiment: StoredExperiment, { followers, rows }: MeasuredLoads, wasValueRead: boolean): string[] {
   if (!foundMissing(experiment)) return [];
   const { quorum, missing_spaced: spaced, missing_concurrent: concurrent, waited_ms: waitedMs } = experiment;
   const [found, keys] = [spaced.found + concurrent.found, spaced.keys + concurrent.keys];
@@ -63,25 +63,29 @@ function missingWrites(experiment: StoredExperiment, { followers, rows }: Measur
   );
   // A spaced write begins when the delay of the previous one is over. If it is missing, the order of messages cannot be the cause.
   const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
-  // At this row, the leader had to wait for all followers.
-  const full = rows.find((row) => row.quorum === followers);
-  // `settle_ms` is the time until all followers were in sync; it is null if they never were.
-  const endedInSync = full !== undefined && full.fails === 0 && full.successes > 0 && full.settle_ms !== null;
-  if (isOrderExcluded && endedInSync && full.quorum !== quorum)
+  const waitingForAll = rows.find((row) => row.quorum === followers);
+  if (isOrderExcluded && quorum !== followers && waitingForAll !== undefined && endedInSync(waitingForAll))
     return [
       finding,
-      `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${full.quorum}.`,
+      `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${followers}.`,
     ];
-  const causes = [
-    ...(quorum === followers ? [] : ['the leader stops sending a write when its quorum is reached']),
-    'the leader does not repeat a message that failed',
+
+  const causes: string[] = [];
+  if (quorum !== followers) causes.push('the leader stops sending a write when its quorum is reached');
+  causes.push('the leader does not repeat a message that failed');
+  causes.push(
     isOrderExcluded ? 'a follower discards the write' : 'a follower discards a write, for example if it arrives after a later one',
-    ...(found === keys && !wasValueRead ? ['a follower has another read than kvctl uses (see --mapping)'] : []),
-  ];
+  );
+  if (found === keys && !wasValueRead) causes.push('a follower has another read than kvctl uses (see --mapping)');
   return [finding, possibleCausesText(causes)];
 }
 
-function reorderedWrites({ quorum, reordered: { found, keys } }: StoredExperiment, hasAdvice: boolean): string[] {
+/** Returns true if all writes of the row succeeded, and all followers caught up afterwards. `settle_ms` is null if they never did. */
+function endedInSync(row: Row): boolean {
+  return row.fails === 0 && row.successes > 0 && row.settle_ms !== null;
+}
+
+function explainReorderedWrites({ quorum, reordered: { found, keys } }: StoredExperiment, hasAdvice: boolean): string[] {
   if (found === 0) return [];
   const finding = atQuorum(
     quorum,
@@ -91,7 +95,7 @@ function reorderedWrites({ quorum, reordered: { found, keys } }: StoredExperimen
   return [finding, ...(hasAdvice ? ['If the leader numbers its writes, a follower can ignore an older one.'] : [])];
 }
 
-function nothingFound(
+function explainUnknownCause(
   { quorum, missing_spaced: spaced, missing_concurrent: concurrent }: StoredExperiment,
   more: readonly string[],
 ): string[] {

@@ -22,7 +22,7 @@ import { expectedKth } from '../../stats/order-statistic.ts';
 import { ms, msRange, quorums } from '../format.ts';
 
 /** Means that differ by at most this fraction show no rise. */
-const NEARLY_SAME = 0.1;
+const MAX_FLAT_DIFFERENCE = 0.1;
 const QUEUE = 'writes wait for a lock or a free thread';
 const BUSY = 'this machine was busy';
 
@@ -49,7 +49,7 @@ export function latencySentence(rows: readonly Row[], curve: LabCurve): string {
   const means = sorted.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
   const way = curve.fanOut?.way;
   const [least, most] = [Math.min(...means), Math.max(...means)];
-  const isFlat = way === 'all' || way === 'all in turn' || way === 'none' || least >= (1 - NEARLY_SAME) * most;
+  const isFlat = way === 'all' || way === 'all in turn' || way === 'none' || least >= (1 - MAX_FLAT_DIFFERENCE) * most;
   const rises = !isFlat && means[0] === least && means.at(-1) === most;
   const at = (index: number): string => `${ms(means.at(index) ?? 0)} at quorum ${sorted.at(index)?.quorum}`;
   const takes = rises ? `${at(0)} and ${at(-1)}` : `${msRange(means)} at ${quorumsOf(sorted)}`;
@@ -61,9 +61,9 @@ export function latencySentence(rows: readonly Row[], curve: LabCurve): string {
 export function explainProgramLatency(curve: LabCurve): string[] {
   const { fanOut } = curve;
   return [
-    ...queueing(curve),
-    ...earlyAcks(curve),
-    ...(fanOut === null ? possibleCauses(curve) : adviceOn(curve, fanOut)),
+    ...explainQueueing(curve),
+    ...explainEarlyAcks(curve),
+    ...(fanOut === null ? explainPossibleCauses(curve) : adviceOn(curve, fanOut)),
     ...busyCaveat(curve),
   ];
 }
@@ -75,7 +75,7 @@ function busyCaveat({ fanOut, means }: LabCurve): string[] {
   return [`${capitalised(BUSY)}, which can make a leader look slower than it is. To be sure, run it again on an idle machine.`];
 }
 
-function queueing(curve: LabCurve): string[] {
+function explainQueueing(curve: LabCurve): string[] {
   const found = detectQueueing(curve);
   if (found === null) return [];
   const { quorum, singleMs, loadedMs } = found;
@@ -84,7 +84,7 @@ function queueing(curve: LabCurve): string[] {
   return curve.fanOut?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
 }
 
-function earlyAcks({ single }: LabCurve): string[] {
+function explainEarlyAcks({ single }: LabCurve): string[] {
   const holders = holdersOf(single);
   const early = holders.filter(({ length }) => length < (single?.quorum ?? 0)).length;
   if (single === null || early === 0) return [];
@@ -106,9 +106,12 @@ function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
     case 'all':
       return [`If it responded after ${count(lowest, 'acknowledgement')}, ${wouldTake}.`];
     case 'same followers':
-      return [...constantHolders(curve), `If the leader counted the acknowledgements of all followers as they arrive, ${wouldTake}.`];
+      return [
+        ...explainConstantHolders(curve),
+        `If the leader counted the acknowledgements of all followers as they arrive, ${wouldTake}.`,
+      ];
     case 'one first':
-      return [...constantHolders(curve), `If the leader sent a write to all followers at once, ${wouldTake}.`];
+      return [...explainConstantHolders(curve), `If the leader sent a write to all followers at once, ${wouldTake}.`];
     case 'in turn':
       return [`If it sent a write to all followers at once, ${wouldTake}.`];
     case 'all in turn':
@@ -120,18 +123,19 @@ function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
  * Names the followers that had each of the single test writes right after its acknowledgement. That shows a preference of the leader only
  * if the quorum is below the number of followers.
  */
-function constantHolders({ single, delays }: LabCurve): string[] {
+function explainConstantHolders({ single, delays }: LabCurve): string[] {
   const always = constantHoldersOf(single);
   if (single === null || always.length < single.quorum || single.quorum >= delays.length) return [];
   const names = always.length === delays.length ? `all ${always.length} followers` : list(always.map(visible));
   return [`At quorum ${single.quorum}, ${names} had each of ${holdersOf(single).length} single writes right after its acknowledgement.`];
 }
 
-function possibleCauses(curve: LabCurve): string[] {
-  const [above, below] = [farFromModel(curve, 'above'), farFromModel(curve, 'below')];
-  const hasFavourites = constantHolders(curve).length > 0 && constantHoldersOf(curve.single).length < curve.delays.length;
+function explainPossibleCauses(curve: LabCurve): string[] {
+  const above = farFromModel(curve, 'above');
+  const below = farFromModel(curve, 'below');
+  const prefersSomeFollowers = explainConstantHolders(curve).length > 0 && constantHoldersOf(curve.single).length < curve.delays.length;
   const slower = [
-    ...(hasFavourites ? ['the leader always waits for the same followers'] : []),
+    ...(prefersSomeFollowers ? ['the leader always waits for the same followers'] : []),
     'the leader waits for more followers than its quorum',
     'it does not send to all followers at once',
     QUEUE,
@@ -139,9 +143,9 @@ function possibleCauses(curve: LabCurve): string[] {
     ...(above.some(hadBusyMachine) ? [BUSY] : []),
   ];
   const faster = ['the leader responds before its quorum is reached', 'its delays are shorter than kvctl assumes'];
-  if (above.length === 0 && below.length === 0) return [whyNoWay(curve)];
+  if (above.length === 0 && below.length === 0) return [explainUnknownStrategy(curve)];
   const sentences: string[] = [];
-  if (above.length > 0) sentences.push(...constantHolders(curve), distanceText(curve, above, 'more', slower));
+  if (above.length > 0) sentences.push(...explainConstantHolders(curve), distanceText(curve, above, 'more', slower));
   if (below.length > 0) sentences.push(distanceText(curve, below, 'less', faster));
   return sentences;
 }
@@ -152,7 +156,7 @@ function distanceText({ delays }: LabCurve, rows: readonly Row[], side: 'more' |
   return `${capitalised(distance)}. Possible causes: ${causes.join('; ')}.`;
 }
 
-function whyNoWay({ delays, rows }: LabCurve): string {
+function explainUnknownStrategy({ delays, rows }: LabCurve): string {
   const unknown = 'How the leader sends is unknown';
   if (delays.length === 0) return `${unknown}, because the delays are unknown: give them with --delay.`;
   if (rows.length >= MIN_ROWS) return `${unknown}: the run does not single out one of the usual ways.`;

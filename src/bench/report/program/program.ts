@@ -16,13 +16,13 @@ import { msRange, quorums } from '../format.ts';
 import { explainDifferences } from './program-differences.ts';
 import { explainProgramLatency, latencySentence, leaderThatFits } from './program-latency.ts';
 
-/** Closed connections are mentioned from this fraction of the messages of the last load on. */
-const MAX_CLOSED = 0.5;
+/** The report mentions closed connections if their number is at least this fraction of the replication messages of the last load. */
+const NOTABLE_CLOSED_FRACTION = 0.5;
 
 /** Says how long writes take, what that shows about the leader, and why followers stayed different. */
 export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
   const rows = sweep.results.filter(({ avg_latency_ms: meanMs }) => meanMs !== null);
-  const [missing, differences] = [notMeasured(sweep), differencesText(lab, sweep)];
+  const [missing, differences] = [explainUnmeasuredQuorums(sweep), differencesText(lab, sweep)];
   if (rows.length === 0) {
     const hasSentWrites = sweep.results.some(({ requests }) => requests > 0);
     const [text = '', ...others] = hasSentWrites ? ['No write succeeded.', ...missing] : missing;
@@ -58,7 +58,7 @@ function differencesText(lab: LabResult, { cluster: { followers }, results: rows
 }
 
 /** Names the quorums that were not measured, with the reason. */
-function notMeasured({ results }: BenchResult): string[] {
+function explainUnmeasuredQuorums({ results }: BenchResult): string[] {
   const rows = results.filter(({ not_set: why }) => why !== undefined);
   const byReason = Map.groupBy(rows, ({ not_set: why = '' }) => why.split('\n')[0] as string);
   return [...byReason].map(([why, group]) => {
@@ -75,23 +75,23 @@ export function checkCommand({ check_args: args }: LabResult): string | null {
 /** Returns how the program was set up, which other writes it got, and what else was observed. */
 export function explainLab(lab: LabResult, sweep: BenchResult | undefined): readonly string[] {
   if (sweep === undefined) return lab.remarks.map(visible);
-  const setup = [...settingsText(lab, sweep), ...lab.remarks.map(visible), ...unmeasuredText(lab)];
+  const setup = [...settingsText(lab, sweep), ...lab.remarks.map(visible), ...extraWritesText(lab)];
   return [...(setup.length === 0 ? [] : [setup.join(' ')]), ...connectionsText(lab, sweep)];
 }
 
 function settingsText(lab: LabResult, { results, cluster }: BenchResult): string[] {
-  const { set_with: setWith, has_known_delays: isKnown } = lab;
+  const { set_with: setWith, has_known_delays: areDelaysKnown } = lab;
   const measured = results.filter(({ not_set: why }) => why === undefined).map(({ quorum }) => quorum);
   if (setWith === undefined || measured.length === 0) return [];
   const quorum = setWith.quorum === null ? 'according to --quorums' : `set with ${visible(setWith.quorum)}`;
   const source = setWith.delays.length === 0 ? 'not set by kvctl' : `set with ${list(setWith.delays.map(visible))}`;
-  const delays = isKnown ? `delays of ${cluster.delay} ms (${source})` : 'unknown delays';
+  const delays = areDelaysKnown ? `delays of ${cluster.delay} ms (${source})` : 'unknown delays';
   if (isQuorumRequested(lab))
     return [`kvctl requested ${quorums(measured)} with ${visible(setWith.quorum ?? '')}.`, `The program ran with ${delays}.`];
   return [`The program ran with ${quorums(measured)} (${quorum}) and ${delays}.`];
 }
 
-function unmeasuredText({ warm_up_writes: warmUp, single_writes: single, experiments = [] }: LabResult): string[] {
+function extraWritesText({ warm_up_writes: warmUp, single_writes: single, experiments = [] }: LabResult): string[] {
   if (warmUp === undefined) return [];
   const experimental = experiments.reduce((sum, { writes }) => sum + writes, 0);
   const parts = ['a few probes'];
@@ -102,18 +102,21 @@ function unmeasuredText({ warm_up_writes: warmUp, single_writes: single, experim
 }
 
 function connectionsText({ connections }: LabResult, { cluster: { followers } }: BenchResult): string[] {
-  if (connections === undefined || connections.writes === 0 || connections.closed < MAX_CLOSED * connections.writes * followers) return [];
+  if (connections === undefined || connections.writes === 0) return [];
+
+  const messages = connections.writes * followers;
+  if (connections.closed < NOTABLE_CLOSED_FRACTION * messages) return [];
   const closed = `${count(connections.closed, 'connection')} between the leader and its followers`;
   return [`${closed} ended in the last minute of the loads. Reusing connections is faster.`];
 }
 
-export function labTitle({ name, has_known_delays: isKnown }: LabResult, { cluster: { followers, delay } }: BenchResult): string {
-  const delays = isKnown ? `, delay ${delay} ms` : '';
+export function labTitle({ name, has_known_delays: areDelaysKnown }: LabResult, { cluster: { followers, delay } }: BenchResult): string {
+  const delays = areDelaysKnown ? `, delay ${delay} ms` : '';
   return `Write quorum and latency of ${visible(name)}: ${count(followers, 'follower')}${delays}`;
 }
 
 export function labMethod(lab: LabResult): Readonly<Record<string, string>> {
-  const { is_submission: isSubmission, has_known_delays: isKnown, api } = lab;
+  const { is_submission: isSubmission, has_known_delays: areDelaysKnown, api } = lab;
   const model = {
     Model:
       'mean of the k-th smallest of N delays, one per follower. It holds for a leader that sends a write to all followers at once ' +
@@ -130,14 +133,17 @@ export function labMethod(lab: LabResult): Readonly<Record<string, string>> {
     Latency:
       'time from the client’s request to its response, for successful writes only. Each request opens a new connection, as curl does.',
     '95 % interval': '95 % confidence interval of the mean, from ten batches with Student’s t.',
-    ...(isKnown ? model : {}),
+    ...(areDelaysKnown ? model : {}),
     Parity:
       'the keys of a load are read at the leader and at each follower through their HTTP API: after the last response, and again ' +
       'until the followers are in sync or stop changing, for at most two minutes.',
   };
 }
 
-/** Takes the runs of two compared sides. Returns a paragraph for each that measured the user's own program; equal runs share one. */
+/**
+ * Returns, for `kvctl compare`, a paragraph about each run that measured the user's own program. `a` and `b` are the runs of the two sides.
+ * Runs of one side that have the same text get one paragraph together.
+ */
 export function programsText(a: readonly RunResult[], b: readonly RunResult[]): string[] {
   return Object.entries({ a, b }).flatMap(([side, results]) => {
     const texts = results.flatMap((result, index) => describeProgram(result).map((text) => ({ text, run: `${index + 1}` })));

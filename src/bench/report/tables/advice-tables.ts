@@ -39,8 +39,12 @@ function awaitedText({ setting }: Evaluation): string {
 
 /** Returns the candidates that differ from the present setting. */
 function alternativeSettings({ present, candidates }: Advice): readonly Evaluation[] {
-  const isPresent = ({ setting }: Evaluation): boolean =>
-    present !== null && (isSameSetting(setting, present.setting) || awaitedCount(setting) + awaitedCount(present.setting) === 0);
+  const isPresent = ({ setting }: Evaluation): boolean => {
+    if (present === null) return false;
+
+    const neitherWaits = awaitedCount(setting) === 0 && awaitedCount(present.setting) === 0;
+    return neitherWaits || isSameSetting(setting, present.setting);
+  };
   return candidates.filter((candidate) => !isPresent(candidate));
 }
 
@@ -87,7 +91,8 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
 
 export function estimateNote(store: MeasuredStore): string {
   const common = `${ESTIMATE_MARK} marks an estimate. It assumes that links and other clients behave as in this run, and that writers do not share rows.`;
-  return [common, descriptorOf(store)?.report.assumption ?? []].flat().join(' ');
+  const assumption = descriptorOf(store)?.report.assumption;
+  return assumption == null ? common : `${common} ${assumption}`;
 }
 
 function unknownNotes(rows: readonly Evaluation[]): readonly string[] {
@@ -154,11 +159,14 @@ export function settingChanges(
     }));
 }
 
-/** Returns the lines for a terminal, with nothing else in the lines that are copied. */
+/** Returns the statements for a terminal. The place, such as a file, is a heading above its statements, so that they can be copied. */
 export function linesText(lines: readonly ConfigLine[]): string {
-  return lines
-    .flatMap(({ place, text }, index) => [...(place === lines[index - 1]?.place ? [] : [`  ${place}:`]), `    ${text}`])
-    .join('\n');
+  const output: string[] = [];
+  for (const [index, { place, text }] of lines.entries()) {
+    if (place !== lines[index - 1]?.place) output.push(`  ${place}:`);
+    output.push(`    ${text}`);
+  }
+  return output.join('\n');
 }
 
 export function linesTable(lines: readonly ConfigLine[], heading: string, notes: readonly string[] = []): Table {
@@ -177,8 +185,6 @@ const SEMI_SYNC_NOTES = {
 export function linesNotes(store: MeasuredStore, { source }: Topology): readonly string[] {
   const { hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
   if (hasQuorumPerWrite) return [];
-  return [
-    ...(withoutQuorum === 'waits for a time' ? [SEMI_SYNC_NOTES[source]] : []),
-    'Settings are not replicated, so a promoted replica needs its own.',
-  ];
+  const notReplicated = 'Settings are not replicated, so a promoted replica needs its own.';
+  return withoutQuorum === 'waits for a time' ? [SEMI_SYNC_NOTES[source], notReplicated] : [notReplicated];
 }

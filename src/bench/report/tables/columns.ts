@@ -69,7 +69,10 @@ const MAY_BE_DOWN: Omit<QuorumColumn, 'heading'> = {
   wrapAt: 14,
   tables: ['latency', 'forecast'],
   priority: 'low',
-  value: ({ row, tradeoff }) => (row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row))?.toString() ?? null,
+  value: ({ row, tradeoff }) => {
+    const followers = row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row);
+    return followers?.toString() ?? null;
+  },
 };
 
 const COLUMNS: readonly QuorumColumn[] = [
@@ -225,7 +228,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     isShown: hasKnownRules,
     value: latency('model_ms'),
   },
-  // A program is judged by its distance from the model.
+  // The first table of a user's own program has the model, too, because the distance from it shows how that program replicates.
   {
     heading: 'model',
     ...MS,

@@ -130,12 +130,12 @@ function labelColumns(sweep: BenchResult): ColumnDefinition<QuorumEntry>[] {
   return [{ ...sweptHeading(sweep), value: ({ row }) => row?.value ?? null }, ...columns];
 }
 
-/** The title of the table has the unit. */
+/** Removes the unit `ms` from the heading of a column, because the title of the table has it. */
 function withoutMs(column: ColumnDefinition<QuorumEntry>): ColumnDefinition<QuorumEntry> {
   return column.unit === 'ms' ? { ...column, unit: '' } : column;
 }
 
-/** A table keeps this note as long as one of its cells is marked. */
+/** Returns the note on percentiles of too few writes. table.ts removes it again if no shown cell has its mark. */
 function smallSampleNote(rows: readonly Row[]): string[] {
   const isThin = rows.some(({ thin, successes }) => thin.length > 0 && successes > 0);
   return isThin ? [THIN_NOTE] : [];

@@ -142,10 +142,13 @@ export function finalStepNotes({ parity, loads }: Run): string[] | null {
   return [`Afterwards, at step "${last.step}", all followers matched the leader.`];
 }
 
+/** Returns the subject of the sentence about the followers that matched the leader, like `all 5` or `the reachable followers`. */
 function matchingFollowers(loads: readonly Load[]): string {
   if (!loads.every(({ settled }) => areInSync(settled))) return 'the reachable followers';
-  const [size, otherSize] = new Set(loads.map(({ settled }) => settled.length));
-  if (otherSize !== undefined) return 'all followers';
-  if (size === 1) return 'the follower';
-  return size === 2 ? 'both' : `all ${size}`;
+  const followerCounts = [...new Set(loads.map(({ settled }) => settled.length))];
+  if (followerCounts.length > 1) return 'all followers';
+
+  const [followers] = followerCounts;
+  if (followers === 1) return 'the follower';
+  return followers === 2 ? 'both' : `all ${followers}`;
 }

@@ -96,8 +96,9 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
 
 /** The loads of a single sweep are labelled with their swept values, and other loads with their names. */
 function labelColumn(loads: readonly Load[]): ColumnDefinition<Load> {
-  const [sweep, otherSweep] = new Set(loads.map((load) => load.sweep));
-  if (sweep === undefined || sweep.is_split || otherSweep !== undefined) return { heading: 'load', value: ({ name }) => name };
+  const sweeps = [...new Set(loads.map((load) => load.sweep))];
+  const [sweep] = sweeps;
+  if (sweep === undefined || sweep.is_split || sweeps.length > 1) return { heading: 'load', value: ({ name }) => name };
   return { ...sweptHeading(sweep), value: (load) => firstRowOf(load).value };
 }
 
@@ -124,17 +125,14 @@ export function parityStepsTable(run: RunResult): TitledTable | null {
   // The moment `looked` marks a comparison that a `parity` step has made.
   const steps = run.parity.filter(({ moment }) => moment === 'looked');
   if (steps.length === 0) return null;
+  const allRows = steps.flatMap(({ rows }) => rows);
+  const stepCell = ({ rows, step }: ParityColumn, node: string): string | null => {
+    const ofNode = rows.find((row) => row.node === node);
+    return stateText(ofNode, absenceWord(node, step, run));
+  };
   const columns: readonly ColumnDefinition<ParityColumn>[] = [
     { heading: 'step', value: ({ step }) => step },
-    ...followerColumns<ParityColumn>(
-      steps.flatMap(({ rows }) => rows),
-      ({ rows, step }, node) =>
-        stateText(
-          rows.find((row) => row.node === node),
-          absenceWord(node, step, run),
-        ),
-      ({ rows }) => rows,
-    ),
+    ...followerColumns<ParityColumn>(allRows, stepCell, ({ rows }) => rows),
     { heading: 'keys compared', isNumber: true, isBrief: true, value: fewestComparedKeys },
   ];
   return { title: 'Parity: keys that differed from the leader at a step', table: tableOf(columns, steps) };
@@ -218,18 +216,18 @@ export function mismatchTable({ parity }: RunResult): TitledTable | null {
   return { title: 'Mismatch: keys that differ although the follower reports that it has them', table: tableOf(columns, rows, notes) };
 }
 
-/** A cell is highlighted if the `last` comparison of its row found no match. */
+/** Returns a column for each follower in `compared`. A cell is highlighted if the final comparison of its row found no match. */
 function followerColumns<Row>(
   compared: readonly ParityRow[],
   cell: (row: Row, node: string) => string | null,
-  last: (row: Row) => readonly ParityRow[],
+  finalComparison: (row: Row) => readonly ParityRow[],
 ): ColumnDefinition<Row>[] {
   const nodes = [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds);
   return nodes.map((node) => ({
     heading: node,
     isNumber: true,
     value: (row) => cell(row, node),
-    isBad: (row) => last(row).some((each) => each.node === node && !hasCaughtUp(each)),
+    isBad: (row) => finalComparison(row).some((each) => each.node === node && !hasCaughtUp(each)),
   }));
 }
 
@@ -247,7 +245,11 @@ function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
   const atTheEnd: ColumnDefinition<Load> = {
     heading: 'not in sync in the end',
     wrapAt: 11,
-    value: (load) => (behind(load).length > MAX_NAMED_FOLLOWERS ? `${behind(load).length} followers` : behind(load).join(' ') || null),
+    value: (load) => {
+      const nodes = behind(load);
+      if (nodes.length === 0) return null;
+      return nodes.length > MAX_NAMED_FOLLOWERS ? `${nodes.length} followers` : nodes.join(' ');
+    },
     isBad: (load) => behind(load).length > 0,
   };
   const columns = [keysColumn('best follower', Math.min), keysColumn('worst follower', Math.max)];
@@ -269,7 +271,7 @@ function loadCell(load: Load, node: string, absence: string): string | null {
   return !isCompared(settled) && initialText === settledText ? initialText : `${initialText ?? '-'}→${settledText}`;
 }
 
-/** Returns the word for a node that did not respond to a comparison of this step. `unreachable` is for one that may be running. */
+/** Returns why a node did not respond to the comparison of this step: `down`, `paused`, or `unreachable` if it may have been running. */
 function absenceWord(node: string, step: string, { parity, marks, cluster_settings: found }: RunResult): string {
   const faults = parity.filter((each) => each.step === step).flatMap((each) => faultsAt(marks, each.at_ms));
   const kinds = faults.filter(({ nodes }) => nodes.includes(node)).map(({ kind }) => kind);

@@ -8,7 +8,10 @@ import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema
 import { explainCaveats } from '../explain/load.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 
-/** A load begins with all followers in sync. After this many times the lag, that beginning lowers the percentage of stale reads only a little. */
+/**
+ * A load begins with all followers in sync, so its first reads are rarely stale. That matters little if the load lasts this many times as
+ * long as the lag.
+ */
 const MIN_DURATION_PER_LAG = 4;
 
 interface RowWithWorkload {

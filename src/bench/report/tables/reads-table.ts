@@ -73,8 +73,9 @@ function readsByNode(row: Row): NodeReads[] {
   return byNode.map((reads) => ({ ...reads, row, lag: row.lag?.find(({ node }) => node === reads.node) }));
 }
 
-function labelColumn([first, other]: readonly BenchResult[]): ReadsColumn {
-  if (first === undefined || other !== undefined) return { heading: 'load', value: ({ row }) => row.row };
+function labelColumn(sweeps: readonly BenchResult[]): ReadsColumn {
+  const [first] = sweeps;
+  if (first === undefined || sweeps.length > 1) return { heading: 'load', value: ({ row }) => row.row };
   return { ...sweptHeading(first), value: ({ row }) => row.value };
 }
 

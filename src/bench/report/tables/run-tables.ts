@@ -159,8 +159,11 @@ export function faultsTable({ faults }: ChaosResult): Table {
       heading: 'of the leader',
       isNumber: true,
       priority: 'high',
-      value: ([, ofKind]) =>
-        ofKind.every(({ nodes }) => nodes.length === 0) ? null : `${ofKind.filter((fault) => fault.took_effect && fault.of_leader).length}`,
+      value: ([, ofKind]) => {
+        const targetsNodes = ofKind.some(({ nodes }) => nodes.length > 0);
+        if (!targetsNodes) return null;
+        return `${ofKind.filter((fault) => fault.took_effect && fault.of_leader).length}`;
+      },
     },
     { heading: 'seen by', value: ([, ofKind]) => ofKind.find((fault) => fault.took_effect)?.effect ?? null },
   ];

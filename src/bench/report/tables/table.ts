@@ -95,9 +95,9 @@ export function fitTable(table: Table, width: number, gap: number): Table {
   if (fits(unwrapped(table), width, gap)) return selectColumns(unwrapped(table));
   const widths = columnWidths(table, gap);
   const kept = table.columns.map((_, i) => i);
-  const total = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
+  const keptWidth = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
   const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
-  while (total() > width) {
+  while (keptWidth() > width) {
     // Of columns with the same priority, the rightmost one goes first.
     const leastImportant = kept.reduce((least, i) => (rankOf(i) >= rankOf(least) ? i : least));
     const isEssential = rankOf(leastImportant) === 0;
@@ -105,8 +105,10 @@ export function fitTable(table: Table, width: number, gap: number): Table {
     kept.splice(kept.indexOf(leastImportant), 1);
   }
   const narrowed = selectColumns(table, kept);
-  if (total() <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
-  const room = Math.max(MIN_LIST_WIDTH, width - total() + (widths.at(-1) as number) - gap);
+  if (keptWidth() <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
+  // The table is still too wide, so its last column is wrapped into the room that the other columns leave.
+  const otherColumnsWidth = keptWidth() - (widths.at(-1) as number);
+  const room = Math.max(MIN_LIST_WIDTH, width - otherColumnsWidth - gap);
   return { ...narrowed, rows: narrowed.rows.flatMap((row) => wrapLastCell(row, room)) };
 }
 
@@ -158,12 +160,13 @@ function unwrapped(table: Table): Table {
 }
 
 function columnWidths({ columns, rows }: Table, gap: number): number[] {
-  return columns.map(
-    (column, i) => Math.max(...[...headingLines(column), ...rows.map((row) => row[i] as string)].map(({ length }) => length)) + gap,
-  );
+  return columns.map((column, i) => {
+    const texts = [...headingLines(column), ...rows.map((row) => row[i] as string)];
+    return Math.max(...texts.map(({ length }) => length)) + gap;
+  });
 }
 
-/** A note that explains a mark is kept only if a marked cell is left. */
+/** Returns the table with only the `kept` columns. It removes a note that explains `*` or `≥` if no remaining cell has that sign. */
 function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
   const unused = [THIN_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
@@ -185,9 +188,10 @@ function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[])
 }
 
 function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {
-  const decimals = columns.map(({ value }) =>
-    decimalsFor(Math.max(0, ...rows.map(value).map((cell) => (typeof cell === 'number' ? Math.abs(cell) : 0)))),
-  );
+  const decimals = columns.map(({ value }) => {
+    const numbers = rows.map(value).filter((cell) => typeof cell === 'number');
+    return decimalsFor(Math.max(0, ...numbers.map(Math.abs)));
+  });
   return rows.map((row) =>
     columns.map(({ value, isThin, isUnreliable }, i) => {
       const cell = value(row);
