@@ -25,7 +25,7 @@ export interface ReportDocument {
   /** The recommendation, which follows the measurements. */
   readonly advice: readonly string[];
   /** True if a terminal shows the advice without --wide. */
-  readonly isAdviceAsked?: boolean;
+  readonly isAdviceProminent?: boolean;
   /** Explains the exit code; null for an ordinary success. */
   readonly verdict: TonedLine | null;
   /** Workload, seed, cluster and time of the run, for small print. */

@@ -102,7 +102,7 @@ function outerUnsafeLosses(rows: readonly AcknowledgedRow[]): UnsafeLoss[] {
 }
 
 /** Returns the title of the chart, which has room for about 80 characters. */
-export function durabilityFinding(result: DurabilityResult): string {
+export function durabilityChartTitle(result: DurabilityResult): string {
   const rows = measuredRows(result);
   if (rows.length === 0) return 'No write was acknowledged';
   const lost = rows.reduce((sum, { safe }) => sum + safe.lost, 0);
@@ -176,7 +176,7 @@ export function durabilityChart(result: DurabilityResult): Chart | null {
 function lossPanel(result: DurabilityResult, rows: readonly AcknowledgedRow[]): Panel {
   const { cluster, trials } = result;
   return {
-    title: durabilityFinding(result),
+    title: durabilityChartTitle(result),
     subtitle: [
       `the leader dies at the ack · ${count(trials, 'trial')} per quorum ` +
         `and kind of promotion · ${count(cluster.followers, 'follower')} · delay ${cluster.delay} ms · ${describeStore(cluster)}`,

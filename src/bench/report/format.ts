@@ -43,7 +43,7 @@ export function lagText(peak: PeakLag): string | null {
 
 /** Formats a lag or an outage. */
 export function durationText(timeMs: number): string {
-  return timeMs < 1000 ? `${Math.round(timeMs)} ms` : `${tenths(timeMs)} s`;
+  return timeMs < 1000 ? `${Math.round(timeMs)} ms` : `${secondsText(timeMs)} s`;
 }
 
 /** Formats a number of stale reads. It is a lower bound if there are `unjudged` reads, which missed a write that may have been lost. */
@@ -83,7 +83,7 @@ export function quorums(values: readonly number[]): string {
 }
 
 /** Formats a count with separators, like `2,500`. */
-export function whole(value: number): string {
+export function withSeparators(value: number): string {
   return value.toLocaleString('en-US');
 }
 
@@ -116,7 +116,7 @@ export function slug(text: string): string {
 }
 
 /** Formats a time in seconds with one decimal, and without its unit. */
-export function tenths(timeMs: number): string {
+export function secondsText(timeMs: number): string {
   return (timeMs / 1000).toFixed(1);
 }
 

@@ -2,14 +2,14 @@
  * Shows how often a replication message overtook an older one for the same key, and how many values would be wrong if followers did not
  * compare versions. analysis/followers/reordering.ts has counted both.
  *
- * In the names of this file, a *race* is this overtaking. The counts come from the leader's *trace*, its record of each message and
- * acknowledgement. A *value* is one key on one follower at the end of a load.
+ * The counts come from the leader's *trace*, its record of each message and acknowledgement. A *value* is one key on one follower at the
+ * end of a load.
  */
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { sweepCaption } from './captions.ts';
 import { barChart } from './charts/bars.ts';
 import { type Chart, COLORS, chart } from './charts/chart.ts';
-import { whole } from './format.ts';
+import { withSeparators } from './format.ts';
 import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
 import { analyseSweep } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
@@ -21,33 +21,35 @@ const CHART_HEIGHT = 200;
 
 /** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
 export function totalReordering(rows: readonly Row[]): Reordering | null {
-  const sum = (field: keyof Reordering): number => rows.reduce((total, { reordering }) => total + (reordering?.[field] ?? 0), 0);
-  const race = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
-  return race.out_of_order === 0 ? null : race;
+  const sum = (field: keyof Reordering): number => rows.reduce((count, { reordering }) => count + (reordering?.[field] ?? 0), 0);
+  const total = { messages: sum('messages'), out_of_order: sum('out_of_order'), values: sum('values'), wrong_values: sum('wrong_values') };
+  return total.out_of_order === 0 ? null : total;
 }
 
 /** Introduces the table. */
 export function explainWrongValues({ values, wrong_values: wrong }: Reordering): string {
   const outcome =
-    wrong === 0 ? 'values would have been set back for a time' : `${whole(wrong)} of ${whole(values)} values would have ended wrong`;
+    wrong === 0
+      ? 'values would have been set back for a time'
+      : `${withSeparators(wrong)} of ${withSeparators(values)} values would have ended wrong`;
   return (
     `Without versions, a follower would keep the message that arrived last, and ${outcome}. ` +
     'The table counts one value per key and follower.'
   );
 }
 
-export function explainRace({ messages, out_of_order: late }: Reordering): string {
+export function explainReordering({ messages, out_of_order: late }: Reordering): string {
   return (
-    `Each message has its own delay, so ${whole(late)} of ${whole(messages)} messages reached a follower after a newer one for their key. ` +
-    'A follower keeps the higher version, so a late message does not overwrite a newer value.'
+    `Each message has its own delay, so ${withSeparators(late)} of ${withSeparators(messages)} messages reached a follower ` +
+    'after a newer one for their key. A follower keeps the higher version, so a late message does not overwrite a newer value.'
   );
 }
 
-export function raceTable(sweep: BenchResult): Table {
+export function reorderingTable(sweep: BenchResult): Table {
   const column = (heading: string, field: keyof Reordering): ColumnDefinition<RowWithReordering> => ({
     heading,
     isNumber: true,
-    value: ({ reordering }) => whole(reordering[field]),
+    value: ({ reordering }) => withSeparators(reordering[field]),
   });
   const columns = [
     { ...sweptHeading(sweep), value: ({ value }: RowWithReordering) => value },
@@ -60,14 +62,14 @@ export function raceTable(sweep: BenchResult): Table {
 }
 
 /** Returns null unless messages arrived out of order in a sweep of several loads. */
-export function raceChart(sweep: BenchResult, prefix: string): Chart | null {
+export function reorderingChart(sweep: BenchResult, prefix: string): Chart | null {
   const facts = analyseSweep(sweep);
-  const [rows, race] = [facts.rows.filter(hasReordering), totalReordering(sweep.results)];
-  if (race === null || rows.length < 2) return null;
+  const [rows, total] = [facts.rows.filter(hasReordering), totalReordering(sweep.results)];
+  if (total === null || rows.length < 2) return null;
   const wrongValuesText = ({ reordering: { wrong_values: wrong, values } }: RowWithReordering): string => `${wrong} of ${values}`;
   const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: wrongValuesText(row), color: COLORS.model }));
   const panel = {
-    title: `Without versions, ${whole(race.wrong_values)} of ${whole(race.values)} values would have ended wrong`,
+    title: `Without versions, ${withSeparators(total.wrong_values)} of ${withSeparators(total.values)} values would have ended wrong`,
     subtitle: [sweepCaption(sweep)],
     alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${wrongValuesText(row)}`).join('; ')}.`,
     draw: (width: number, height: number) =>

@@ -104,12 +104,12 @@ export async function keepNodeLogs(name: string, run: RunDirectory): Promise<voi
   const { tails } = await (await driverOf(state)).logs(state, ids, LOG.lines);
   for (const [index, id] of ids.entries()) {
     const lines = (tails[index] ?? []).map(({ text }) => text);
-    await run.write(`logs/${id}.log`, lastWhole(lines, LOG.bytes));
+    await run.write(`logs/${id}.log`, lastLinesWithin(lines, LOG.bytes));
   }
 }
 
 /** Returns as many whole lines from the end as fit into `maxBytes`. */
-export function lastWhole(lines: readonly string[], maxBytes: number): string {
+export function lastLinesWithin(lines: readonly string[], maxBytes: number): string {
   let bytes = 0;
   let first = lines.length;
   while (first > 0) {

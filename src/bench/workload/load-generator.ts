@@ -55,7 +55,7 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
   /** In a closed loop, the number of requests in flight over time; null uses all connections all the time. */
   readonly inFlight?: Ramp | null;
   /** In a closed loop, whether every connection must make an equal number of writes. Otherwise fast connections make more of them. */
-  readonly isShareFixed?: boolean;
+  readonly hasEqualWritesPerConnection?: boolean;
   /**
    * The probability that a request is a read, from 0 to 1. It may be 1 only with a duration, because a load without writes never reaches
    * its number of writes.
@@ -107,7 +107,7 @@ const DEFAULTS = {
   limit: null,
   rate: null,
   inFlight: null,
-  isShareFixed: false,
+  hasEqualWritesPerConnection: false,
   readShare: 0,
 } as const;
 
@@ -207,14 +207,14 @@ class LoadGenerator {
 
   /** Returns the number of writes that the connection with this index may make. */
   #writeQuota(connectionIndex: number): number {
-    const { isShareFixed, writes } = this.#spec;
+    const { hasEqualWritesPerConnection, writes } = this.#spec;
     const connections = this.#connections.count;
-    if (!isShareFixed || writes === null) return Number.POSITIVE_INFINITY;
+    if (!hasEqualWritesPerConnection || writes === null) return Number.POSITIVE_INFINITY;
     return Math.floor(writes / connections) + (connectionIndex < writes % connections ? 1 : 0);
   }
 
   #countsTowardQuota(index: number): boolean {
-    return this.#spec.isShareFixed && this.#mix.isWrite(index);
+    return this.#spec.hasEqualWritesPerConnection && this.#mix.isWrite(index);
   }
 
   /** Connection i is in use while the ramp is at least i + 1. */

@@ -15,7 +15,7 @@ export function documentText(out: Output, document: ReportDocument, files: reado
     .map(({ title, blocks }) => `${out.paint('bold', title)}\n${textsOf(blocks).join('\n\n')}`);
   const closing = [
     ...(headlineAt === 'end' ? headlineLines(out, headline) : []),
-    ...(out.isWide || document.isAdviceAsked ? advice : []),
+    ...(out.isWide || document.isAdviceProminent ? advice : []),
     ...(verdict === null ? [] : [lineText(out, verdict)]),
     ...files,
   ];

@@ -7,7 +7,7 @@ import type { QuorumTradeoffs } from '../../bench/analysis/schemas/result-schema
 import { isOpenLoop } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, followerCount, rowsOf } from '../../bench/plan/plan.ts';
 import { titledBlocks } from '../../bench/report/document.ts';
-import { explainRecommendation, isRecommendationAsked } from '../../bench/report/explain/recommendation.ts';
+import { explainRecommendation, isRecommendationProminent } from '../../bench/report/explain/recommendation.ts';
 import { settingBlocks } from '../../bench/report/kinds/settings.ts';
 import { hasSettingsTable } from '../../bench/report/tables/advice-tables.ts';
 import { failoverTable, forecastTable } from '../../bench/report/tables/quorum-tables.ts';
@@ -102,7 +102,7 @@ function tradeoffLines(out: Output, tradeoffs: QuorumTradeoffs, isNamed: boolean
   if (hasSettingsTable(tradeoffs)) return [[headline, ...settingBlocks(tradeoffs).map((block) => blockText(out, block))].join('\n\n')];
   const forecast = { title: `${name}Forecast: the latency that the delays predict`, table: forecastTable(tradeoffs) };
   const tables = titledBlocks(forecast, out.isWide ? failoverTable(tradeoffs) : null);
-  const closing = out.isWide || isRecommendationAsked(tradeoffs) ? [headline] : [];
+  const closing = out.isWide || isRecommendationProminent(tradeoffs) ? [headline] : [];
   return [[...tables.map((block) => blockText(out, block)), ...closing].join('\n\n')];
 }
 

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { type DurabilityTrial, durabilityOf } from '../../../src/bench/analysis/durability.ts';
 import {
   durabilityChart,
-  durabilityFinding,
+  durabilityChartTitle,
   durabilitySentence,
   durabilityTable,
   durabilityTerminalChart,
@@ -50,10 +50,10 @@ const trialsOf = (quorum: number, way: DurabilityTrial['way']) => makeTrials(quo
 
 test('a quorum without unsafe promotions is not said to have lost 0 %', () => {
   const interrupted = resultOf([...makeTrials(1), ...trialsOf(2, 'safe')]);
-  expect(durabilityFinding(interrupted)).toBe('An unsafe promotion lost 80 % of the writes at quorum 1');
+  expect(durabilityChartTitle(interrupted)).toBe('An unsafe promotion lost 80 % of the writes at quorum 1');
   expect(durabilitySentence(interrupted)).toContain('lost 80 % of the acknowledged writes at quorum 1 (expected 80 %). A write took');
   const onlySafe = resultOf(trialsOf(1, 'safe'));
-  expect(durabilityFinding(onlySafe)).toBe('No unsafe promotion was made');
+  expect(durabilityChartTitle(onlySafe)).toBe('No unsafe promotion was made');
   expect(durabilitySentence(onlySafe)).toBe('No unsafe promotion was made. Safe promotions lost none of 20.');
 });
 

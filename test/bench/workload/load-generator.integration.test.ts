@@ -35,7 +35,7 @@ const CLOSED: LoadSpec = {
   readShare: 0,
   seed: 1,
   inFlight: null,
-  isShareFixed: false,
+  hasEqualWritesPerConnection: false,
 };
 const never = new AbortController().signal;
 const dataCalls = (node: ScriptedPeer) => node.seen.filter((request) => request.target !== '/health');
@@ -124,7 +124,7 @@ describe('per-vu-iterations', () => {
       else answerJson(response, 200, WRITTEN);
       if (writes >= firstWaitsFor) for (const answer of held.splice(0)) answer();
     });
-    await runLoad({ ...CLOSED, isShareFixed: true, ...spec }, toNode(node.url), { signal: never });
+    await runLoad({ ...CLOSED, hasEqualWritesPerConnection: true, ...spec }, toNode(node.url), { signal: never });
     return [...made.values()].sort((a, b) => b - a);
   }
 
@@ -132,7 +132,7 @@ describe('per-vu-iterations', () => {
     // The 16 writes are the first one of the slow connection and all of the three others.
     expect(await sharesOf({ writes: 20, connections: 4 }, 16)).toEqual([5, 5, 5, 5]);
     // Without fixed shares the slow connection makes only its first write.
-    expect((await sharesOf({ writes: 20, connections: 4, isShareFixed: false }, 20)).at(-1)).toBe(1);
+    expect((await sharesOf({ writes: 20, connections: 4, hasEqualWritesPerConnection: false }, 20)).at(-1)).toBe(1);
   });
 
   test('what does not divide goes to the first of them, and reads do not count', async () => {

@@ -110,7 +110,7 @@ export interface PlotArea {
   /** Height of a strip at the lower end that other labels take, in px; by default none. */
   readonly foot?: number;
   /** Positions on the horizontal axis, from left to right. */
-  readonly places: readonly ChartPoint['x'][];
+  readonly xValues: readonly ChartPoint['x'][];
   /** Formats the value at the end of a line; by default as a number with three digits. */
   readonly formatValue?: (value: number) => string;
   /** Stands between the name and the value; by default a space. */
@@ -120,13 +120,13 @@ export interface PlotArea {
 /** Puts the name of each series beside its last point. A series that ends before the others gets no name. */
 export function endLabels(
   curves: readonly ChartCurve[],
-  { places, formatValue = numberText, separator = ' ', ...plot }: PlotArea,
+  { xValues, formatValue = numberText, separator = ' ', ...plot }: PlotArea,
 ): ChartSpec[] {
   const ends = curves.flatMap(({ points, label, ...line }) => {
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, ...end, label: `${label}${separator}${pointText(end, formatValue)}`.trim() }];
   });
-  const rightmostX = places.findLast((x) => ends.some((end) => end.x === x));
+  const rightmostX = xValues.findLast((x) => ends.some((end) => end.x === x));
   const rightmostEnds = ends.filter((end) => end.x === rightmostX);
   return namesBeside(rightmostEnds, plot);
 }

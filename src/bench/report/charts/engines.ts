@@ -3,7 +3,7 @@
 import { list } from '../../../lib/text.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepsCaptionParts } from '../captions.ts';
-import { engineFinding } from '../explain/engine.ts';
+import { describeEngineLatencies } from '../explain/engine.ts';
 import { ms } from '../format.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
@@ -32,7 +32,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
   const unreliable = series.flatMap(({ points, color }) => points.filter(({ mark }) => mark).map((point) => ({ ...point, color })));
   const caveat = unreliable.length === 0 ? '' : ` · ${CAVEAT_MARK} or a hollow point: not reliable`;
   return chart('engines', {
-    title: engineFinding(sweeps),
+    title: describeEngineLatencies(sweeps),
     subtitle: [sweepsCaptionParts(sweeps).join(' · ') + caveat],
     alt: `Mean write latency against the write quorum. ${alt}.`,
     draw: (width, height) => {
@@ -43,7 +43,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
         layer: [
           ...curveLayers(all),
           ...hollowPoints(unreliable, 'circle'),
-          ...endLabels(all, { top: y.top, height, places: first.rows.map((row) => row.x) }),
+          ...endLabels(all, { top: y.top, height, xValues: first.rows.map((row) => row.x) }),
         ],
       };
     },

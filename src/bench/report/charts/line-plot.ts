@@ -32,7 +32,7 @@ export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFail
   const named = series.filter(({ style }) => style !== 'faint');
   return (width, height) => {
     const x = sweptAxis(facts, width);
-    const plot = { top: y.top, height, foot: failing.length > 0 ? FAILURES_HEIGHT : 0, places: facts.rows.map((row) => row.x) };
+    const plot = { top: y.top, height, foot: failing.length > 0 ? FAILURES_HEIGHT : 0, xValues: facts.rows.map((row) => row.x) };
     return {
       encoding: { x: x.encoding, y: y.encoding },
       layer: [

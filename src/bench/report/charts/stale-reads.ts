@@ -98,7 +98,7 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
   const top = Math.min(1, roundUp(highest));
   // The data of all curves name their vertical field `ms`, even if it is a fraction, as here.
   const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
-  const places = points.map(({ x }) => x);
+  const xValues = points.map(({ x }) => x);
   const described = byLabel.map(([label, ofLabel]) => `${label}: ${ofLabel.map(describePoint).join(', ')}`);
   return chart(name, {
     title,
@@ -106,7 +106,7 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
     alt: `${title}. ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: axis(points, width), y },
-      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, places, formatValue: fractionText })],
+      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, xValues, formatValue: fractionText })],
     }),
   });
 }

@@ -34,11 +34,11 @@ export function chartPrefix({ kind, sweeps }: RunResult, sweep: BenchResult): st
 
 /** Returns the name of the chart that shows the main metric by what was swept, without the prefix. */
 export function mainChartName(result: BenchResult): string {
-  return hasSuccessor(result) ? 'gap' : `latency-vs-${slug(result.sweep.parameter)}`;
+  return wasLeaderReplaced(result) ? 'gap' : `latency-vs-${slug(result.sweep.parameter)}`;
 }
 
 /** Returns true if the leader was replaced during a load. The charts then show the outage, because a mean latency would hide it. */
-export function hasSuccessor({ results }: BenchResult): boolean {
+export function wasLeaderReplaced({ results }: BenchResult): boolean {
   return results.some(({ load }) => load.has_new_leader);
 }
 
@@ -54,7 +54,8 @@ export function sweepCharts(sweep: BenchResult, distributions: readonly LatencyD
   const histogramsHeight = Math.max(BAR_CHART_HEIGHT / 2, ROW_HEIGHT * distributions.length);
   const histograms: ChartArguments[] = distribution === null ? [] : [[`${prefix}latency-distribution`, distribution, histogramsHeight]];
   if (sweep.results.length < 2) return histograms.map((each) => chart(...each));
-  if (hasSuccessor(sweep)) return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, REPORTED_METRICS.outage), BAR_CHART_HEIGHT)];
+  if (wasLeaderReplaced(sweep))
+    return [chart(`${prefix}${mainChartName(sweep)}`, barsPanel(facts, REPORTED_METRICS.outage), BAR_CHART_HEIGHT)];
   const panels: ChartArguments[] = [
     [`${prefix}${mainChartName(sweep)}`, latencyPanel(facts)],
     ...histograms,

@@ -36,7 +36,7 @@ export function comparedEngines(result: RunResult): readonly BenchResult[] {
 }
 
 /** Compares the latency of the highest quorum that all databases ran, and names the means that are not reliable. Without a full stop. */
-export function engineFinding(sweeps: readonly BenchResult[]): string {
+export function describeEngineLatencies(sweeps: readonly BenchResult[]): string {
   const measured = sweeps.map(({ name, results }) => ({ name, rows: results.filter((row) => row.avg_latency_ms !== null) }));
   const [firstQuorums = new Set<number>(), ...otherQuorums] = measured.map(({ rows }) => new Set(rows.map(({ quorum }) => quorum)));
   const common = otherQuorums.reduce((shared, quorums) => shared.intersection(quorums), firstQuorums);

@@ -23,7 +23,7 @@ const OUTSTANDING_INCREASE = 1.5;
 const IF_PROMOTED = ', if a follower is promoted when the leader fails';
 
 /** Returns true if a terminal shows the recommendation without --wide: for zones, and to explain the choice in a table of settings. */
-export function isRecommendationAsked(answer: QuorumTradeoffs | undefined): boolean {
+export function isRecommendationProminent(answer: QuorumTradeoffs | undefined): boolean {
   return answer !== undefined && (answer.leader_zone !== undefined || hasSettingsTable(answer));
 }
 

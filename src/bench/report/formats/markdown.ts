@@ -35,7 +35,7 @@ export function screenMarkdown(document: ReportDocument, isWide: boolean): strin
   return [
     ...openingParts(document),
     ...partsOf(mainBlocks(document, isWide), '##'),
-    ...closingParts(isWide || document.isAdviceAsked ? document : { ...document, advice: [] }),
+    ...closingParts(isWide || document.isAdviceProminent ? document : { ...document, advice: [] }),
     ...details.flatMap(({ title, blocks }) => [`## ${markdownText(title)}`, ...partsOf(blocks, '###')]),
   ].join('\n\n');
 }

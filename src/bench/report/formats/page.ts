@@ -24,8 +24,8 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));
-  // `isAdviceAsked` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
-  const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceAsked;
+  // `isAdviceProminent` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
+  const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceProminent;
   const layout = parts.length > 0 || hasChartsBesideTables(summary) ? ' split' : '';
   return page(headline.text, [
     '<header>',

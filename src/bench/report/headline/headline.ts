@@ -17,7 +17,7 @@ import { explainSlowFollower } from '../explain/recommendation.ts';
 import { areSteady, findLoadExperiments, isQuorumSweep, type LoadExperiment } from '../loads/experiments.ts';
 import { distinctSweeps, type LabelledLoad } from '../loads/labels.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
-import { failureSentences, hasShownClaim } from '../loads/verdict.ts';
+import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
 import { isSwept } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { explainExperiment, explainMetric } from './comparisons.ts';
@@ -30,15 +30,16 @@ type LabelledLoads = readonly LabelledLoad[];
 export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: LoadExperiment | null): Headline {
   const { shows, verdict } = result;
   const failures = failureSentences(result);
-  if (failures.length > 0) return { ...headlineFrom([...failures, ...explainDamage(result, loads)]), isBad: verdict !== 'interrupted' };
-  if (shows !== undefined && hasShownClaim(result)) return headlineFrom(withClaim(shows, result, loads));
-  const results = [...explainDamage(result, loads), ...explainFocus(focus, loads)];
+  if (failures.length > 0)
+    return { ...headlineFrom([...failures, ...explainLossesAndOutages(result, loads)]), isBad: verdict !== 'interrupted' };
+  if (shows !== undefined && mayShowClaim(result)) return headlineFrom(withClaim(shows, result, loads));
+  const results = [...explainLossesAndOutages(result, loads), ...explainFocus(focus, loads)];
   if (results.length === 0) return headlineFrom(explainSteps(result));
   return headlineFrom([...results, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
 }
 
 /** Returns the sentences about lost writes and outages. */
-export function explainDamage(result: Run, loads: LabelledLoads): string[] {
+export function explainLossesAndOutages(result: Run, loads: LabelledLoads): string[] {
   const losses = lossSentences(result, loads);
   const unknownLosses = explainUnknownLosses(loads);
   const outages = explainOutages(loads);

@@ -14,7 +14,7 @@ import {
 } from '../../analysis/metrics/reported-metrics.ts';
 import { areSteady, type LoadExperiment } from '../loads/experiments.ts';
 import { lostInAllSteps } from '../loads/losses.ts';
-import { type ComparedMetric, isUnended, notableMetrics } from '../loads/notable-metrics.ts';
+import { type ComparedMetric, isUnendedOutage, notableMetrics } from '../loads/notable-metrics.ts';
 import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
 import { isSwept } from '../sweep.ts';
 import { findDifferences, type ParallelDifferences } from './differences.ts';
@@ -78,7 +78,9 @@ export function chooseExperiment(experiments: readonly LoadExperiment[]): LoadEx
 }
 
 function findGravestFailure(experiments: readonly LoadExperiment[]): LoadExperiment | undefined {
-  const withUnendedOutage = experiments.find(({ measurements }) => readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnended));
+  const withUnendedOutage = experiments.find(({ measurements }) =>
+    readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnendedOutage),
+  );
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The metrics are listed with the gravest failure first.
   const failureMetrics = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isHarm);

@@ -14,7 +14,7 @@ import { timeChart } from '../charts/time.ts';
 import { chartBlocks, headlineFrom, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
-import { explainSlowFollower, isRecommendationAsked, recommendationLines } from '../explain/recommendation.ts';
+import { explainSlowFollower, isRecommendationProminent, recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails } from '../explain/run.ts';
 import { explainExperiment } from '../headline/comparisons.ts';
 import { explainOnlyReads, explainStaleReads, namedMetricNames } from '../headline/headline.ts';
@@ -32,7 +32,7 @@ import { distortionNotes } from '../tables/read-notes.ts';
 import { readsTable } from '../tables/reads-table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { mainChart, measuredSweeps, outOfOrderSection, readsSection, readsTradeoff, sweepSection } from './loads.ts';
+import { mainChart, measuredSweeps, outOfOrderSection, readsSection, readsTradeoffChart, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 import { settingBlocks } from './settings.ts';
 
@@ -69,12 +69,12 @@ function measuredContent(
   input: RunInput,
   sweep: BenchResult,
   loads: readonly LabelledLoad[],
-): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceAsked' | 'sections' | 'fileCharts'> {
+): Pick<ReportBody, 'parts' | 'summary' | 'advice' | 'isAdviceProminent' | 'sections' | 'fileCharts'> {
   const { result } = input;
   // `answer` is the stored list of what each quorum costs and protects.
   const { answer } = sweep;
   const hasWrites = !sweep.results.every(hasOnlyReads);
-  const latencyChart = readsTradeoff(result, [sweep]) ?? mainChart(input, sweep);
+  const latencyChart = readsTradeoffChart(result, [sweep]) ?? mainChart(input, sweep);
   // `changesChart` shows the metrics of the headline. It is null for a sweep of the quorum.
   const firstChart = hasWrites ? (changesChart(result, sweepExperiment(loads), loads) ?? latencyChart) : timeChart(result, input.requests);
   // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
@@ -90,7 +90,7 @@ function measuredContent(
     parts: sweepParts(result, sweep, [...chartBlocks([firstChart]), ...titledBlocks(hasWrites ? writes : readsTable(result))]),
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
-    isAdviceAsked: isRecommendationAsked(answer),
+    isAdviceProminent: isRecommendationProminent(answer),
     fileCharts: hasWrites && latencyChart !== null ? [latencyChart, ...changesFiles(result, loads)] : [],
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },

@@ -8,7 +8,7 @@ import type { Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import { enginesChart } from '../charts/engines.ts';
 import { chartBlocks, headlineFrom, titledBlocks } from '../document.ts';
-import { comparedEngines, engineFinding } from '../explain/engine.ts';
+import { comparedEngines, describeEngineLatencies } from '../explain/engine.ts';
 import { explainDetails, explainSteps } from '../explain/run.ts';
 import { explainOnlyReads, explainStaleReads } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
@@ -19,11 +19,11 @@ import { latencyTable, loadsTable } from '../tables/latency-tables.ts';
 import { mismatchTable } from '../tables/parity-table.ts';
 import { loadVerdict } from '../verdict.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, readsTradeoff, sweepSection } from './loads.ts';
+import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, readsTradeoffChart, sweepSection } from './loads.ts';
 
 export function enginesReport(result: Run, names: readonly string[]): ReportKind {
   const loads = labelledLoads(result);
-  const findings = explainOnlyReads(loads) ?? [`${engineFinding(comparedEngines(result))}.`, ...explainStaleReads(loads)];
+  const findings = explainOnlyReads(loads) ?? [`${describeEngineLatencies(comparedEngines(result))}.`, ...explainStaleReads(loads)];
   const headline = headlineFrom([...findings, ...explainSteps(result)]);
   return { headline, body: (input) => enginesBody(input, names) };
 }
@@ -39,8 +39,8 @@ function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
   return {
     title: `What a write quorum costs on ${list(names)}`,
     summary: [
-      // `readsTradeoff` is the chart of latency and stale reads. It is null unless the loads read at followers.
-      ...chartBlocks([readsTradeoff(result, compared), enginesChart(compared)]),
+      // `readsTradeoffChart` is the chart of latency and stale reads. It is null unless the loads read at followers.
+      ...chartBlocks([readsTradeoffChart(result, compared), enginesChart(compared)]),
       ...(isOnlyReads ? [] : titledBlocks(...latencies)),
       ...readsBlocks(result),
       // Whether the followers were in sync, and then any keys that were wrong and not only behind.

@@ -22,7 +22,7 @@ export interface ReportKind {
 
 export interface ReportBody
   extends Pick<ReportDocument, 'title' | 'summary' | 'sections' | 'circumstances'>,
-    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceAsked' | 'verdict' | 'fileCharts'>> {
+    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceProminent' | 'verdict' | 'fileCharts'>> {
   /** How the values were measured. */
   readonly method: Terms;
 }

@@ -16,7 +16,7 @@ import { chartPrefix, mainChartName, sweepCharts } from '../charts/sweep.ts';
 import { terminalChart } from '../charts/terminal-chart.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
-import { explainRace, explainWrongValues, raceChart, raceTable, totalReordering } from '../race.ts';
+import { explainReordering, explainWrongValues, reorderingChart, reorderingTable, totalReordering } from '../race.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { detailsTable } from '../tables/latency-tables.ts';
 import { parityStepsTable, parityTable } from '../tables/parity-table.ts';
@@ -38,8 +38,7 @@ function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult):
 export function unprefixedCharts({ result, distributions }: RunInput): (Chart | null)[] {
   const [first] = result.sweeps;
   if (first?.name !== 'sweep' || first.results.length < 2 || chartPrefix(result, first) === '') return [];
-  // `raceChart` is the chart of the replication messages that arrived out of order.
-  const reordering = totalReordering(first.results) === null ? null : raceChart(first, '');
+  const reordering = totalReordering(first.results) === null ? null : reorderingChart(first, '');
   return [...sweepCharts(first, distributions.get(first.name) ?? []), reordering];
 }
 
@@ -58,7 +57,7 @@ export function readsSection(result: RunResult): ReportSection {
 }
 
 /** Returns the chart of latency and stale reads; null unless the sweeps have several rows with writes and with reads at followers. */
-export function readsTradeoff(result: RunResult, candidates: readonly BenchResult[]): Chart | null {
+export function readsTradeoffChart(result: RunResult, candidates: readonly BenchResult[]): Chart | null {
   const [first, ...others] = candidates;
   if (first === undefined) return null;
 
@@ -93,10 +92,11 @@ export function outOfOrderSection(result: Run, { isExplained = false } = {}): Re
   const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
   const reordering = totalReordering(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
-    { kind: 'table', table: raceTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
-    ...chartBlocks([raceChart(sweep, chartPrefix(result, sweep))]),
+    { kind: 'table', table: reorderingTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
+    ...chartBlocks([reorderingChart(sweep, chartPrefix(result, sweep))]),
   ]);
-  const explanation = reordering === null ? [] : textBlocks(isExplained ? null : explainRace(reordering), explainWrongValues(reordering));
+  const explanation =
+    reordering === null ? [] : textBlocks(isExplained ? null : explainReordering(reordering), explainWrongValues(reordering));
   return {
     title: 'Messages that arrived out of order',
     level: 'detail',

@@ -6,7 +6,7 @@ import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { type Block, type ReportPart, titledBlocks } from '../document.ts';
 import { explainRise } from '../explain/latency.ts';
 import { explainLatency } from '../explain/run.ts';
-import { explainRace, totalReordering } from '../race.ts';
+import { explainReordering, totalReordering } from '../race.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { explainLag, mismatchTable } from '../tables/parity-table.ts';
 import { parityBlocks } from './loads.ts';
@@ -14,7 +14,7 @@ import { parityBlocks } from './loads.ts';
 /** `latency` has the plot and the tables of the first part. A run without followers has no second part. */
 export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[]): ReportPart[] {
   const isRiseExplained = explainRise(analyseSweep(sweep)) !== null;
-  // The counts of replication messages that arrived out of order, which `explainRace` words; null if none did.
+  // The counts of replication messages that arrived out of order, which `explainReordering` words; null if none did.
   const reordering = totalReordering(sweep.results);
   const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';
   const parts: ReportPart[] = [
@@ -25,7 +25,7 @@ export function sweepParts(result: Run, sweep: BenchResult, latency: readonly Bl
     },
     {
       title: 'Do the replicas match the leader?',
-      explanation: [explainLag(result), reordering && explainRace(reordering)].filter((text) => text !== null),
+      explanation: [explainLag(result), reordering && explainReordering(reordering)].filter((text) => text !== null),
       blocks: [...parityBlocks(result), ...titledBlocks(mismatchTable(result))],
     },
   ];

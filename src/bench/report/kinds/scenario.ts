@@ -27,7 +27,7 @@ import {
 import { explainChance } from '../explain/model.ts';
 import { recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
-import { explainDamage, scenarioHeadline } from '../headline/headline.ts';
+import { explainLossesAndOutages, scenarioHeadline } from '../headline/headline.ts';
 import { chooseExperiment } from '../headline/named-metrics.ts';
 import type { RunInput } from '../input.ts';
 import { findExperiments, findLoadExperiments, type LoadExperiment } from '../loads/experiments.ts';
@@ -74,7 +74,7 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
     loneLoadsTimeline(input, loads),
   ];
   // A violation displaces the headline, which would name the lost writes and the outages of all steps.
-  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainDamage(result, loads)) : [];
+  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts: layout.parts,

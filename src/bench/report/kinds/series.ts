@@ -14,7 +14,7 @@ import type { BenchResult, RunResult } from '../../analysis/schemas/result-schem
 import { groupByDifferingConditions, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
 import { seriesChart } from '../charts/runs.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
-import { engineFinding } from '../explain/engine.ts';
+import { describeEngineLatencies } from '../explain/engine.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
 import { explainOnlyReads, explainStaleReads } from '../headline/headline.ts';
@@ -88,7 +88,7 @@ function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
   if (sweep === undefined) return headlineFrom(losses);
 
   const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
-  const writeSentences = sweeps.length === 1 ? explainTrend(sweep, results) : [`${engineFinding(sweeps)}.`];
+  const writeSentences = sweeps.length === 1 ? explainTrend(sweep, results) : [`${describeEngineLatencies(sweeps)}.`];
   const findings = explainOnlyReads(loads) ?? [...writeSentences, ...explainStaleReads(loads)];
   return headlineFrom([...losses, ...findings]);
 }

@@ -15,7 +15,7 @@ import type { Chart } from '../charts/chart.ts';
 import { type Block, chartBlocks, titledBlocks } from '../document.ts';
 import { namedMetricNames } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
-import { readsTradeoff } from '../kinds/loads.ts';
+import { readsTradeoffChart } from '../kinds/loads.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { latencyTable } from '../tables/latency-tables.ts';
 import { quorumLegend } from '../tables/quorum-tables.ts';
@@ -63,7 +63,7 @@ export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], 
   const withTimeline = loadsWithTimeline(loads, focus);
   const steady = loads.filter((load) => !withTimeline.includes(load));
   const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, ofSweep]) => ({
-    chart: readsTradeoff(result, [sweep]),
+    chart: readsTradeoffChart(result, [sweep]),
     loads: ofSweep,
   }));
   const latencies = tradeoffs.some(({ chart }) => chart === null) ? latencyCharts(result, steady) : [];

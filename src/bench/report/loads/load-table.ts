@@ -15,7 +15,7 @@ import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
 import type { LossCount, Outage, Row, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
-import { BOUND_NOTE, durationText, latencyCell, numberText, short, tenths } from '../format.ts';
+import { BOUND_NOTE, durationText, latencyCell, numberText, secondsText, short } from '../format.ts';
 import { metricCell } from '../metric-text.ts';
 import { lostCell } from '../tables/columns.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
@@ -67,7 +67,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     isDetail: true,
     isShown: inAnyMeasurement((measurement) => measurement.done_ms - measurement.from_ms >= SLOW_ACTION_MS),
-    value: (measurement) => (beginsLoad(measurement) ? null : tenths(measurement.done_ms)),
+    value: (measurement) => (beginsLoad(measurement) ? null : secondsText(measurement.done_ms)),
   },
   { heading: 'leader', isDetail: true, isShown: varies(({ leader }) => leader), value: ({ leader }) => leader },
   { heading: 'writes', ...NUMBER, isShown: inAnyMeasurement(({ writes }) => writes), value: ({ writes }) => `${writes}` },
@@ -240,7 +240,7 @@ function rateCell(name: ReportedMetricName): LoadColumn['value'] {
 /** The first line of a load has the name of its step, and each further one the events that began it. */
 function nameColumn(maxEventsLength: number): LoadColumn {
   const eventsCell = (measurement: LoadMeasurement): string =>
-    `+${tenths(measurement.from_ms)} s ${short(eventsText(measurement), maxEventsLength)}`;
+    `+${secondsText(measurement.from_ms)} s ${short(eventsText(measurement), maxEventsLength)}`;
   return { heading: 'load', value: (measurement) => (beginsLoad(measurement) ? measurement.load.sweep.step : eventsCell(measurement)) };
 }
 
@@ -283,7 +283,7 @@ function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
     const phases = ofStep.flatMap(({ timeline }) => timeline?.phases ?? []);
     // `takeover` is the stored name of an automatic failover.
     const planned = phases.filter(({ events }) => events.some(({ kind }) => kind !== 'takeover'));
-    const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${tenths(phase.from_ms)} s`));
+    const actions = new Set(planned.map((phase) => `${eventsText(phase)} at ${secondsText(phase.from_ms)} s`));
     const wherePhasesAre = `The phases of "${step}" are in the report, and in the output of --wide.`;
     return actions.size === 0 ? [wherePhasesAre] : [`During the rows of "${step}": ${[...actions].join('; ')}.`, wherePhasesAre];
   });

@@ -80,6 +80,6 @@ function atMost(measured: MetricValue): MetricValue {
 }
 
 /** Returns true for an outage that lasted until the end of its load. Its length only says how long that load was. */
-export function isUnended({ measurement, value }: MetricValue): boolean {
+export function isUnendedOutage({ measurement, value }: MetricValue): boolean {
   return measurement.outage?.is_over === false && measurement.outage.ms === value;
 }

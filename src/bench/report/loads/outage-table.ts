@@ -7,7 +7,7 @@
 
 import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import type { Outage } from '../../analysis/schemas/result-schema.ts';
-import { BOUND_NOTE, tenths } from '../format.ts';
+import { BOUND_NOTE, secondsText } from '../format.ts';
 import { lostCell } from '../tables/columns.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../tables/table.ts';
 import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
@@ -65,8 +65,8 @@ function alreadyDown({ load, outage }: OutageEntry): string | null {
 
 function outageTimes({ outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
-  const from = tenths(outage.from_ms);
-  return outage.ended_in === null ? `${from} s to the end` : `${from} to ${tenths(outage.from_ms + outage.ms)} s`;
+  const from = secondsText(outage.from_ms);
+  return outage.ended_in === null ? `${from} s to the end` : `${from} to ${secondsText(outage.from_ms + outage.ms)} s`;
 }
 
 function outageEvents({ outage }: OutageEntry): string | null {

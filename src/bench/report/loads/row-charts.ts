@@ -19,7 +19,7 @@ import { latencyPanel } from '../charts/latency.ts';
 import { metricNote, metricPoint, valueFormatter } from '../charts/metric-points.ts';
 import { chartOfPanels, metricPanel } from '../charts/runs.ts';
 import { shortLabels } from '../charts/short-labels.ts';
-import { chartPrefix, hasSuccessor } from '../charts/sweep.ts';
+import { chartPrefix, wasLeaderReplaced } from '../charts/sweep.ts';
 import { slug } from '../format.ts';
 import { chooseMetrics } from '../headline/named-metrics.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
@@ -136,7 +136,7 @@ function quorumSweepsChart(loads: readonly LabelledLoad[]): Chart[] {
   const quorumLoads = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
   const sweeps = distinctSweeps(quorumLoads);
   if (sweeps.length < 2) return [];
-  const metric = sweeps.some(hasSuccessor) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
+  const metric = sweeps.some(wasLeaderReplaced) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
   return [chart('situations', curvesPanel(quorumLoads, metric))];
 }
 

@@ -38,7 +38,7 @@ export function scenarioVerdict(result: RunResult): TonedLine | null {
 }
 
 /** Returns true if the scenario's `shows` may be the headline. Of all doubts about a run, only an unreliable mean permits that. */
-export function hasShownClaim({ verdict, findings, is_changed: isChanged }: RunResult): boolean {
+export function mayShowClaim({ verdict, findings, is_changed: isChanged }: RunResult): boolean {
   // `--set` has changed the experiment, so the claim may no longer describe it.
   if (isChanged) return false;
   // Older versions stored only the verdict.

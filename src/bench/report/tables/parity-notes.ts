@@ -17,12 +17,12 @@ import type { ColumnDefinition, Table } from './table.ts';
 export const IN_SYNC = '✓';
 export const UNKNOWN = '?';
 
-export function hasAck({ rows }: Load): boolean {
+export function hasAcknowledgedWrite({ rows }: Load): boolean {
   return rows.some(({ successes }) => successes > 0);
 }
 
 /** True if the parity at the last acknowledgement comes from the leader's trace, and not from reads shortly afterwards. */
-export function isExact({ lastRow }: Load): boolean {
+export function isParityFromTrace({ lastRow }: Load): boolean {
   return lastRow.parity_method?.source === 'trace';
 }
 
@@ -30,7 +30,7 @@ export function areInSync(rows: readonly ParityRow[]): boolean {
   return rows.length > 0 && rows.every(hasCaughtUp);
 }
 
-export function reachedIn(rows: readonly ParityRow[]): ParityRow[] {
+export function reachableRows(rows: readonly ParityRow[]): ParityRow[] {
   return rows.filter(({ status }) => status !== 'unreachable');
 }
 
@@ -38,10 +38,10 @@ export function reachedIn(rows: readonly ParityRow[]): ParityRow[] {
 export function parityTitle(loads: readonly Load[], isByPosition: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
   const what = 'Parity: keys that were out of date';
-  const acknowledged = loads.filter(hasAck);
+  const acknowledged = loads.filter(hasAcknowledgedWrite);
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
-  if (acknowledged.every(isExact)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
-  if (acknowledged.some(isExact)) return `${what} at the last acknowledgement, or when read`;
+  if (acknowledged.every(isParityFromTrace)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
+  if (acknowledged.some(isParityFromTrace)) return `${what} at the last acknowledgement, or when read`;
   return `${what}, ${readDelayText(acknowledged)}`;
 }
 
@@ -69,14 +69,14 @@ function describeChange(cell: string): string {
 
 export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): string[] {
   if (isByPosition) return ['This is from replication positions and acknowledgements. The data of the replicas were not compared.'];
-  return loads.filter(hasAck).every(isExact) ? [] : ['A follower may have caught up before it was read.'];
+  return loads.filter(hasAcknowledgedWrite).every(isParityFromTrace) ? [] : ['A follower may have caught up before it was read.'];
 }
 
 /**
  * Explains the first load at quorum k that left fewer than k followers in sync. At quorum 1, n2 may have acknowledged one key and n3
  * another, so that no follower has all keys.
  */
-export function spreadNotes(loads: readonly Load[], labelOf: ColumnDefinition<Load>['value']): string[] {
+export function fewerThanQuorumNotes(loads: readonly Load[], labelOf: ColumnDefinition<Load>['value']): string[] {
   const load = loads.find(isSpreadByDelays);
   if (load === undefined) return [];
   const { quorum, parity_at_last_ack: parity } = load.lastRow;
@@ -91,7 +91,7 @@ function isSpreadByDelays(load: Load): boolean {
   // The load had actions or a new leader. If they only changed settings, its row still has a predicted latency (`model_ms`).
   const mayHaveFault = isDisturbed(load) && modelMs === null;
   // `usualFollower` is set if the same follower completed the quorum of nearly all writes. The fastest followers did not differ then.
-  if (mayHaveFault || usualFollower != null || !hasAck(load) || !isExact(load)) return false;
+  if (mayHaveFault || usualFollower != null || !hasAcknowledgedWrite(load) || !isParityFromTrace(load)) return false;
   const mostInSync = parity.match + (parity.unknown ?? 0);
   return parity.lag > 0 && mostInSync < quorum && quorum < followersOf(load.lastRow);
 }
@@ -101,7 +101,7 @@ export function outcomeNotes(run: Run): string[] {
   const { loads } = run;
   // A user's program may refuse the quorum of a load, which is then not sent.
   const sent = loads.filter(({ lastRow }) => lastRow.not_set === undefined);
-  const reachedByLoad = sent.map(({ settled }) => reachedIn(settled));
+  const reachedByLoad = sent.map(({ settled }) => reachableRows(settled));
   const reached = reachedByLoad.flat();
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
   if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];

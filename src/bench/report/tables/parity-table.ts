@@ -20,16 +20,16 @@ import { firstRowOf, isOneQuorumSweep, sweptHeading } from '../sweep.ts';
 import {
   accuracyNotes,
   areInSync,
+  fewerThanQuorumNotes,
   finalStepNotes,
-  hasAck,
+  hasAcknowledgedWrite,
   IN_SYNC,
-  isExact,
+  isParityFromTrace,
   legendNotes,
   outcomeNotes,
   parityTitle,
-  reachedIn,
+  reachableRows,
   readDelayText,
-  spreadNotes,
   UNKNOWN,
 } from './parity-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
@@ -47,7 +47,7 @@ export function hasManyFollowers({ loads }: Run): boolean {
 /** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
   // A note that explains why fewer followers than the quorum can be in sync.
-  const spread = run.database === undefined ? spreadNotes(run.loads, labelColumn(run.loads).value) : [];
+  const spread = run.database === undefined ? fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value) : [];
   return tableOfLoads(run, run.loads, { isByFollower, remarks: spread });
 }
 
@@ -56,7 +56,7 @@ export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(
  * each sweep. A load after which a follower still differed always has its line.
  */
 export function briefParityTable(run: Run): TitledTable | null {
-  const compared = run.loads.filter((load) => hasAck(load) && !load.ended_without_leader);
+  const compared = run.loads.filter((load) => hasAcknowledgedWrite(load) && !load.ended_without_leader);
   const bySweep = [...Map.groupBy(compared, ({ sweep }) => sweep).values()];
   const worst = bySweep.flatMap((ofSweep) => ofSweep.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
   const chosen = compared.length > MAX_BRIEF_LINES ? worst : compared;
@@ -76,15 +76,17 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
   // The replicas of an existing database are compared by their replication positions, not by their data.
   const isByPosition = run.database !== undefined;
-  const acknowledged = loads.filter(hasAck);
-  const hasMixedMethods = acknowledged.some(isExact) && !acknowledged.every(isExact) && !isByPosition;
+  const acknowledged = loads.filter(hasAcknowledgedWrite);
+  const hasMixedMethods = acknowledged.some(isParityFromTrace) && !acknowledged.every(isParityFromTrace) && !isByPosition;
   const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
   const label = labelColumn(run.loads);
   const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceWord(node, load.name, run));
   const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
-  const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length || reachedIn(settled).length === 0);
+  const areAllReached = loads.every(
+    ({ settled }) => reachableRows(settled).length === settled.length || reachableRows(settled).length === 0,
+  );
   const timeHeading = areAllReached ? 'all in sync after' : 'reachable nodes in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
@@ -106,13 +108,13 @@ function labelColumn(loads: readonly Load[]): ColumnDefinition<Load> {
 export function explainLag({ loads }: Run): string | null {
   const lagging = loads.filter((load) => {
     const { lag, match } = load.lastRow.parity_at_last_ack;
-    return hasAck(load) && lag > 0 && lag + match === followersOf(load.lastRow) && areInSync(load.settled);
+    return hasAcknowledgedWrite(load) && lag > 0 && lag + match === followersOf(load.lastRow) && areInSync(load.settled);
   });
   const [worst] = lagging.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b));
   if (worst?.lastRow.parity_method === undefined) return null;
   const early = inSyncAtLastAck(worst) === 0 ? 'no follower' : `only ${inSyncText(worst)}`;
   const late = inSyncAtLastAck(worst) === 0 ? 'all' : 'the rest';
-  const when = isExact(worst) ? 'at' : 'shortly after';
+  const when = isParityFromTrace(worst) ? 'at' : 'shortly after';
   return (
     'The client waits only for the quorum, and the other followers get the write later. ' +
     `At quorum ${worst.lastRow.quorum}, ${early} had caught up ${when} the last acknowledgement, ` +
@@ -153,7 +155,7 @@ export interface RepeatedParity {
 
 /** Takes the loads of all runs, and returns their parity by their names. A load without an acknowledged write has none. */
 export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity> {
-  const byName = Map.groupBy(loads.filter(hasAck), ({ name }) => name);
+  const byName = Map.groupBy(loads.filter(hasAcknowledgedWrite), ({ name }) => name);
   return new Map([...byName].map(([name, runs]) => [name, repeatedParity(runs)]));
 }
 
@@ -167,15 +169,15 @@ function repeatedParity(runs: readonly Load[]): RepeatedParity {
     fewestInSync: Math.min(...inSync),
     mostInSync: Math.max(...inSync),
     comparedRuns: compared.length,
-    runsEndedInSync: compared.filter(({ settled }) => areInSync(reachedIn(settled))).length,
+    runsEndedInSync: compared.filter(({ settled }) => areInSync(reachableRows(settled))).length,
   };
 }
 
 /** Returns the parity of several runs of one plan, with one row per load; null if they have no load, or no follower. */
 export function repeatedParityTable(results: readonly RunResult[]): TitledTable | null {
-  const loads = results.flatMap((result) => withLoads(result).loads).filter(hasAck);
+  const loads = results.flatMap((result) => withLoads(result).loads).filter(hasAcknowledgedWrite);
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
-  const areAllReached = loads.every(({ settled }) => reachedIn(settled).length === settled.length);
+  const areAllReached = loads.every(({ settled }) => reachableRows(settled).length === settled.length);
   type Column = ColumnDefinition<readonly [name: string, parity: RepeatedParity]>;
   const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, parity]) => `${parity.quorum}` };
   const label: Column = results.every(({ sweeps }) => isOneQuorumSweep(sweeps)) ? quorum : { heading: 'row', value: ([name]) => name };
@@ -190,7 +192,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
     },
   ];
   const isByPosition = results.some(({ database }) => database !== undefined);
-  const moment = loads.every(isExact) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
+  const moment = loads.every(isParityFromTrace) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
   return {
     title: `Parity: followers in sync ${moment}`,
     table: tableOf(columns, [...parityOfRuns(loads)], accuracyNotes(loads, isByPosition)),
@@ -238,7 +240,7 @@ function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
     isNumber: true,
     value: (load) => {
       const keys = load.atLastAck.filter(isCompared).map(differingKeys);
-      return hasAck(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
+      return hasAcknowledgedWrite(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;
     },
   });
   const behind = ({ settled }: Load): string[] => settled.flatMap((row) => (hasCaughtUp(row) ? [] : [row.node]));
@@ -264,7 +266,7 @@ function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
 function loadCell(load: Load, node: string, absence: string): string | null {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
-  const initialText = hasAck(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
+  const initialText = hasAcknowledgedWrite(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
   const wasCatchingUp = load.isInterrupted && settled?.status === 'lag';
   if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText;
   const settledText = stateText(settled, absence);
@@ -306,7 +308,7 @@ function stateText(row: ParityRow | undefined, absence: string): string | null {
 }
 
 function inSyncText(load: Load): string | null {
-  if (!hasAck(load)) return null;
+  if (!hasAcknowledgedWrite(load)) return null;
   const { match, unknown = 0 } = load.lastRow.parity_at_last_ack;
   if (load.ended_without_leader || (match === 0 && unknown > 0)) return 'unknown';
   const bound = unknown > 0 ? '≥ ' : '';
@@ -314,7 +316,7 @@ function inSyncText(load: Load): string | null {
 }
 
 function readAfterText(load: Load): string | null {
-  if (!hasAck(load)) return null;
+  if (!hasAcknowledgedWrite(load)) return null;
   const afterMs = load.lastRow.parity_method?.read_after_ms ?? null;
   return afterMs === null ? 'exact' : ms(afterMs);
 }
@@ -326,12 +328,12 @@ function inSyncAfterText(load: Load): string | null {
   const settleMs = allMs ?? reachableMs;
   const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
   if (stayedDifferent(load)) return `never${waited}`;
-  if (!hasAck(load)) return null;
-  if (!areInSync(reachedIn(settled)) || method === undefined) return 'unknown';
+  if (!hasAcknowledgedWrite(load)) return null;
+  if (!areInSync(reachableRows(settled)) || method === undefined) return 'unknown';
   const isTimeExact = method.source === 'trace' && settleMs !== null && !method.is_settle_bound;
   if (isTimeExact) return settleMs === 0 ? '0 ms' : ms(settleMs);
   // If the first reading after the load found them in sync, its time is the bound. Otherwise it is the end of the wait.
-  const wereInSync = reachedIn(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
+  const wereInSync = reachableRows(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
   const boundMs = wereInSync ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }

@@ -101,7 +101,7 @@ export async function runTimedLoad(
     limit: requestLimitOf(context, step),
     rate: openRateOf(load),
     inFlight: load.executor === 'ramping-vus' ? load : null,
-    isShareFixed: load.executor === 'per-vu-iterations',
+    hasEqualWritesPerConnection: load.executor === 'per-vu-iterations',
     keyPrefix: context.cluster.keyPrefix,
     keys: load.keys,
     valueBytes: load.valueBytes,
