@@ -359,5 +359,5 @@ function whyUnmatched(selector: string, targets: readonly ExpectationTarget[], {
 
   const quoted = JSON.stringify(unknown);
   const isStep = stepNames(scenario.steps).includes(unknown);
-  return isStep ? `the step ${quoted} has no figures: ${choice}` : `no step is named ${quoted}: ${choice}`;
+  return isStep ? `the step ${quoted} has no metrics: ${choice}` : `no step is named ${quoted}: ${choice}`;
 }
