@@ -17,7 +17,7 @@ import type { GatewayContext } from './context.ts';
 import type { Observation } from './servers.ts';
 import type { GatewayState } from './state.ts';
 
-/** By node; null for one that does not respond, or that the candidate does not reach. */
+/** One observation for each node. It is null if the node does not respond, or if a partition separates it from the candidate. */
 export type Observations = readonly (Observation | null)[];
 
 export interface PromotionChoice {
@@ -50,30 +50,31 @@ export function assess(
   diverged: readonly number[],
 ): Assessment {
   const { primary } = state.leadership.roles;
-  const observations = seen.map((observation) => observation && asEvidence(observation));
+  const observations = seen.map((observation) => observation && limitToTransferable(observation));
   const all = [...observations.keys()];
   const unreachable = all.filter((node) => observations[node] === null);
   const incomplete = all.filter((node) => observations[node]?.isComplete === false);
-  const hasPrimary = observations[primary]?.isComplete === true;
+  const isPrimaryComplete = observations[primary]?.isComplete === true;
   const possibleSources = observations.map((observation, node) => (node === primary || diverged.includes(node) ? null : observation));
-  const longest = hasPrimary ? primary : nodeWithLongestLog(possibleSources, candidate);
-  const source = gather === 'none' || diverged.includes(candidate) ? candidate : longest;
-  const minSafeQuorum = losslessQuorum(unreachable.length + incomplete.length, hasPrimary);
+  const longest = isPrimaryComplete ? primary : nodeWithLongestLog(possibleSources, candidate);
+  const leadsWithOwnData = gather === 'none' || diverged.includes(candidate);
+  const source = leadsWithOwnData ? candidate : longest;
+  const minSafeQuorum = losslessQuorum(unreachable.length + incomplete.length, isPrimaryComplete);
   const kMin = state.quorums.kMinAfter(observations[source]?.received ?? UNKNOWN_POSITION);
   const isLossless = gather === 'all' && diverged.length === 0 && keepsAllWrites(minSafeQuorum, kMin);
   return { observations, unreachable, incomplete, diverged, source, minSafeQuorum, kMin, isLossless };
 }
 
 /**
- * Returns the observation as it counts for a promotion. A node is complete only if it can pass on all that it has acknowledged. One whose
- * replay has failed can pass on only what it has applied.
+ * Reduces an observation to what the node can pass on to the candidate. A node that has received the log up to 120, but whose replay has
+ * failed at 100, can pass on only 100. It does not count as complete, and neither does a node whose position is unknown.
  */
-function asEvidence(seen: Observation): Observation {
+function limitToTransferable(seen: Observation): Observation {
   if (seen.hasReplayFailed) return { ...seen, received: seen.position, isComplete: false };
   return seen.received === UNKNOWN_POSITION ? { ...seen, isComplete: false } : seen;
 }
 
-/** @param preferred wins among equals */
+/** Returns the node that has received the most. If `preferred` has received as much, it is returned. */
 export function nodeWithLongestLog(observations: Observations, preferred: number): number {
   const receivedBy = (node: number): number => observations[node]?.received ?? Number.NEGATIVE_INFINITY;
   return [...observations.keys()].reduce((best, node) => (receivedBy(node) > receivedBy(best) ? node : best), preferred);
@@ -91,33 +92,36 @@ export function notLosslessError(
   const why = gather === 'none' ? 'other nodes may have more writes' : describeRisk(assessment, quorum, idsOf);
   const finding = `expected to lose no acknowledged write, but ${why}`;
   const missing = idsOf(assessment.unreachable);
-  const canReturn = assessment.diverged.length === 0 && missing.length > 0;
+  const wouldRestartHelp = assessment.diverged.length === 0 && missing.length > 0;
   const next: Plans = [
-    [canReturn ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
+    [wouldRestartHelp ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
     [{ kind: 'promote', nodes: idsOf([nodeToForce(candidate, assessment)]), isForced: true, isAlone: gather === 'none' }],
   ];
   const wasComplete = (node: number): boolean => {
     const seen = servers.lastSeen(node);
-    return seen !== null && asEvidence(seen).isComplete;
+    return seen !== null && limitToTransferable(seen).isComplete;
   };
-  const complete = canReturn ? idsOf(servers.except(roles.primary).filter(wasComplete)) : undefined;
+  const complete = wouldRestartHelp ? idsOf(servers.except(roles.primary).filter(wasComplete)) : undefined;
   return new KvctlError('not_lossless', { finding, next }, { missing, complete });
 }
 
 /** Returns the node to suggest for `--force`. A diverged replica cannot catch up from another node, so the longest log keeps the most. */
 function nodeToForce(candidate: number, { observations, diverged }: Assessment): number {
   if (!diverged.includes(candidate) || observations[candidate]?.received === UNKNOWN_POSITION) return candidate;
-  const rivals = observations.map((seen, node) => (diverged.includes(node) ? seen : null));
-  return nodeWithLongestLog(rivals, candidate);
+  const divergedObservations = observations.map((seen, node) => (diverged.includes(node) ? seen : null));
+  return nodeWithLongestLog(divergedObservations, candidate);
 }
 
 function describeRisk({ observations, unreachable, incomplete, diverged, kMin }: Assessment, quorum: number, idsOf: IdsOf): string {
   const names = (nodes: readonly number[]): string => idsOf(nodes).join(', ');
   if (diverged.length > 0) return `the logs of the primary and ${names(diverged)} have diverged`;
   const failed = incomplete.filter((node) => observations[node]?.hasReplayFailed);
-  const doubt =
-    failed.length > 0 ? `${names(failed)} cannot apply the received log` : `${names(incomplete)} may have lost data and not caught up`;
-  const earlier = kMin < quorum ? ` (the quorum was ${kMin} before it was raised)` : '';
-  if (unreachable.length === 0) return `${doubt}${earlier}`;
-  return `${names(unreachable)} may have writes that no other node has${incomplete.length === 0 ? '' : `, because ${doubt}`}${earlier}`;
+  let doubt = `${names(incomplete)} may have lost data and not caught up`;
+  if (failed.length > 0) doubt = `${names(failed)} cannot apply the received log`;
+  const quorumNote = kMin < quorum ? ` (the quorum was ${kMin} before it was raised)` : '';
+  if (unreachable.length === 0) return `${doubt}${quorumNote}`;
+
+  const risk = `${names(unreachable)} may have writes that no other node has`;
+  if (incomplete.length === 0) return `${risk}${quorumNote}`;
+  return `${risk}, because ${doubt}${quorumNote}`;
 }

@@ -4,7 +4,7 @@
  */
 import { KvctlError } from '../../lib/errors.ts';
 
-interface Sources<Connection> {
+interface ConnectionFactory<Connection> {
   /** Opens a connection to a node for one request at a time. */
   readonly openPooled: (node: number) => Promise<Connection>;
   readonly openControl: (node: number) => Promise<Connection>;
@@ -16,12 +16,12 @@ interface Sources<Connection> {
 export class Connections<Connection extends { readonly isOpen: boolean }> {
   readonly #pools: readonly Pool<Connection>[];
   readonly #controls: readonly ControlConnection<Connection>[];
-  readonly #identify: Sources<Connection>['identify'];
-  /** By node. A server cannot start again while a connection to it is open. */
-  readonly #identified = new Map<number, { readonly connection: Connection; readonly incarnation: string }>();
+  readonly #identify: ConnectionFactory<Connection>['identify'];
+  /** By node: its incarnation, and the connection on which that was read. While the connection is open, the server has not restarted. */
+  readonly #knownIncarnations = new Map<number, { readonly connection: Connection; readonly incarnation: string }>();
 
   /** @param limit how many requests may wait for one node */
-  constructor(nodes: number, limit: number, { openPooled, openControl, identify, close }: Sources<Connection>) {
+  constructor(nodes: number, limit: number, { openPooled, openControl, identify, close }: ConnectionFactory<Connection>) {
     this.#identify = identify;
     const indices = Array.from({ length: nodes }, (_, node) => node);
     this.#pools = indices.map((node) => new Pool(() => openPooled(node), close, limit));
@@ -40,11 +40,11 @@ export class Connections<Connection extends { readonly isOpen: boolean }> {
 
   /** Returns the node's incarnation: a text that changes when its server starts again. It asks the server only after a lost connection. */
   async incarnationOf(node: number): Promise<string> {
-    const known = this.#identified.get(node);
+    const known = this.#knownIncarnations.get(node);
     if (known?.connection.isOpen) return known.incarnation;
     return this.withControl(node, async (connection) => {
       const incarnation = await this.#identify(connection);
-      this.#identified.set(node, { connection, incarnation });
+      this.#knownIncarnations.set(node, { connection, incarnation });
       return incarnation;
     });
   }
@@ -87,7 +87,7 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
     }
     this.#busy += 1;
     try {
-      // Those to a server that has ended meanwhile are of no use.
+      // An idle connection is closed if its server has stopped meanwhile.
       this.#idle = this.#idle.filter(({ isOpen }) => isOpen);
       const connection = this.#idle.pop() ?? (await this.#open());
       this.#inUse.add(connection);

@@ -15,7 +15,7 @@ import type { GatewayContext } from './context.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
 const POLL_MS: Ms = 5;
-/** These writes keep their values in memory, and no longer count for the engine's limit of connections. */
+/** How many writes may wait for their copies. Each keeps its value in memory, and the limit of connections no longer applies to it. */
 const MAX_WAITING = 5_000;
 
 interface NumberedObservation {
@@ -28,7 +28,7 @@ export class CopyCounter {
   readonly #context: GatewayContext;
   readonly #observing = new Set<number>();
   readonly #latest = new Map<number, NumberedObservation>();
-  #writes = 0;
+  #lastWriteNumber = 0;
   #waiting = 0;
 
   constructor(context: GatewayContext) {
@@ -48,11 +48,11 @@ export class CopyCounter {
   async count(incarnation: string | null, wanted: number, deadline: Ms): Promise<number> {
     const { leadership, servers, replicas, time } = this.#context;
     const { primary } = leadership.roles;
-    const write = ++this.#writes;
+    const write = ++this.#lastWriteNumber;
     // The first observation of the primary after the write. A replica that has reached its position has the write.
     let goal: Observation | null = null;
     const hasWrite = (node: number): boolean => {
-      const seen = this.#seenAfter(write, node);
+      const seen = this.#pollObservationAfter(write, node);
       // Positions prove a copy only within the same log, on a replica that may follow the primary and has no transaction of its own.
       if (seen === null || goal === null || goal.position === UNKNOWN_POSITION) return false;
       return (
@@ -63,7 +63,7 @@ export class CopyCounter {
       );
     };
     const poll = (): number => {
-      goal ??= this.#seenAfter(write, primary);
+      goal ??= this.#pollObservationAfter(write, primary);
       const copies = servers.except(primary).filter(hasWrite).length;
       const isSamePrimary = goal?.incarnation === incarnation && leadership.phase.incarnation === incarnation;
       return isSamePrimary ? copies : 0;
@@ -77,15 +77,15 @@ export class CopyCounter {
     }
   }
 
-  /** Returns the newest observation since this write, and begins the next. */
-  #seenAfter(write: number, node: number): Observation | null {
+  /** Returns the node's newest observation if that began after the write, and otherwise null. Starts another one if none is under way. */
+  #pollObservationAfter(write: number, node: number): Observation | null {
     if (!this.#observing.has(node)) void this.#observe(node);
     const latest = this.#latest.get(node);
     return latest !== undefined && latest.afterWrites >= write ? latest.seen : null;
   }
 
   async #observe(node: number): Promise<void> {
-    const afterWrites = this.#writes;
+    const afterWrites = this.#lastWriteNumber;
     this.#observing.add(node);
     const seen = await this.#context.servers.observeWithoutLimit(node).catch(() => null);
     if (seen !== null) this.#latest.set(node, { afterWrites, seen });

@@ -32,7 +32,11 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
   const step = phase.name === 'promoting' ? phase.step : null;
   // etcd moves the leadership itself, as soon as the candidate is told to be the primary.
   if (step?.name === 'handing over' && node === step.candidate) return { ...primary, incarnation: null, epoch: roles.epoch + 1 };
-  if (node !== roles.primary) return { name: 'replica', roles, isHeld: state.hold.wasEverOn ? shouldBeHeld(state, node) : null };
+  if (node !== roles.primary) {
+    const isHeld = state.hold.wasEverOn ? shouldBeHeld(state, node) : null;
+    return { name: 'replica', roles, isHeld };
+  }
+  // The node is the primary. Its role depends on the step during a promotion, and otherwise on the phase.
   switch (step?.name ?? phase.name) {
     // A primary that is still compared with its replicas needs no fence, because a server starts without taking writes. If only the gateway
     // has restarted, the server keeps its clients.
@@ -46,6 +50,7 @@ export function desiredRole(state: GatewayState, node: number): ServerRole | nul
       return primary;
     case 'retiring':
       return { name: 'retired' };
+    // The primary is outdated, or a promotion is fencing it, detaching its replicas, or letting the candidate catch up.
     default:
       return { name: 'fenced' };
   }

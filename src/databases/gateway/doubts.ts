@@ -31,8 +31,9 @@ export async function findDoubts(context: GatewayContext, candidate: number, { s
 /**
  * Returns a node with a write of kvctl that the candidate lacks, although it has applied that part of the log; null if none is seen.
  *
- * An observation does not read position and newest write at the same instant. So each of the four values comes from a later observation
- * than the one before, and a write that arrives meanwhile cannot look skipped.
+ * An observation does not read the position and the newest write at the same instant, so a write that arrives meanwhile could look skipped.
+ * Four values are therefore read one after the other, each from its own observation: the other node's newest write, the other node's
+ * position, the candidate's position, and the candidate's newest write.
  */
 export async function findHolderOfSkippedWrite(
   { servers }: GatewayContext,

@@ -16,12 +16,12 @@ import type { DumpHeader } from '../../store/api/api.ts';
 import { type EngineRange, type EngineRow, formatSeq, type ScanResult } from '../engine.ts';
 import type { Gateway } from './gateway.ts';
 
-/** How long rows are worked on before everything else that waits gets its turn. */
-const TURN_MS: Ms = 4;
+/** How long a scan may occupy the event loop before it yields. */
+const YIELD_AFTER_MS: Ms = 4;
 /** The interval of the blank lines. */
-const BEAT_MS: Ms = 1_000;
+const KEEP_ALIVE_MS: Ms = 1_000;
 /** How long a database may take for the next rows. Redis gives all of them at once. */
-const SILENCE_MS: Ms = 20_000;
+const ROWS_TIMEOUT_MS: Ms = 20_000;
 const PIECE_CHARACTERS = 64 * 1024;
 /** Largest size of the values in one page of a list, unless its first one is larger. */
 const PAGE_BYTES = 1024 * 1024;
@@ -33,13 +33,13 @@ export type DumpedParts = 'none' | 'values' | 'values and tombstones';
 export async function* dumpText(gateway: Gateway, node: number, shown: DumpedParts, isOwnOnly: boolean): AsyncGenerator<string> {
   const { epoch } = gateway.roles;
   const rows: EngineRow[] = [];
-  let seen = 0;
+  let scannedRows = 0;
   let count = 0;
   let digest = 0n;
-  let isWanted = true;
+  let isClientReading = true;
   const scanned = scan(gateway, node, isOwnOnly, (row) => {
-    if (!isWanted) throw new Error('the client no longer reads this dump');
-    seen += 1;
+    if (!isClientReading) throw new Error('the client no longer reads this dump');
+    scannedRows += 1;
     if (row.value !== null) {
       count += 1;
       digest += digestOf(row);
@@ -47,12 +47,12 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
     if (shown === 'values and tombstones' || (shown === 'values' && row.value !== null)) rows.push(row);
   });
   try {
-    let scanResult = await within(BEAT_MS, scanned);
-    let seenAtLastBeat = 0;
+    let scanResult = await within(KEEP_ALIVE_MS, scanned);
+    let rowsAtLastKeepAlive = 0;
     while (scanResult === null) {
-      if (seen > seenAtLastBeat) yield '\n';
-      seenAtLastBeat = seen;
-      scanResult = await within(BEAT_MS, scanned);
+      if (scannedRows > rowsAtLastKeepAlive) yield '\n';
+      rowsAtLastKeepAlive = scannedRows;
+      scanResult = await within(KEEP_ALIVE_MS, scanned);
     }
     const head = formatSeq(scanResult.head);
     const header: DumpHeader = {
@@ -74,7 +74,7 @@ export async function* dumpText(gateway: Gateway, node: number, shown: DumpedPar
     }
     yield piece;
   } finally {
-    isWanted = false;
+    isClientReading = false;
   }
 }
 
@@ -88,44 +88,46 @@ export async function listRows(
   let bytes = 0;
   for (;;) {
     const last = rows.at(-1)?.key ?? after;
+    // One row more than the page holds shows whether there is a next page.
     const range = { ...filter, after: last, limit: limit + 1 - rows.length };
-    const found = await gateway.servers.awaitResponse(node, SILENCE_MS, gateway.engine.list(node, range));
+    const found = await gateway.servers.awaitResponse(node, ROWS_TIMEOUT_MS, gateway.engine.list(node, range));
     if (found.length === 0) return { rows, next: null };
     for (const row of found) {
       bytes += Buffer.byteLength(row.value ?? '');
-      if (rows.length === limit || (bytes > PAGE_BYTES && rows.length > 0)) return { rows, next: rows.at(-1)?.key ?? null };
+      const isPageFull = rows.length === limit || (bytes > PAGE_BYTES && rows.length > 0);
+      if (isPageFull) return { rows, next: rows.at(-1)?.key ?? null };
       rows.push(row);
     }
   }
 }
 
 export function itemText({ key, value, seq }: EngineRow): string {
-  return `{"key":${JSON.stringify(key)}${value === null ? '' : `,"value":${value}`},"version":"${formatSeq(seq)}"}`;
+  const valueField = value === null ? '' : `,"value":${value}`;
+  return `{"key":${JSON.stringify(key)}${valueField},"version":"${formatSeq(seq)}"}`;
 }
 
 /** Gives each row to `visit`. Throws `storage_failed` if the database stops answering. */
 async function scan(gateway: Gateway, node: number, isOwnOnly: boolean, visit: (row: EngineRow) => void): Promise<ScanResult> {
-  // When the event loop last had its turn, and when the last row arrived.
-  let turnedAt = 0;
-  let heardAt = performance.now();
+  let yieldedAt = 0;
+  let lastRowAt = performance.now();
   const scanned = gateway.engine.scan(
     node,
     async (rows) => {
       for (const row of rows) {
         visit(row);
-        heardAt = performance.now();
-        if (heardAt - turnedAt < TURN_MS) continue;
+        lastRowAt = performance.now();
+        if (lastRowAt - yieldedAt < YIELD_AFTER_MS) continue;
         await nextTurn();
-        turnedAt = performance.now();
+        yieldedAt = performance.now();
       }
     },
     { primary: gateway.roles.primary, isOwnOnly },
   );
   for (;;) {
-    const scanResult = await within(BEAT_MS, scanned);
+    const scanResult = await within(KEEP_ALIVE_MS, scanned);
     if (scanResult !== null) return scanResult;
-    if (performance.now() - heardAt > SILENCE_MS)
-      throw gateway.servers.translateError(node, new Error(`no more rows came within ${SILENCE_MS / 1000} s`));
+    if (performance.now() - lastRowAt > ROWS_TIMEOUT_MS)
+      throw gateway.servers.translateError(node, new Error(`no more rows came within ${ROWS_TIMEOUT_MS / 1000} s`));
   }
 }
 

@@ -103,12 +103,12 @@ export class Gateway {
     return this.#context.leadership.quorum;
   }
 
-  /** `quorum`, unless an administrator has weakened it. */
+  /** The quorum that the primary really enforces. It is below `quorum` if an administrator has changed the server's settings. */
   get effectiveQuorum(): number {
     return this.#context.readings.effectiveQuorum(this.quorum);
   }
 
-  /** Null while the primary is open. */
+  /** Why the primary does not take writes; null while it does. */
   get whyClosed(): string | null {
     const { name } = this.#context.leadership.phase;
     return name === 'open' ? null : (this.#opening.obstacle ?? `it is ${name}`);
@@ -207,8 +207,10 @@ export class Gateway {
   async #admitsReplica(node: number): Promise<boolean> {
     await this.#opening.asksForLog(node).catch(() => undefined);
     await this.#backoff.wait(node);
-    if (!(await admitsReplica(this.#context, this.#opening, node).catch(() => false))) return false;
-    if (!this.#context.network.isCut(node, this.roles.source)) this.#context.replicas.connects(node);
+    const isAdmitted = await admitsReplica(this.#context, this.#opening, node).catch(() => false);
+    if (!isAdmitted) return false;
+    const isPartitioned = this.#context.network.isCut(node, this.roles.source);
+    if (!isPartitioned) this.#context.replicas.connects(node);
     this.#monitor.wake([node]);
     return true;
   }

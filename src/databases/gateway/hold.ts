@@ -19,7 +19,7 @@ export class Hold {
   #hasEnded = false;
   #openRequests = 0;
   /** True while no request for the present hold has succeeded. */
-  #isTentative = false;
+  #isUnconfirmed = false;
 
   constructor(file: Stored<boolean>) {
     this.#file = file;
@@ -54,13 +54,13 @@ export class Hold {
   turnOn(): EndRequest {
     if (!this.isOn) {
       this.#file.save(true);
-      this.#isTentative = true;
+      this.#isUnconfirmed = true;
     }
     this.#openRequests += 1;
     return (outcome) => {
       this.#openRequests -= 1;
-      if (outcome === 'succeeded') this.#isTentative = false;
-      if (this.#isTentative && this.#openRequests === 0) this.turnOff();
+      if (outcome === 'succeeded') this.#isUnconfirmed = false;
+      if (this.#isUnconfirmed && this.#openRequests === 0) this.turnOff();
     };
   }
 
@@ -72,8 +72,8 @@ export class Hold {
   /** Returns the function that ends this release. */
   release(release: Release): () => void {
     /** A catch-up without a hold that skips no delay only waits, so it cannot disturb another test. */
-    const isRealCatchUp = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
-    if (isRealCatchUp(release) && this.#releases.some(isRealCatchUp)) this.#overlaps += 1;
+    const affectsOtherClients = ({ reason, skipsDelays }: Release): boolean => reason === 'catch-up' && (skipsDelays || this.isOn);
+    if (affectsOtherClients(release) && this.#releases.some(affectsOtherClients)) this.#overlaps += 1;
     this.#releases.push(release);
     return () => void this.#releases.splice(this.#releases.indexOf(release), 1);
   }

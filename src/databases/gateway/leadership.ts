@@ -25,8 +25,8 @@
  * - The quorum is stored with the term, before its change is acknowledged.
  * - A promotion takes place when its term is durable. Until then epoch, primary and quorum stay, and afterwards it is never undone.
  *   A primary that has retired before an abort stays down until it is restarted.
- * - An observation takes time, and the phase may change meanwhile. So a transition gets the phase object `seen` in which its observation
- *   began, and does nothing if that is no longer the present one.
+ * - An observation takes time, and the phase may change meanwhile. So a transition gets the phase in which its observation began
+ *   (`observedIn`), and does nothing if that object is no longer the present phase.
  */
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -93,7 +93,9 @@ export class Leadership {
   }
 
   get transfer(): Transfer | null {
-    return this.#phase.name === 'promoting' && 'source' in this.#phase.step ? this.#phase.step : null;
+    if (this.#phase.name !== 'promoting') return null;
+    const { step } = this.#phase;
+    return 'source' in step ? step : null;
   }
 
   /** The position with which the primary was promoted; null once it has opened. */
@@ -101,7 +103,7 @@ export class Leadership {
     return this.#term.promotedAtPosition ?? null;
   }
 
-  /** The acknowledged quorum. */
+  /** The write quorum. A change that is still under way does not count. */
   get quorum(): number {
     return this.#term.quorum ?? this.#initialQuorum;
   }
@@ -117,7 +119,8 @@ export class Leadership {
 
   /** Returns false if another change is under way. A promotion displaces a change of the quorum, which may wait for a dead primary. */
   claim(change: LeadershipChange): boolean {
-    if (this.#change !== null && !(this.#change.kind === 'quorum' && change.kind === 'promotion')) return false;
+    const displacesQuorumChange = this.#change?.kind === 'quorum' && change.kind === 'promotion';
+    if (this.#change !== null && !displacesQuorumChange) return false;
     this.#change = change;
     this.#onChange();
     return true;
@@ -136,8 +139,8 @@ export class Leadership {
     return true;
   }
 
-  primaryStarted(seen: PrimaryPhase, incarnation: string, now: Ms): boolean {
-    if (seen !== this.#phase || seen.name === 'promoting' || seen.incarnation === incarnation) return false;
+  primaryStarted(observedIn: PrimaryPhase, incarnation: string, now: Ms): boolean {
+    if (observedIn !== this.#phase || observedIn.name === 'promoting' || observedIn.incarnation === incarnation) return false;
     this.#enter({ name: 'opening', incarnation, since: now });
     return true;
   }
@@ -147,27 +150,27 @@ export class Leadership {
     this.#onChange();
   }
 
-  foundOutdated(seen: PrimaryPhase): void {
-    this.#move(seen, ['opening'], 'outdated');
+  foundOutdated(observedIn: PrimaryPhase): void {
+    this.#move(observedIn, ['opening'], 'outdated');
   }
 
-  foundCurrent(seen: PrimaryPhase): void {
-    this.#move(seen, ['opening', 'outdated'], 'installing');
+  foundCurrent(observedIn: PrimaryPhase): void {
+    this.#move(observedIn, ['opening', 'outdated'], 'installing');
   }
 
-  installed(seen: PrimaryPhase): void {
+  installed(observedIn: PrimaryPhase): void {
     const { promotedAtPosition, ...term } = this.#term;
-    if (seen === this.#phase && promotedAtPosition !== undefined) this.#save(term);
-    this.#move(seen, ['installing'], 'open');
+    if (observedIn === this.#phase && promotedAtPosition !== undefined) this.#save(term);
+    this.#move(observedIn, ['installing'], 'open');
   }
 
-  /** The file keeps the node that was promoted last, which leads again after the next start. */
-  elected(seen: PrimaryPhase, primary: number, raftTerm: number): void {
-    if (seen !== this.#phase || seen.name === 'promoting' || raftTerm < this.#raftTerm) return;
+  /** Records an election of etcd, but only in memory. The file keeps the node that was promoted last, which leads after the next start. */
+  elected(observedIn: PrimaryPhase, primary: number, raftTerm: number): void {
+    if (observedIn !== this.#phase || observedIn.name === 'promoting' || raftTerm < this.#raftTerm) return;
     this.#raftTerm = raftTerm;
     if (primary === this.#term.primary) return;
     this.#term = { ...this.#term, primary };
-    this.#enter({ ...seen });
+    this.#enter({ ...observedIn });
   }
 
   advancePromotion(step: PromotionStep): void {
@@ -175,18 +178,16 @@ export class Leadership {
     const { name, incarnation } = this.#phase;
     const changesSource = 'source' in step && step.source !== this.roles.source;
     if (step.name === 'detaching' || changesSource) this.#linkGeneration += 1;
-    this.#enter({ name: 'promoting', step, incarnation: name === 'opening' || name === 'outdated' ? null : incarnation });
+    // Without an incarnation, an abort leads back to `opening`, so that the primary is still compared with its replicas.
+    const hadPassedComparison = name !== 'opening' && name !== 'outdated';
+    this.#enter({ name: 'promoting', step, incarnation: hadPassedComparison ? incarnation : null });
   }
 
   /** The incarnation and the position are those of the candidate when it was seen with all writes. */
   commitPromotion(candidate: number, { incarnation, position }: { incarnation: string; position: number }, quorum: number): void {
     assert(this.#phase.name === 'promoting', 'only a promotion that has begun can commit');
-    this.#save({
-      primary: candidate,
-      epoch: this.#term.epoch + 1,
-      quorum,
-      ...(position !== UNKNOWN_POSITION && { promotedAtPosition: position }),
-    });
+    const term: Term = { primary: candidate, epoch: this.#term.epoch + 1, quorum };
+    this.#save(position === UNKNOWN_POSITION ? term : { ...term, promotedAtPosition: position });
     this.#linkGeneration += 1;
     this.#enter({ name: 'installing', incarnation });
   }
@@ -195,11 +196,13 @@ export class Leadership {
     const { name, incarnation } = this.#phase;
     if (name !== 'promoting') return;
     if (this.roles.source !== this.#term.primary) this.#linkGeneration += 1;
-    this.#enter(incarnation === null ? { name: 'opening', incarnation, since: 0 } : { name: 'installing', incarnation });
+    if (incarnation === null) this.#enter({ name: 'opening', incarnation, since: 0 });
+    else this.#enter({ name: 'installing', incarnation });
   }
 
-  #move(seen: PrimaryPhase, from: readonly PrimaryPhase['name'][], name: 'outdated' | 'installing' | 'open'): void {
-    if (seen === this.#phase && from.includes(seen.name) && seen.incarnation !== null) this.#enter({ name, incarnation: seen.incarnation });
+  #move(observedIn: PrimaryPhase, from: readonly PrimaryPhase['name'][], name: 'outdated' | 'installing' | 'open'): void {
+    if (observedIn !== this.#phase || !from.includes(observedIn.name) || observedIn.incarnation === null) return;
+    this.#enter({ name, incarnation: observedIn.incarnation });
   }
 
   #save(term: Term): void {

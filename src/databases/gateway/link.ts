@@ -25,7 +25,7 @@ interface Chunk {
   leaveAt: Ms;
 }
 
-interface Chance {
+interface RandomDraws {
   /** Called once for each chunk. */
   readonly drawDelay: () => Ms;
   /** Called for each attempt to deliver a chunk, so a lower loss also applies to the chunks that wait. */
@@ -219,7 +219,7 @@ export class ProxyLink {
 class ProxiedConnection {
   readonly #replica: Socket;
   readonly #primary: Socket;
-  readonly #drawLoss: Chance['drawLoss'];
+  readonly #drawLoss: RandomDraws['drawLoss'];
   readonly #queue: Chunk[] = [];
   readonly #clock = new Clock(() => this.#forwardDueChunks());
   #queuedBytes = 0;
@@ -228,7 +228,7 @@ class ProxiedConnection {
   #isHeld = false;
   #isCut = false;
 
-  constructor(replica: Socket, port: number, { drawDelay, drawLoss }: Chance, isManagedServer: (port: number) => boolean) {
+  constructor(replica: Socket, port: number, { drawDelay, drawLoss }: RandomDraws, isManagedServer: (port: number) => boolean) {
     this.#drawLoss = drawLoss;
     this.#replica = replica;
     this.#primary = connect({ host: HOST, port, noDelay: true });

@@ -34,7 +34,10 @@ interface CatchUpWait {
   readonly signal: AbortSignal;
 }
 
-/** Returns when the followers have what was committed before the call. Stopped ones serve no reads. Throws `not_caught_up`. */
+/**
+ * Returns when the followers have applied all that was committed before the call, or throws `not_caught_up`. It does not wait for a stopped
+ * follower, which serves no reads.
+ */
 export function catchUp(context: GatewayContext, waitMs: Ms, signal: AbortSignal, skipsDelays: boolean): Promise<FollowerLog[]> {
   const responseMs = Math.max(waitMs, MIN_RESPONSE_MS);
   return whileReleased(context, { reason: 'catch-up', skipsDelays }, async () => {
@@ -56,7 +59,7 @@ export async function logStatusOf(context: GatewayContext, waiting: CatchUpWait)
   if (engine.flush !== undefined) await servers.awaitResponse(primary, Math.min(responseMs, FLUSH_MS), engine.flush(primary));
   // The position that the followers have to reach.
   let goal = await servers.observe(primary, statusMs);
-  const look = async (node: number): Promise<FollowerLog> => {
+  const readFollower = async (node: number): Promise<FollowerLog> => {
     goal = await renewGoal(servers, primary, goal);
     return followerLogOf(context, node, goal, statusMs);
   };
@@ -64,13 +67,16 @@ export async function logStatusOf(context: GatewayContext, waiting: CatchUpWait)
   const isFinal = ({ state }: FollowerLog): boolean =>
     state === 'applied' || state === 'failed' || (state === 'stopped' && !waitsForStopped);
   const awaitFollower = async (node: number): Promise<FollowerLog> => {
-    const log = await pollFor(() => look(node), isFinal, pollOptions);
+    const log = await pollFor(() => readFollower(node), isFinal, pollOptions);
     return log.state === 'behind' ? { ...log, error: await servers.whyReplayIsBlocked(node) } : log;
   };
   return Promise.all(servers.except(primary).map(awaitFollower));
 }
 
-/** Returns the goal, or the present status of its server if that has begun another log, as Redis does when its first replica connects. */
+/**
+ * `goal` is an earlier observation of the node, whose position other nodes have to reach. That position is void if the server has since
+ * begun another log, as Redis does when its first replica connects. Returns a new observation in that case, and otherwise `goal`.
+ */
 export async function renewGoal(servers: Servers, node: number, goal: Observation): Promise<Observation> {
   if (goal.log === undefined) return goal;
   const present = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);

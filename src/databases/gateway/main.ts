@@ -30,9 +30,9 @@ function rolePortsOf(
   roles: () => Roles,
   { ports }: EngineOptions,
   [leaderPort = 0, replicaPort = 0]: readonly number[],
-  owns: OwnsPort,
+  ownsPort: OwnsPort,
 ): RolePorts {
-  const isManagedServer = (port: number): boolean => owns(ports.indexOf(port), port);
+  const isManagedServer = (port: number): boolean => ownsPort(ports.indexOf(port), port);
   const primary = (): number[] => ports.filter((_, node) => node === roles().primary);
   const followers = (): number[] => ports.filter((_, node) => node !== roles().primary);
   const leader = new RolePort(leaderPort, primary, isManagedServer);
@@ -43,51 +43,52 @@ function rolePortsOf(
 }
 
 async function main(): Promise<void> {
-  const setting = (name: string): string => {
+  const requireEnv = (name: string): string => {
     const value = process.env[name];
     if (value === undefined) throw new Error(`expected ${name} in the environment: the gateway is started by kvctl`);
     return value;
   };
-  const portsOf = (name: string) => setting(name).split(',').map(Number);
-  const members = setting('NODES')
-    .split(',')
-    .map((entry) => ({ id: entry.slice(0, entry.indexOf('=')), url: entry.slice(entry.indexOf('=') + 1) }));
+  const portsFromEnv = (name: string) => requireEnv(name).split(',').map(Number);
+  const members = requireEnv('NODES').split(',').map(parseMember);
   const cluster = process.env['MANAGED_CLUSTER'] ?? 'default';
   if (cluster !== 'default') setInvocation({ clusterOptionFor: () => ` -n ${cluster}` });
   const log = openLog(() => 'gateway', 'info');
-  const ports = portsOf('ENGINE_PORTS');
-  const linkPorts = portsOf('LINK_PORTS');
-  const token = setting('CLUSTER_TOKEN');
+  const ports = portsFromEnv('ENGINE_PORTS');
+  const linkPorts = portsFromEnv('LINK_PORTS');
+  const token = requireEnv('CLUSTER_TOKEN');
   // The file in which the gateway records the primary, its epoch and the quorum.
-  const termFile = setting('TERM_FILE');
-  const quorum = Number(setting('WRITE_QUORUM'));
+  const termFile = requireEnv('TERM_FILE');
+  const quorum = Number(requireEnv('WRITE_QUORUM'));
   const records = openRecords(termFile, members.length, quorum);
-  const stateFile = setting('STATE_FILE');
-  // `owns` returns false if an unrelated program has taken the port of a server.
-  const owns = ownersIn(stateFile);
-  const isManagedServer = (node: number) => owns(node, ports[node] as number);
+  const stateFile = requireEnv('STATE_FILE');
+  // `ownsPort` returns false if an unrelated program has taken the port of a server.
+  const ownsPort = ownersIn(stateFile);
+  const isManagedServer = (node: number) => ownsPort(node, ports[node] as number);
   const isTemporary = process.env['IS_TEMPORARY'] === 'true';
   const onCopy = (node: number, directory: string): void => log.warn({ directory }, `the data of ${members[node]?.id} were set aside`);
   const options = { ports, linkPorts, password: token, isManagedServer, dataRoot: dirname(termFile), isTemporary, onCopy };
-  const name = setting('ENGINE') as EngineName;
-  const engine = new (await DATABASES[name].engine())(options);
+  const name = requireEnv('ENGINE') as EngineName;
+  const EngineClass = await DATABASES[name].engine();
+  const engine = new EngineClass(options);
   const roles = (): Roles => gateway.roles;
-  const links = createLinks(engine, { ports, linkPorts, peerPorts: portsOf('PEER_PORTS') }, roles, owns);
-  const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(roles, options, portsOf('ROLE_PORTS'), owns);
+  const links = createLinks(engine, { ports, linkPorts, peerPorts: portsFromEnv('PEER_PORTS') }, roles, ownsPort);
+  const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(roles, options, portsFromEnv('ROLE_PORTS'), ownsPort);
   const config = {
     engine: name,
     members,
     quorum,
-    lineage: setting('LINEAGE'),
-    delay: setting('DELAY'),
-    seed: Number(setting('SEED')),
+    lineage: requireEnv('LINEAGE'),
+    delay: requireEnv('DELAY'),
+    seed: Number(requireEnv('SEED')),
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };
   const gateway = new Gateway(config, { engine, links, records, time: SYSTEM_TIME, processes: processesIn(stateFile), log, halt });
   // While no replica ran, the replica's port has led applications to the primary. Those connections end now.
   gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
-  for (const port of new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica])) {
+  // Both roles may have the same port.
+  const distinctRolePorts = new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica]);
+  for (const port of distinctRolePorts) {
     port.admits = (server) => gateway.admitsClient(ports.indexOf(server));
     await port.open();
   }
@@ -104,12 +105,20 @@ async function main(): Promise<void> {
   await logOpening(gateway, log);
 }
 
+/** Parses an entry of `NODES`, such as `n1=http://127.0.0.1:7001`. */
+function parseMember(entry: string): { id: string; url: string } {
+  const separator = entry.indexOf('=');
+  return { id: entry.slice(0, separator), url: entry.slice(separator + 1) };
+}
+
 /** Logs each new reason why the primary is closed, until it opens for the first time. */
 async function logOpening(gateway: Gateway, log: Log): Promise<void> {
-  for (let logged: string | null = null; gateway.whyClosed !== null; await sleep(LOG_POLL_MS)) {
+  let logged: string | null = null;
+  while (gateway.whyClosed !== null) {
     const reason = gateway.whyClosed;
     if (reason !== logged) log.warn({ reason, node: gateway.servers.idOf(gateway.roles.primary) }, 'the primary takes no writes yet');
     logged = reason;
+    await sleep(LOG_POLL_MS);
   }
   log.info('the primary takes writes');
 }

@@ -29,16 +29,16 @@ import { NODE_STATUS_TIMEOUT_MS, type Observation } from './servers.ts';
 
 /** How often a restart is looked for. That needs no call while the connection to the server is open. */
 const TICK_MS: Ms = 100;
-const SETTLED_MS: Ms = 1_000;
-const HELD_MS: Ms = 200;
+const SETTLED_PAUSE_MS: Ms = 1_000;
+const HELD_PAUSE_MS: Ms = 200;
 /** A node that has not settled is polled after this fraction of the time since its last event: 1.6 s after the event, after 100 ms. */
-const BACKOFF = 1 / 16;
+const PAUSE_PER_ELAPSED_TIME = 1 / 16;
 const SHORTEST_PAUSE_MS: Ms = 5;
 /** During this time after the gateway's start, servers that do not respond are tried more often, because `up` and `exec` wait for them. */
-const START_MS: Ms = 10_000;
-const STARTING_MS: Ms = 25;
+const STARTUP_PERIOD_MS: Ms = 10_000;
+const STARTUP_RETRY_MS: Ms = 25;
 /** The longest pause before a server is tried again that rejects connections, and logs each of them. */
-const REJECTING_MS: Ms = 10_000;
+const LONGEST_RETRY_MS: Ms = 10_000;
 /** How long etcd's recorded primary may take to get the leadership back: if its process is known to run, and otherwise. */
 const TAKE_BACK_MS = { running: 20_000, other: 5_000 };
 
@@ -51,7 +51,7 @@ interface Watch {
   /** Since when the server has rejected all connections; null if it has not rejected the last one. */
   rejectsSince: Ms | null;
   /** The phase in which the primary has made an empty commit for this incarnation; null if it has made none. */
-  committedIn: PrimaryPhase | null;
+  emptyCommitPhase: PrimaryPhase | null;
   endPause: () => void;
 }
 
@@ -64,7 +64,7 @@ export class Monitor {
   readonly #watches: readonly Watch[];
   readonly #startedAt: Ms;
   /** When another member of etcd was first seen to lead, in a phase in which the primary is not open. */
-  #rivalSeen: { readonly phase: PrimaryPhase; readonly at: Ms } | null = null;
+  #otherLeaderSeen: { readonly phase: PrimaryPhase; readonly at: Ms } | null = null;
   /** The position at which the primary was first seen in this phase. */
   #primarySeen: { readonly phase: PrimaryPhase; readonly position: number } | null = null;
   #isStopped = false;
@@ -81,7 +81,7 @@ export class Monitor {
       eventAt: context.time.now(),
       dueAt: 0,
       rejectsSince: null,
-      committedIn: null,
+      emptyCommitPhase: null,
       endPause: () => undefined,
     }));
   }
@@ -97,7 +97,7 @@ export class Monitor {
     this.wake();
   }
 
-  /** Has the nodes polled at once, and then often. */
+  /** Reports an event: the nodes are polled at once, and often for a while afterwards. */
   wake(nodes = this.#context.servers.all): void {
     for (const node of nodes) {
       const watch = this.#watches[node] as Watch;
@@ -110,7 +110,7 @@ export class Monitor {
   async #run(node: number, watch: Watch): Promise<void> {
     const { time } = this.#context;
     while (!this.#isStopped) {
-      const isConnected = await this.#contact(node, watch);
+      const isConnected = await this.#checkConnection(node, watch);
       if (isConnected) this.#sampler.tick(node);
       if (!isConnected) watch.dueAt = time.now() + this.#retryMs(watch);
       else if (watch.dueAt <= time.now()) {
@@ -121,28 +121,36 @@ export class Monitor {
         watch.dueAt = Math.min(watch.dueAt, time.now() + this.#pauseMs(node, watch, isSettled));
       }
       this.#replicaLog.update(node);
+      const longestSleepMs = watch.rejectsSince === null ? TICK_MS : LONGEST_RETRY_MS;
       await new Promise<void>((resolve) => {
         watch.endPause = resolve;
-        time.after(Math.min(watch.rejectsSince === null ? TICK_MS : REJECTING_MS, watch.dueAt - time.now()), resolve);
+        time.after(Math.min(longestSleepMs, watch.dueAt - time.now()), resolve);
       });
     }
   }
 
+  /** Returns the pause before the next attempt to connect to a server. */
   #retryMs({ incarnation, rejectsSince }: Watch): Ms {
     const now = this.#context.time.now();
-    const shortestMs = incarnation === null && now < this.#startedAt + START_MS ? STARTING_MS : TICK_MS;
-    return Math.max(shortestMs, Math.min(REJECTING_MS, BACKOFF * (now - (rejectsSince ?? now))));
+    const isStartingUp = incarnation === null && now < this.#startedAt + STARTUP_PERIOD_MS;
+    const shortestMs = isStartingUp ? STARTUP_RETRY_MS : TICK_MS;
+    const rejectingMs = rejectsSince === null ? 0 : now - rejectsSince;
+    const backoffMs = Math.min(LONGEST_RETRY_MS, PAUSE_PER_ELAPSED_TIME * rejectingMs);
+    return Math.max(shortestMs, backoffMs);
   }
 
+  /** Returns the pause before the next poll of a server that is connected. */
   #pauseMs(node: number, { eventAt }: Watch, isSettled: boolean): Ms {
     const { time, hold, engine, leadership } = this.#context;
     if (node === leadership.roles.primary && engine.control === null) return TICK_MS;
-    const longestMs = hold.isOn ? HELD_MS : SETTLED_MS;
-    return isSettled ? longestMs : Math.min(longestMs, Math.max(SHORTEST_PAUSE_MS, BACKOFF * (time.now() - eventAt)));
+    const longestMs = hold.isOn ? HELD_PAUSE_MS : SETTLED_PAUSE_MS;
+    if (isSettled) return longestMs;
+    const backoffMs = PAUSE_PER_ELAPSED_TIME * (time.now() - eventAt);
+    return Math.min(longestMs, Math.max(SHORTEST_PAUSE_MS, backoffMs));
   }
 
   /** Detects a restart. Returns false if the server does not accept a connection. */
-  async #contact(node: number, watch: Watch): Promise<boolean> {
+  async #checkConnection(node: number, watch: Watch): Promise<boolean> {
     const { servers, replicas, leadership, engine, time } = this.#context;
     const incarnation = await servers.incarnationOf(node).catch((error: Error) => error);
     this.#replicaLog.contacted(node, incarnation);
@@ -157,7 +165,7 @@ export class Monitor {
       replicas.connects(node);
     }
     watch.incarnation = incarnation;
-    watch.committedIn = null;
+    watch.emptyCommitPhase = null;
     if (node !== leadership.roles.primary) this.#onReplicaStart();
     this.wake([node, leadership.roles.primary]);
     return true;
@@ -172,9 +180,10 @@ export class Monitor {
     if (leadership.phase.name === 'open') await this.#opening.compare(node);
     const { phase, roles } = leadership;
     if (engine.control === null && phase.name !== 'open' && node !== roles.primary) await this.#followEarlyElection(node);
-    // The next phase wakes a replica. During a promotion it may have to connect to the source.
+    // While the primary is closed, a replica has nothing to do, and the next phase wakes it. A promotion is the exception, because the
+    // replica may have to connect to the source.
     if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
-    if (engine.control === null) return this.#pollMember(node);
+    if (engine.control === null) return this.#pollEtcdMember(node);
     if (node !== roles.primary) {
       const isSettled = await this.#pollReplica(node);
       // Reads the replica's settings, to detect those that were changed outside kvctl.
@@ -192,13 +201,13 @@ export class Monitor {
     // A member has `electedIn`, the Raft term of its election, only if it considers itself the leader.
     const raftTerm = (await servers.tryObserve(node))?.electedIn;
     if (raftTerm === undefined) return;
-    if (this.#rivalSeen?.phase !== phase) this.#rivalSeen = { phase, at: time.now() };
+    if (this.#otherLeaderSeen?.phase !== phase) this.#otherLeaderSeen = { phase, at: time.now() };
     const graceMs = TAKE_BACK_MS[processes.isRunning(roles.primary) ? 'running' : 'other'];
-    if (time.now() - this.#rivalSeen.at >= graceMs) leadership.elected(phase, node, raftTerm);
+    if (time.now() - this.#otherLeaderSeen.at >= graceMs) leadership.elected(phase, node, raftTerm);
   }
 
   /** Follows the elections of etcd. */
-  async #pollMember(node: number): Promise<boolean> {
+  async #pollEtcdMember(node: number): Promise<boolean> {
     const { leadership, servers, replicas, reconciler } = this.#context;
     const { phase, roles, linkGeneration } = leadership;
     const seen = await servers.tryObserve(node);
@@ -216,11 +225,13 @@ export class Monitor {
     const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
     if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, linkGeneration) && !hold.isOn) return true;
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-    const isReceiving = (await this.#recordRefill(node, seen)) && seen.isStreaming;
+    const isCompleteNow = await this.#recordRefill(node, seen);
+    const isReceiving = isCompleteNow && seen.isStreaming;
     const isStreaming = isReceiving && !seen.mayHideCommits && (await this.#hasPassedPromotion(node, seen, phase));
-    // A hold lasts while the replica could not connect anyway.
-    const primary = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
-    if (phase !== leadership.phase || primary !== phase.incarnation) return false;
+    // A replica that counts as connecting is exempt from a hold. If the primary is down or has changed, the replica could not connect
+    // anyway, so nothing is recorded, and the hold stays.
+    const primaryIncarnation = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
+    if (phase !== leadership.phase || primaryIncarnation !== phase.incarnation) return false;
     if (isStreaming) replicas.streams(node, linkGeneration);
     else if (!network.isCut(node, roles.primary)) replicas.connects(node);
     reconciler.reconcileLinks();
@@ -230,14 +241,16 @@ export class Monitor {
   }
 
   /**
-   * A standby of PostgreSQL first streams the rest of the old timeline. It needs four more exchanges to change to the new one, and may
-   * fail at that.
+   * Returns true if the replica has followed the last promotion. That it streams does not show this: a standby of PostgreSQL first streams
+   * the rest of the old timeline, and may then fail to change to the new one. So it must reach a position that the new primary has had.
    */
   async #hasPassedPromotion(node: number, { position }: Observation, phase: PrimaryPhase): Promise<boolean> {
     const { leadership, servers, replicas } = this.#context;
     if (!replicas.missedPromotion.includes(node)) return true;
-    if (this.#primarySeen?.phase !== phase)
-      this.#primarySeen = { phase, position: (await servers.observe(leadership.roles.primary, NODE_STATUS_TIMEOUT_MS)).position };
+    if (this.#primarySeen?.phase !== phase) {
+      const primary = await servers.observe(leadership.roles.primary, NODE_STATUS_TIMEOUT_MS);
+      this.#primarySeen = { phase, position: primary.position };
+    }
     return position >= this.#primarySeen.position;
   }
 
@@ -248,10 +261,10 @@ export class Monitor {
   async #revealCommits(node: number, phase: PrimaryPhase): Promise<void> {
     const { leadership, servers, engine } = this.#context;
     const watch = this.#watches[node] as Watch;
-    if (engine.commitNothing === undefined || phase !== leadership.phase || watch.committedIn === phase) return;
+    if (engine.commitNothing === undefined || phase !== leadership.phase || watch.emptyCommitPhase === phase) return;
     const { primary } = leadership.roles;
     await servers.awaitResponse(primary, NODE_STATUS_TIMEOUT_MS, engine.commitNothing(primary));
-    watch.committedIn = phase;
+    watch.emptyCommitPhase = phase;
   }
 
   /**

@@ -22,17 +22,20 @@ import type { GatewayContext } from './context.ts';
 import type { PrimaryPhase } from './leadership.ts';
 import type { WatchedLog } from './rewind-watch.ts';
 
-/** How long a caller waits for a comparison. One of long logs goes on, and a later call gets its result. */
+/** How long a caller waits for a comparison. A comparison that takes longer continues, and a later call gets its result. */
 const COMPARE_MS: Ms = 2_000;
 /** How long a primary that has started waits for replicas that are starting, too. */
-const REPLICAS_MS: Ms = 20_000;
+const WAIT_FOR_REPLICAS_MS: Ms = 20_000;
 
 export class Opening {
   readonly #context: GatewayContext;
   readonly #comparisons = new Map<number, { readonly phase: PrimaryPhase; readonly done: Promise<void> }>();
   /** By node: the error of its last comparison. */
   readonly #failures = new Map<number, string>();
-  /** The primary's log before its first comparison. A primary that has outlived a gateway can be reset while it is opening. */
+  /**
+   * The primary's position before its first comparison. If only the gateway has restarted, the server still has its clients, and one of
+   * them may reset the log during the comparisons. The position is then lower afterwards.
+   */
   #comparedLog: WatchedLog | null = null;
   #obstacle: string | null = null;
   #version = { incarnation: null as string | null, text: '' };
@@ -62,7 +65,7 @@ export class Opening {
     try {
       await this.#context.servers.watchPrimary();
       await this.detectStart();
-      const obstacle = await this.#examine(leadership.phase);
+      const obstacle = await this.#compareAllReplicas(leadership.phase);
       await this.#install(leadership.phase);
       this.#obstacle = obstacle;
     } catch (error) {
@@ -91,7 +94,8 @@ export class Opening {
     if (phase.name === 'promoting') return;
     const incarnation = await servers.incarnationOf(roles.primary);
     if (phase === leadership.phase) this.#recordRewind();
-    if (!leadership.primaryStarted(phase, incarnation, time.now())) return;
+    const hasStarted = leadership.primaryStarted(phase, incarnation, time.now());
+    if (!hasStarted) return;
     for (const node of servers.all) replicas.needsComparison(node);
   }
 
@@ -112,8 +116,12 @@ export class Opening {
    */
   async asksForLog(node: number): Promise<void> {
     const { engine, leadership, replicas, processes, time } = this.#context;
-    const isStarting = replicas.mayFollow(node) ? undefined : engine.control?.isStarting?.(node);
-    if (isStarting === undefined || !(await within(COMPARE_MS, isStarting, time))) return;
+    if (replicas.mayFollow(node)) return;
+    const startupCheck = engine.control?.isStarting?.(node);
+    if (startupCheck === undefined) return;
+    const isStarting = await within(COMPARE_MS, startupCheck, time);
+    if (!isStarting) return;
+
     const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
     const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
     // A stranded replica never finishes its start, because it waits for a part of the log that the primary lacks.
@@ -129,7 +137,7 @@ export class Opening {
     if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.emptied(node);
   }
 
-  /** Compares a replica that is not known to fit the primary. One that was excluded may have got a new copy. */
+  /** Compares a replica's log with the primary's, unless the replica may follow already. An excluded replica may have new data by now. */
   async compare(node: number): Promise<void> {
     const { leadership, replicas, time } = this.#context;
     const { phase, roles } = leadership;
@@ -138,13 +146,13 @@ export class Opening {
     if (phase.name === 'installing' || phase.name === 'promoting') return;
     let comparison = this.#comparisons.get(node);
     if (comparison?.phase !== phase) {
-      comparison = { phase, done: this.#compare(node, phase) };
+      comparison = { phase, done: this.#runComparison(node, phase) };
       this.#comparisons.set(node, comparison);
     }
     await within(COMPARE_MS, comparison.done, time);
   }
 
-  async #compare(node: number, phase: PrimaryPhase): Promise<void> {
+  async #runComparison(node: number, phase: PrimaryPhase): Promise<void> {
     const { engine, leadership, replicas, servers } = this.#context;
     const { primary } = leadership.roles;
     const replicaIncarnation = await servers.incarnationOf(node).catch(() => null);
@@ -160,16 +168,16 @@ export class Opening {
     }
     // If the primary has restarted meanwhile, the result is about a log that may no longer exist.
     if (incarnation !== phase.incarnation) return;
-    replicas.compared(node, replicaIncarnation, this.#discountOwnWrites(node, relation), phase.name === 'open');
+    replicas.compared(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), phase.name === 'open');
   }
 
   /** If clients have written directly to a replica, its log is longer although the primary has lost nothing. */
-  #discountOwnWrites(node: number, relation: LogRelation): LogRelation {
+  #allowForDirectWrites(node: number, relation: LogRelation): LogRelation {
     return relation === 'ahead' && this.#context.readings.mayHaveOwnWrites(node) ? 'unknown' : relation;
   }
 
   /** Compares the replicas, and moves the primary on to `outdated` or `installing`. Returns what it waits for; null if nothing. */
-  async #examine(phase: PrimaryPhase): Promise<string | null> {
+  async #compareAllReplicas(phase: PrimaryPhase): Promise<string | null> {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
     if (await this.#hasPromotedLog(phase)) {
@@ -185,8 +193,8 @@ export class Opening {
       return whyOutdated(this.#context);
     }
     const starting = others.filter((node) => !replicas.isCompared(node) && processes.isRunning(node));
-    if (starting.length > 0 && phase.name === 'opening' && time.now() - phase.since < REPLICAS_MS)
-      return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
+    const mayStillWait = phase.name === 'opening' && time.now() - phase.since < WAIT_FOR_REPLICAS_MS;
+    if (starting.length > 0 && mayStillWait) return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
     if (await this.#detectEarlyRewind(phase)) return 'it has a new log';
     // A slow comparison may have ended meanwhile.
     if (replicas.isPrimaryOutdated) return whyOutdated(this.#context);
@@ -241,7 +249,8 @@ export class Opening {
     if (phase === leadership.phase && engine.control !== null) {
       // `refills` records which nodes certainly have all writes that they have acknowledged. An open primary has.
       refills.primaryOpened(primary, incarnation);
-      // A promoted primary is watched only from here, and may have been reset already.
+      // Rewinds of a promoted primary are detected only from here on. Its log may have been reset since the promotion, so the position
+      // of the promotion counts as reached.
       const reached = position === undefined ? UNKNOWN_POSITION : Math.max(position, leadership.promotedAtPosition ?? 0);
       rewinds.primaryOpened(incarnation, reached);
     }

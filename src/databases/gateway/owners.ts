@@ -7,8 +7,8 @@ import { findProcess } from '../../io/process.ts';
 export type OwnsPort = (node: number, port: number) => boolean;
 
 /**
- * Returns a function that returns false if another process than that in the state file listens on the port of a node. Always true
- * for containers, which have no process there, and outside of Linux, where checking would take longer than connecting.
+ * Returns a check of a node's port. The check fails if the listener is not the process that the state file records for the node.
+ * It always passes for a container, which has no recorded process, and outside of Linux, where it would take longer than connecting.
  */
 export function ownersIn(stateFile: string): OwnsPort {
   return (node, port) => {

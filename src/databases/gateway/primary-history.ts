@@ -18,13 +18,13 @@ interface PositionSample {
 
 export class PrimaryHistory {
   #entries: PositionSample[] = [];
-  #source = '';
+  #logId = '';
   #writeMark: string | undefined;
-  readonly #pinned: () => readonly number[];
+  readonly #replicaPositions: () => readonly number[];
 
-  /** @param pinned returns the positions whose ages must stay exact: those of the replicas */
-  constructor(pinned: () => readonly number[]) {
-    this.#pinned = pinned;
+  /** @param replicaPositions returns the positions of the replicas, whose times must stay exact when the history is shortened */
+  constructor(replicaPositions: () => readonly number[]) {
+    this.#replicaPositions = replicaPositions;
   }
 
   get size(): number {
@@ -38,22 +38,22 @@ export class PrimaryHistory {
 
   /**
    * Adds a sample. Its `writeMark` changes only when the primary takes a write, so a position that grows by itself adds no entry.
-   * @param source identifies the primary's process and log. After a change, the entries beyond the new position are dropped.
+   * @param logId identifies the primary's process and log. After a change, the entries beyond the new position are dropped.
    */
-  record(source: string, { position, writeMark }: LogSample, at: Ms): void {
+  record(logId: string, { position, writeMark }: LogSample, at: Ms): void {
     if (position === UNKNOWN_POSITION) return;
-    if (source !== this.#source) {
+    if (logId !== this.#logId) {
       this.#entries = this.#entries.filter((entry) => entry.position <= position);
-      this.#source = source;
+      this.#logId = logId;
       this.#writeMark = undefined;
     }
     if (writeMark !== undefined && writeMark === this.#writeMark) return;
     this.#writeMark = writeMark ?? this.#writeMark;
     if (position > (this.#entries.at(-1)?.position ?? UNKNOWN_POSITION)) this.#entries.push({ at, position });
-    if (this.#entries.length > CAPACITY) this.#thin();
+    if (this.#entries.length > CAPACITY) this.#downsample();
   }
 
-  /** Returns null if the primary was not seen with a write beyond the position. */
+  /** Returns when the primary was first seen with a write beyond the position; null if it never was. */
   firstWriteAfter(position: number): Ms | null {
     return this.#entries[this.#indexAfter(position)]?.at ?? null;
   }
@@ -64,10 +64,10 @@ export class PrimaryHistory {
 
   /**
    * Shortens the history: each second entry of the older half is merged into the entry before it. The merged entry keeps the earlier time,
-   * so a lag can only be overestimated. The entries at which the replicas stand are kept.
+   * so a lag can only be overestimated. The entry with the oldest missing write of each replica is kept.
    */
-  #thin(): void {
-    const pinned = new Set(this.#pinned().map((position) => this.#indexAfter(position)));
+  #downsample(): void {
+    const pinned = new Set(this.#replicaPositions().map((position) => this.#indexAfter(position)));
     const kept: PositionSample[] = [];
     for (const [index, entry] of this.#entries.entries()) {
       if (index % 2 === 0 || index >= CAPACITY / 2 || pinned.has(index)) kept.push(entry);

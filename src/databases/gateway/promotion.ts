@@ -36,7 +36,7 @@ interface PromotionOutcome {
   readonly recovered: number;
   /** The nodes that do not replicate from the new primary. */
   readonly missing: readonly number[];
-  /** Those of them that are known to follow only with a new copy of the data. */
+  /** The missing nodes that are known to need a new copy of the data. */
   readonly needingCopy: readonly number[];
 }
 
@@ -66,26 +66,27 @@ export async function promote(
       next: [[{ kind: 'status' }]],
     });
   try {
-    const before = await judge(context, { candidate, force, gather, timeoutMs });
+    const verdict = await judge(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
     // Promoting the present primary only sets the quorum.
-    const isLeading = candidate === leadership.roles.primary && !before.incomplete.includes(candidate);
-    const unchanged = { verdict: before, assessment: before, recovered: 0, missing: before.unreachable, needingCopy: [] };
+    const isAlreadyPrimary = candidate === leadership.roles.primary && !verdict.incomplete.includes(candidate);
+    const unchanged = { verdict, assessment: verdict, recovered: 0, missing: verdict.unreachable, needingCopy: [] };
     if (isDryRun) {
-      const obstacle = await whyCannotCatchUp(context, candidate, before);
+      const obstacle = await whyCannotCatchUp(context, candidate, verdict);
       if (obstacle === null) return toResponse(context, order, unchanged, true);
-      const detail = { missing: servers.idsOf(before.unreachable) };
+      const detail = { missing: servers.idsOf(verdict.unreachable) };
       throw new KvctlError('not_open', `${servers.idOf(candidate)} would not be promoted, because ${obstacle}`, detail);
     }
     // If `kvctl exec --hold` keeps the replicas from applying the log, they may apply it during the promotion.
     return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
-      const outcome = isLeading ? unchanged : await replacePrimary(context, opening, order, before);
+      const outcome = isAlreadyPrimary ? unchanged : await replacePrimary(context, opening, order, verdict);
       // Another promotion may begin while this one waits for the followers.
       const { epoch } = leadership.roles;
       leadership.release(claim);
-      if (isLeading) await changeQuorum(context, quorum);
+      if (isAlreadyPrimary) await changeQuorum(context, quorum);
       const others = servers.except(candidate).filter((node) => !outcome.missing.includes(node));
-      const missing = [...outcome.missing, ...(await awaitFollowers(context, others))];
+      const notFollowing = await awaitFollowers(context, others);
+      const missing = [...outcome.missing, ...notFollowing];
       return { ...toResponse(context, order, { ...outcome, missing }, false), epoch };
     });
   } finally {
@@ -97,12 +98,12 @@ async function replacePrimary(
   context: GatewayContext,
   opening: Opening,
   order: TakeoverOrder,
-  before: PromotionVerdict,
+  verdict: PromotionVerdict,
 ): Promise<PromotionOutcome> {
   const { leadership, servers, engine, time } = context;
   const { candidate, gather, deadline } = order;
   const { primary: oldPrimary } = leadership.roles;
-  const { assessment, candidate: atCommit } = await new Takeover(context, order).run(before).catch(async (error) => {
+  const { assessment, candidate: atCommit } = await new Takeover(context, order).run(verdict).catch(async (error) => {
     leadership.abortPromotion();
     await tryWithin(OPEN_MS, opening.advance(), time);
     throw error;
@@ -114,7 +115,7 @@ async function replacePrimary(
   }
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
   // `head` is the version of kvctl's newest write. Its remainder is the number of that write, without the epoch.
-  const writesBefore = (before.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
+  const writesBefore = (verdict.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
   const writesAfter = (promoted ?? atCommit).head % EPOCH_SIZE;
   const recovered = writesAfter - writesBefore;
   // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data. That does not apply to a
@@ -125,7 +126,7 @@ async function replacePrimary(
   };
   const needingCopy = servers.except(candidate).filter(needsCopy);
   const missing = [...new Set([...assessment.unreachable, ...needingCopy])];
-  return { verdict: before, assessment, recovered: Math.max(0, recovered), missing, needingCopy };
+  return { verdict, assessment, recovered: Math.max(0, recovered), missing, needingCopy };
 }
 
 /** Returns the nodes that do not follow the primary in time. */
@@ -149,7 +150,7 @@ function toResponse(
 ): PromoteResponse {
   const { verdict, assessment, missing, recovered } = outcome;
   const compared = servers.idsOf(servers.all.filter((node) => assessment.observations[node]?.isComplete));
-  return {
+  const response: PromoteResponse = {
     node: servers.idOf(order.candidate),
     dry_run: isDryRun,
     epoch: leadership.roles.epoch,
@@ -160,8 +161,9 @@ function toResponse(
     forced: !assessment.isLossless || verdict.hasSkippedWrite,
     recovered,
     write_quorum: order.quorum,
-    ...(!isDryRun && !engine.rollsBack && { needs_copy: servers.idsOf(outcome.needingCopy) }),
-    ...(engine.control !== null && { log: { source: servers.idOf(assessment.source), compared } }),
-    ...(verdict.doubts.length > 0 && { doubts: [...verdict.doubts] }),
   };
+  if (!isDryRun && !engine.rollsBack) response.needs_copy = servers.idsOf(outcome.needingCopy);
+  if (engine.control !== null) response.log = { source: servers.idOf(assessment.source), compared };
+  if (verdict.doubts.length > 0) response.doubts = [...verdict.doubts];
+  return response;
 }

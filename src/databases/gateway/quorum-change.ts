@@ -16,11 +16,11 @@ import { notOpenError, requireQuorumInRange } from './refusals.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 
 const CHANGE_MS: Ms = 20_000;
-/** How long a change waits for the writes that began before it. The monitor accounts for slower ones. */
+/** How long a change waits for the writes that began before it. If they take longer, the monitor records the raise later. */
 const DRAIN_MS: Ms = 1_000;
 const POLL_MS: Ms = 5;
 
-/** Returns the quorum before, when the new one is in force. After an error, the reconciler gives the server the old one again. */
+/** Waits until the new quorum is in force, and returns the previous quorum. After an error, the reconciler restores the previous one. */
 export async function changeQuorum(context: GatewayContext, quorum: number): Promise<number> {
   const { leadership, engine, quorums, readings, servers, reconciler, time } = context;
   requireQuorumInRange(context, quorum);

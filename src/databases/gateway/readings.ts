@@ -20,7 +20,7 @@ export class SettingsReadings {
   readonly #leadership: Leadership;
   readonly #byNode = new Map<number, ServerSettings>();
   /** By node: the last reading that had a setting of data-settings.ts. */
-  readonly #withDataSetting = new Map<number, ServerSettings>();
+  readonly #lastWithDataSetting = new Map<number, ServerSettings>();
   /** By node: the incarnation of the primary when the node was last seen to accept the writes of clients. */
   readonly #writableUnder = new Map<number, string | null>();
 
@@ -30,11 +30,11 @@ export class SettingsReadings {
 
   record(node: number, reading: ServerSettings): void {
     this.#byNode.set(node, reading);
-    if (reading.drifts.some(isDataSetting)) this.#withDataSetting.set(node, reading);
+    if (reading.drifts.some(isDataSetting)) this.#lastWithDataSetting.set(node, reading);
     if (reading.drifts.some(({ name }) => name === READ_ONLY)) this.#writableUnder.set(node, this.#leadership.phase.incarnation);
   }
 
-  /** Returns true if clients could write to this replica, and the primary has had no occasion to lose writes since. */
+  /** Returns true if clients could write directly to this replica, and the primary has neither restarted nor been replaced since. */
   mayHaveOwnWrites(node: number): boolean {
     const { incarnation } = this.#leadership.phase;
     return incarnation !== null && this.#writableUnder.get(node) === incarnation;
@@ -42,7 +42,7 @@ export class SettingsReadings {
 
   /** Returns a data setting that the node has had. Resetting it does not restore the data, so it counts until they are replaced. */
   earlierDataSetting(node: number, incarnation: string): SettingDrift | undefined {
-    const reading = this.#withDataSetting.get(node);
+    const reading = this.#lastWithDataSetting.get(node);
     const setting = reading?.drifts.find(isDataSetting);
     // A replica of Redis copies all data again after a restart.
     const isReplaced = setting?.name === READ_ONLY && reading?.incarnation !== incarnation;
@@ -51,7 +51,7 @@ export class SettingsReadings {
 
   /** Records that the node replicates from the beginning, without its old data, so that its earlier data settings no longer count. */
   emptied(node: number): void {
-    this.#withDataSetting.delete(node);
+    this.#lastWithDataSetting.delete(node);
   }
 
   of(node: number): SettingsReading {
@@ -68,6 +68,7 @@ export class SettingsReadings {
 
   /** Returns how many followers certainly have a write that the primary has acknowledged with this quorum. */
   effectiveQuorum(quorum: number): number {
-    return this.weakening.reduce((left, { missingCopies }) => Math.max(0, left - missingCopies), quorum);
+    const missingCopies = this.weakening.reduce((sum, drift) => sum + drift.missingCopies, 0);
+    return Math.max(0, quorum - missingCopies);
   }
 }

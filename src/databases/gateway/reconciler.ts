@@ -25,7 +25,7 @@ interface ServerProgress {
   role: ServerRole | null;
   incarnation: string;
   /** True from an attempt to change the quorum or the hold of that role until one succeeds. */
-  isUncertain: boolean;
+  isSettingUncertain: boolean;
   isMaintenanceDue: boolean;
 }
 
@@ -46,7 +46,7 @@ export class Reconciler {
     this.#linkGeneration = state.leadership.linkGeneration;
     this.#servers = links.map((_, node) => {
       const passes = new SingleFlight(() => this.#pass(node));
-      return { passes, role: null, incarnation: '', isUncertain: false, isMaintenanceDue: false };
+      return { passes, role: null, incarnation: '', isSettingUncertain: false, isMaintenanceDue: false };
     });
   }
 
@@ -81,14 +81,14 @@ export class Reconciler {
 
   /** Like `reconcile`, and sends the setting even if it seems to be in force, because an administrator may have changed it. */
   enforce(node: number): Promise<void> {
-    this.#progressOf(node).isUncertain = true;
+    this.#progressOf(node).isSettingUncertain = true;
     return this.reconcile(node);
   }
 
   /** Returns the role that the server is known to have; null while it changes. */
   roleOf(node: number): ServerRole | null {
-    const { role, isUncertain } = this.#progressOf(node);
-    return isUncertain ? null : role;
+    const { role, isSettingUncertain } = this.#progressOf(node);
+    return isSettingUncertain ? null : role;
   }
 
   async #pass(node: number): Promise<void> {
@@ -118,17 +118,17 @@ export class Reconciler {
       const onEmpty = (): void => this.#state.readings.emptied(node);
       await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
-    const needsSetting = isNewRole || server.isUncertain || settingOf(server.role) !== settingOf(role);
+    const needsSetting = isNewRole || server.isSettingUncertain || settingOf(server.role) !== settingOf(role);
     if (!needsSetting) {
       // Repairing the replication may have started a replay.
       if (needsMaintenance && role.name === 'replica') await this.#applySetting(node, role);
       return;
     }
-    server.isUncertain = true;
+    server.isSettingUncertain = true;
     // `#takeRole` has given a new primary its quorum already.
     const isNewPrimary = isNewRole && role.name === 'primary';
     if (!isNewPrimary) await this.#applySetting(node, role);
-    Object.assign(server, { role, isUncertain: false });
+    Object.assign(server, { role, isSettingUncertain: false });
   }
 
   async #takeRole(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
@@ -157,7 +157,7 @@ export class Reconciler {
   }
 }
 
-/** Ignores the setting. */
+/** Returns true if two roles are the same, apart from the quorum of a primary and the hold of a replica. */
 function isSameRole(a: ServerRole | null, b: ServerRole): boolean {
   if (a?.name === 'primary' && b.name === 'primary') return a.epoch === b.epoch;
   if (a?.name === 'replica' && b.name === 'replica') return a.roles.epoch === b.roles.epoch && a.roles.source === b.roles.source;

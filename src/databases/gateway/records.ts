@@ -35,14 +35,14 @@ export function openRecords(termFile: string, nodes: number, quorum: number): Re
   const recent = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
   const holdFile = join(directory, 'hold');
   return {
-    term: storedBy(
+    term: cachedFile(
       () => readTerm(termFile, nodes),
       (next) => persistTerm(termFile, next),
     ),
     quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent, earlier: [] }),
     refills: new RecordFile(directory, 'refills.json', refillsSchema, []),
     diverged: openDiverged(directory),
-    hold: storedBy(
+    hold: cachedFile(
       () => existsSync(holdFile),
       (isOn) => (isOn ? writeFileSync(holdFile, '') : rmSync(holdFile, { force: true })),
     ),
@@ -55,7 +55,7 @@ export function openDiverged(directory: string): Records['diverged'] {
 }
 
 /** Caches the value. If a write fails, it is unknown what the file has, so the next access reads it again. */
-function storedBy<T>(read: () => T, write: (value: T) => void): Stored<T> {
+function cachedFile<T>(read: () => T, write: (value: T) => void): Stored<T> {
   let known: T | null = read();
   return {
     get value(): T {

@@ -114,9 +114,9 @@ export class ReplicaLog {
     const { roles, linkGeneration } = leadership;
     if (node === roles.primary) return null;
     if (processes.pidOf(node) !== null && !processes.isRunning(node)) return { name: 'paused', reason: 'its process does not run' };
-    // The primary need not be asked whether it still has the log of a replica that streams.
-    const behind = replicas.isStreaming(node, linkGeneration) ? 1 : Number.POSITIVE_INFINITY;
-    const stuck = await engine.whyReplicaIsStuck(node, behind, roles.primary);
+    // With a large lag, the engine also asks whether the primary still has the missing log. A replica that streams does not need that.
+    const assumedLag = replicas.isStreaming(node, linkGeneration) ? 1 : Number.POSITIVE_INFINITY;
+    const stuck = await engine.whyReplicaIsStuck(node, assumedLag, roles.primary);
     if (stuck !== null) return { name: 'stuck', reason: withoutValues(stuck.finding) };
     const blocked = await engine.control?.whyReplayIsBlocked?.(node);
     return blocked ? { name: 'blocked', reason: blocked } : null;

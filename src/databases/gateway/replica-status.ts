@@ -25,8 +25,8 @@ export async function replicaStatuses(context: GatewayContext, primary: EngineSt
   const statuses = await Promise.all(replicas.map((node) => replicaStatus(context, node, { ...primary, isSampled })));
   // From the commit of a promotion until the new primary opens, the nodes change their roles and their logs. A node that has all writes
   // then seems to be in another log than the primary, and would be reported as lacking every write since the start of the cluster.
-  const hasMetChangeOfRoles = isPromotedButClosed || leadership.roles.epoch !== epoch;
-  return hasMetChangeOfRoles ? statuses.map(withUnknownLag) : statuses;
+  const overlapsPromotion = isPromotedButClosed || leadership.roles.epoch !== epoch;
+  return overlapsPromotion ? statuses.map(withUnknownLag) : statuses;
 }
 
 function withUnknownLag({ is_behind: _, ...status }: ReplicaStatus): ReplicaStatus {
@@ -51,14 +51,14 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
   const isReached = (seen !== null || stuck !== null) && !network.isCut(node, leadership.roles.primary);
   // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
   const isConnected = isReached && (record.isConnected || stuck !== null);
-  const log = leaderLogFor(context, primary, { head: record.head, positionCounts: sharesLog && !seen?.mayHideCommits }, now);
-  const whileReached = stuck === null && hasCaughtUp(context, node, seen) ? 'stream' : 'catch-up';
+  const log = leaderLogFor(context, primary, { head: record.head, isPositionComparable: sharesLog && !seen?.mayHideCommits }, now);
+  const linkIfReached = stuck === null && hasCaughtUp(context, node, seen) ? 'stream' : 'catch-up';
   const { id, url } = config.members[node] as GatewayNode;
   return {
     node: id,
     url,
     // These are the words of kvctl's own nodes: `stream` has caught up, `catch-up` has not, and `probe` is not reached.
-    link: isReached ? whileReached : 'probe',
+    link: isReached ? linkIfReached : 'probe',
     ...(seen?.isStreaming === false && stuck === null && { connecting_ms: servers.connectingMs(node) }),
     is_blank: false,
     watermark: record.head === null ? '0.0' : formatSeq(record.head),
@@ -72,7 +72,7 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
 interface ReplicaPosition {
   readonly head: number | null;
   /** False if its position does not show that readers see any write, because it is in another log or the replica hides commits. */
-  readonly positionCounts: boolean;
+  readonly isPositionComparable: boolean;
 }
 
 /** Returns the primary's log as `lagOf` needs it for one replica: when its oldest missing write was made, and how many it lacks. */
@@ -82,18 +82,22 @@ function leaderLogFor({ tracker }: GatewayContext, primary: PrimaryStatus, repli
   const firstWriteAfter = (position: number): Ms | null => {
     const sampledAt = history.firstWriteAfter(position);
     // Without comparable positions, the replica counts as behind, at worst since the first write that was sampled.
-    if (!replica.positionCounts || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
+    if (!replica.isPositionComparable || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
     if (position >= primary.position || (sampledAt === null && primary.isSampled)) return null;
     return Math.min(now, sampledAt ?? now);
   };
   return { knownSince, firstWriteAfter, writesAfter: () => countWrites(replica.head ?? 0, primary.head) };
 }
 
-/** Only kvctl's writes have numbers, and those of another epoch begin after a gap. */
+/**
+ * Returns how many of kvctl's writes a lagging replica lacks; null if that is unknown. It is unknown across epochs, whose numbers begin
+ * after a gap. A count of 0 is unknown, too, because the replica then lacks only writes of other clients, which have no numbers.
+ */
 function countWrites(head: number, primaryHead: number): number | null {
   const from = versionOf(head);
   const to = versionOf(primaryHead);
-  return from.epoch === to.epoch ? writesBetween(from, to) || null : null;
+  if (from.epoch !== to.epoch) return null;
+  return writesBetween(from, to) || null;
 }
 
 /** Returns true if a replica has caught up, and its delay and hold are in force, so that `up` and `restart` do not return before. */

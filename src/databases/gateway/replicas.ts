@@ -57,7 +57,7 @@ export class Replicas {
     return [...this.#missedPromotion];
   }
 
-  /** Those of them that can never follow with their data. */
+  /** The nodes of `missedPromotion` that can never follow with their present data. */
   get needingCopy(): number[] {
     return this.missedPromotion.filter((node) => this.#needingCopy.has(node));
   }
@@ -86,18 +86,22 @@ export class Replicas {
    */
   mayFollow(node: number): boolean {
     const relation = this.#relations.get(node);
-    return relation !== undefined && relation !== 'ahead' && (relation !== 'replaced' || this.#rollsBack);
+    if (relation === undefined || relation === 'ahead') return false;
+    if (relation === 'replaced') return this.#rollsBack;
+    return true;
   }
 
   /** Returns why a replica may not follow; null if it may, or if this incarnation was not compared. The first plan is to reseed it. */
   whyExcluded(node: number, incarnation: string, primary: number): Advice | null {
-    if (!this.#relations.has(node) || this.mayFollow(node) || this.#comparedIncarnations.get(node) !== incarnation) return null;
-    const [id = '', primaryId] = [this.#ids[node], this.#ids[primary]];
+    const isCompared = this.#relations.has(node) && this.#comparedIncarnations.get(node) === incarnation;
+    if (!isCompared || this.mayFollow(node)) return null;
+    const id = this.#ids[node] ?? '';
+    const primaryId = this.#ids[primary];
     if (this.#relations.get(node) === 'replaced')
       return { finding: `${id} has writes that the promotion of ${primaryId} gave up`, next: byReseeding(node) };
     const finding = `${id} has writes that ${primaryId} has lost`;
     if (!this.#diverged.value.includes(node)) return { finding, next: [] };
-    if (this.#hasLongerRival(node)) return { finding, next: byReseeding(node) };
+    if (this.#isOtherDivergedLogLonger(node)) return { finding, next: byReseeding(node) };
     return { finding, next: [...byReseeding(node), [{ kind: 'promote', nodes: [id], isForced: true, isAlone: true }]] };
   }
 
@@ -105,7 +109,7 @@ export class Replicas {
    * Returns true if another diverged replica has received more of the log. A diverged replica is promoted with only its own data, so
    * promoting this one would give that up.
    */
-  #hasLongerRival(node: number): boolean {
+  #isOtherDivergedLogLonger(node: number): boolean {
     const endOf = (replica: number): number => this.#tracker.of(replica).stored ?? UNKNOWN_POSITION;
     return endOf(node) !== UNKNOWN_POSITION && this.#diverged.value.some((other) => endOf(other) > endOf(node));
   }
@@ -147,7 +151,7 @@ export class Replicas {
     if (this.#relations.get(node) !== 'ahead') this.#relations.delete(node);
   }
 
-  /** All other logs are of earlier epochs now. */
+  /** Records a promotion. It discards all comparisons and divergences, because they were relative to the old primary. */
   promoted(primary: number): void {
     this.#stranded.clear();
     this.#relations.clear();

@@ -47,7 +47,8 @@ export class Reporter {
     // is passed on, so that another node can be promoted.
     const seen = await this.#observe(node).catch((error) => {
       const isStarting = node === leadership.roles.primary && leadership.phase.name !== 'open' && this.#opening.obstacle !== null;
-      if ((isStarting || servers.whyNeverOpens(node) !== null) && !isRefused(error.cause)) return null;
+      const isWaiting = isStarting || servers.whyNeverOpens(node) !== null;
+      if (isWaiting && !isRefused(error.cause)) return null;
       throw error;
     });
     const { roles, quorum } = leadership;
@@ -85,7 +86,7 @@ export class Reporter {
       data_dir: null,
       pid: processes.pidOf(node) ?? 0,
       uptime_ms: time.now(),
-      loop: this.#loop(),
+      loop: this.#eventLoopUsage(),
       notices: [],
       replicas,
     };
@@ -95,13 +96,17 @@ export class Reporter {
   network(node: number): NetworkResponse {
     const { leadership, network, servers, links } = this.#context;
     const { primary } = leadership.roles;
+    // Only a pair that includes the primary has a link, which is that of the follower.
+    const linkTo = (other: number): Link | undefined => {
+      if (node === primary) return links[other];
+      return other === primary ? links[node] : undefined;
+    };
     const settingOf = (other: number): NetworkResponse['nodes'][string] => ({
       delay: formatDistribution({ kind: 'constant', value: network.delayOf(other, primary) }),
       loss: network.lossOf(other),
       is_partitioned: network.isCut(node, other),
       one_way: null,
-      // The link between the primary and a follower is that follower's.
-      blocked: [node, other].includes(primary) ? (links[node === primary ? other : node]?.blocked ?? 0) : 0,
+      blocked: linkTo(other)?.blocked ?? 0,
       ...(node === primary && earlierDelayOf(links[other])),
     });
     const nodes = Object.fromEntries(servers.except(node).map((other) => [servers.idOf(other), settingOf(other)]));
@@ -160,7 +165,7 @@ export class Reporter {
   }
 
   /** The links turn the event loop without work to end their delays precisely (clock.ts). That time counts as idle. */
-  #loop(): NodeStatus['loop'] {
+  #eventLoopUsage(): NodeStatus['loop'] {
     const busyWaitMs = this.#context.links.reduce((sum, link) => sum + link.busyWaitMs, 0);
     const { active, idle } = performance.eventLoopUtilization();
     const { user, system } = process.cpuUsage();

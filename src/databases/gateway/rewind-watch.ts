@@ -18,24 +18,24 @@ export interface WatchedLog {
 export class RewindWatch {
   readonly #leadership: Leadership;
   #log: WatchedLog | null = null;
-  /** The log that has ended, until the primary opens with the next one. */
-  #ended: WatchedLog | null = null;
+  /** Set from a rewind until the primary opens with its new log. */
+  #logBeforeRewind: WatchedLog | null = null;
   #isRecorded = false;
   /** The number of rewinds of each node. It becomes part of the node's incarnation, as in `START+1`. */
-  readonly #counts = new Map<number, number>();
+  readonly #rewindCounts = new Map<number, number>();
 
   constructor(leadership: Leadership) {
     this.#leadership = leadership;
   }
 
-  /** Null until the primary has been compared with the replicas. */
+  /** The primary's present log; null until the primary has been compared with the replicas. */
   get log(): WatchedLog | null {
     return this.#ifCurrent(this.#log);
   }
 
   /** The highest position before a rewind; undefined once the primary has opened again. */
   get rewoundFrom(): number | undefined {
-    return this.#ifCurrent(this.#ended)?.highest;
+    return this.#ifCurrent(this.#logBeforeRewind)?.highest;
   }
 
   /** True from the detection of a rewind until opening.ts has discarded the comparisons with the earlier log, and has called `recorded`. */
@@ -48,9 +48,10 @@ export class RewindWatch {
    * @param start the identifier that the server itself reports for its present start
    */
   incarnationOf(node: number, start: string): string {
-    return this.#counts.has(node) ? `${start}+${this.#counts.get(node)}` : start;
+    return this.#rewindCounts.has(node) ? `${start}+${this.#rewindCounts.get(node)}` : start;
   }
 
+  /** Begins to watch a log, or updates its highest position. A new log is ignored while a rewind is unrecorded. */
   watch(log: WatchedLog): void {
     if (this.#isWatched(log)) this.reached(log, log.highest);
     else if (!this.isUnrecorded) this.#log = log;
@@ -58,7 +59,7 @@ export class RewindWatch {
 
   primaryOpened(incarnation: string, position: number): void {
     this.watch({ epoch: this.#leadership.roles.epoch, incarnation, highest: position });
-    if (!this.isUnrecorded) this.#ended = null;
+    if (!this.isUnrecorded) this.#logBeforeRewind = null;
   }
 
   /**
@@ -70,13 +71,13 @@ export class RewindWatch {
     this.reached(before, position);
     if (position >= before.highest) return;
     const { primary } = this.#leadership.roles;
-    this.#counts.set(primary, (this.#counts.get(primary) ?? 0) + 1);
-    this.#ended = this.#log;
+    this.#rewindCounts.set(primary, (this.#rewindCounts.get(primary) ?? 0) + 1);
+    this.#logBeforeRewind = this.#log;
     this.#log = null;
     this.#isRecorded = false;
   }
 
-  /** Records a position in this log, also that of a replica. */
+  /** Records that the primary or a replica has reached a position in this log. */
   reached(log: WatchedLog, position: number): void {
     if (this.#isWatched(log) && position > (this.#log as WatchedLog).highest) this.#log = { ...log, highest: position };
   }

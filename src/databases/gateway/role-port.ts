@@ -1,6 +1,6 @@
 /**
- * A port for applications that leads each new connection to the node that has a role now (the primary, or a replica), as a DNS name or a load balancer would. A promotion closes
- * no connection, because that would hide the bugs of pools that stay with a demoted primary.
+ * A port for applications. It forwards each new connection to the node that has a role now (the primary, or a replica), as a DNS name or a
+ * load balancer would. A promotion does not close connections, because that would hide the bugs of pools that stay with a demoted primary.
  */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
@@ -22,7 +22,7 @@ export class RolePort {
   readonly #isManagedServer: (port: number) => boolean;
   readonly #fallbacks: () => readonly number[];
   /** The clients that no candidate has accepted. */
-  readonly #fallenBack = new Set<Socket>();
+  readonly #fallbackClients = new Set<Socket>();
   readonly #server = createServer({ noDelay: true, allowHalfOpen: true }, (client) => void this.#serve(client));
 
   /**
@@ -52,7 +52,7 @@ export class RolePort {
    * otherwise read from the primary for ever, and hide all later stale reads.
    */
   endFallbacks(): void {
-    for (const client of this.#fallenBack) client.destroy();
+    for (const client of this.#fallbackClients) client.destroy();
   }
 
   async #serve(client: Socket): Promise<void> {
@@ -64,14 +64,14 @@ export class RolePort {
       client.destroy();
       return;
     }
-    join(client, server);
-    join(server, client);
+    forward(client, server);
+    forward(server, client);
   }
 
   async #fallBack(client: Socket): Promise<Socket | null> {
     if (client.destroyed) return null;
-    this.#fallenBack.add(client);
-    client.once('close', () => this.#fallenBack.delete(client));
+    this.#fallbackClients.add(client);
+    client.once('close', () => this.#fallbackClients.delete(client));
     return this.#connect(this.#fallbacks());
   }
 
@@ -79,7 +79,10 @@ export class RolePort {
     for (const port of ports) {
       if (!(await this.admits(port))) continue;
       const server = connect({ host: HOST, port, noDelay: true, allowHalfOpen: true }).on('error', () => undefined);
-      const isConnected = await once(server, 'connect').then(Boolean, () => false);
+      const isConnected = await once(server, 'connect').then(
+        () => true,
+        () => false,
+      );
       if (isConnected && this.#isManagedServer(port)) return server;
       server.destroy();
     }
@@ -88,7 +91,7 @@ export class RolePort {
 }
 
 /** What the source has sent is delivered before the other side is closed, because the last message of a server says why it ends. */
-function join(source: Socket, target: Socket): void {
+function forward(source: Socket, target: Socket): void {
   source.pipe(target);
   source.once('close', () => target.destroySoon());
 }

@@ -35,13 +35,14 @@ export class Sampler {
     // Only a primary in the phase `open` takes writes.
     if (phase.name !== 'open' || dueAt === Number.POSITIVE_INFINITY) return;
     if (node === roles.primary) {
-      if (this.#hasNewTraffic() || time.now() >= dueAt) void this.#run(node, this.#followPrimary());
-    } else if (time.now() >= dueAt && (tracker.isBehind(node) || !tracker.of(node).isConnected)) {
-      void this.#run(node, this.#observeReplica(node));
+      if (this.#hasNewTraffic() || time.now() >= dueAt) void this.#run(node, this.#samplePrimaryUntilIdle());
+      return;
     }
+    const mayLackWrites = tracker.isBehind(node) || !tracker.of(node).isConnected;
+    if (mayLackWrites && time.now() >= dueAt) void this.#run(node, this.#observeReplica(node));
   }
 
-  /** @param work returns the pause after it */
+  /** Waits for a poll of the node, and schedules the next one. `work` resolves to the pause between the two. */
   async #run(node: number, work: Promise<Ms>): Promise<void> {
     this.#dueAt.set(node, Number.POSITIVE_INFINITY);
     const pauseMs = await work.catch(() => IDLE_MS);
@@ -56,10 +57,10 @@ export class Sampler {
     return this.#traffic !== before;
   }
 
-  async #followPrimary(): Promise<Ms> {
+  async #samplePrimaryUntilIdle(): Promise<Ms> {
     const { servers, tracker, leadership, engine, time } = this.#context;
     const { phase } = leadership;
-    // Without a cheaper sample, the observations of the monitor fill the history.
+    // If the engine has no `sampleLog`, the history gets its positions from the ordinary observations (servers.ts).
     while (engine.sampleLog !== undefined && phase === leadership.phase) {
       await servers.samplePrimary();
       if (time.now() - tracker.history.lastWriteAt >= IDLE_MS) break;

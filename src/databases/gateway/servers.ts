@@ -71,7 +71,7 @@ export class Servers {
     return this.all.filter((other) => other !== node);
   }
 
-  /** Changes with each start and each rewind (rewind-watch.ts). Members that elect their primary protect their logs, and need none. */
+  /** Returns an identifier that changes with each start and each rewind (rewind-watch.ts). It is empty for etcd, which does not need it. */
   async incarnationOf(node: number): Promise<string> {
     const { engine, state } = this.#options;
     const start = (await engine.control?.incarnationOf(node)) ?? '';
@@ -92,9 +92,8 @@ export class Servers {
     const incarnation = await this.incarnationOf(node);
     const isComplete = (): boolean => {
       const { phase, roles } = state.leadership;
-      return node === roles.primary
-        ? phase.name === 'open' && phase.incarnation === incarnation
-        : state.refills.isComplete(node, incarnation);
+      if (node === roles.primary) return phase.name === 'open' && phase.incarnation === incarnation;
+      return state.refills.isComplete(node, incarnation);
     };
     const wasComplete = isComplete();
     const { log } = state.rewinds;
@@ -131,7 +130,7 @@ export class Servers {
     else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
   }
 
-  /** Only for advice: the node may have changed since. */
+  /** Returns the last observation of a node. Use it only for advice, because the node may have changed since. */
   lastSeen(node: number): Observation | null {
     return this.#lastSeen.get(node) ?? null;
   }
@@ -161,11 +160,11 @@ export class Servers {
     if ((await this.incarnationOf(primary)) === log.incarnation) state.rewinds.sawPrimary(log, position);
   }
 
-  /** Returns true if a replica's position counts, because the primary, which was observed just before, continues its log. */
+  /** Returns true if the replica is in the primary's log, so that their positions are comparable. The primary was observed first. */
   async sharesLog(node: number, seen: EngineStatus, primary: EngineStatus): Promise<boolean> {
     const { state, time } = this.#options;
     if (seen.log !== primary.log || hasErrantTransaction(seen.origins, primary.origins)) return false;
-    // The primary has either written on, or gone backwards.
+    // The replica is beyond the primary if the primary has taken more writes since its observation, or after a rewind. Check for a rewind.
     if (seen.position > primary.position) await tryWithin(POLL_TIMEOUT_MS, this.watchPrimary(), time);
     return state.replicas.mayFollow(node) && !state.rewinds.isUnrecorded;
   }

@@ -14,7 +14,7 @@ import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS, type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
 /** The fraction of its timeout for which a request waits for a silent node, if the promotion is safe without that node. */
-const OPTIONAL_WAIT = 1 / 8;
+const OPTIONAL_WAIT_FRACTION = 1 / 8;
 
 export interface SurveyOrder extends PromotionChoice {
   readonly force: boolean;
@@ -23,23 +23,24 @@ export interface SurveyOrder extends PromotionChoice {
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost, unless that is forced; `storage_failed` if the candidate does not respond. */
-export async function survey(context: GatewayContext, order: SurveyOrder, asked: readonly number[]): Promise<Assessment> {
+export async function survey(context: GatewayContext, order: SurveyOrder, nodesToAsk: readonly number[]): Promise<Assessment> {
   const { servers, network, replicas, rewinds, leadership, time } = context;
   const { candidate, gather, timeoutMs, force } = order;
   const observe = (node: number): Promise<Observation | null> | null => {
     if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-    return asked.includes(node) && !network.isCut(candidate, node) ? servers.tryObserve(node, responseMs(timeoutMs)) : null;
+    if (!nodesToAsk.includes(node) || network.isCut(candidate, node)) return null;
+    return servers.tryObserve(node, responseMs(timeoutMs));
   };
-  const received: (Observation | null)[] = servers.all.map(() => null);
+  const arrived: (Observation | null)[] = servers.all.map(() => null);
   const responses = servers.all.map(async (node) => {
-    received[node] = await observe(node);
+    arrived[node] = await observe(node);
   });
   const allResponses = Promise.all(responses);
   // A silent node gets only a short time at first. It gets the full timeout only if the promotion would not be lossless without it.
-  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_WAIT), allResponses, time)]);
-  if (gather === 'all' && !assess(context, order, received, []).isLossless) await allResponses;
+  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_WAIT_FRACTION), allResponses, time)]);
+  if (gather === 'all' && !assess(context, order, arrived, []).isLossless) await allResponses;
   // A copy, because late responses still arrive.
-  const seen = [...received];
+  const seen = [...arrived];
 
   // The first assessment chooses the source. The logs that are not known to fit are then compared with that source.
   // If the primary's position has just gone backwards (`rewinds.isUnrecorded`), every replica with data counts as diverged.
@@ -49,7 +50,7 @@ export async function survey(context: GatewayContext, order: SurveyOrder, asked:
   const newlyDiverged = await findDiverged(context, order, first);
   const assessment = assess(context, order, seen, [...knownDiverged, ...newlyDiverged]);
   if (assessment.isLossless) return assessment;
-  if (force) return { ...assessment, source: await sourceOfForced(context, order, assessment) };
+  if (force) return { ...assessment, source: await chooseSourceOfForcedPromotion(context, order, assessment) };
   throw notLosslessError(context, order, assessment);
 }
 
@@ -65,14 +66,19 @@ async function findDiverged(
   const { servers, replicas, leadership } = context;
   const { primary } = leadership.roles;
   const fits = (node: number): boolean => node === primary || replicas.mayFollow(node);
-  const isKnown = (node: number): boolean => node !== primary && (observations[node]?.received ?? UNKNOWN_POSITION) !== UNKNOWN_POSITION;
-  const doubtful = servers.except(source).filter((node) => isLossless && isKnown(node) && !(fits(node) && fits(source)));
+  const isReplicaWithPosition = (node: number): boolean =>
+    node !== primary && (observations[node]?.received ?? UNKNOWN_POSITION) !== UNKNOWN_POSITION;
+  const mayDiffer = (node: number): boolean => isReplicaWithPosition(node) && !(fits(node) && fits(source));
+  const doubtful = isLossless ? servers.except(source).filter(mayDiffer) : [];
   const relations = await Promise.all(doubtful.map((node) => compare(context, order, node, source)));
   return doubtful.filter((_, index) => relations[index] === 'ahead');
 }
 
-/** A node without a position may still have the most, and a forced promotion should keep that. */
-async function sourceOfForced(context: GatewayContext, order: SurveyOrder, assessment: Assessment): Promise<number> {
+/**
+ * The assessment chooses the source by position, so it passes over a node whose position is unknown. That node may still have the longest
+ * log, which a forced promotion should keep. So each such node is compared with the source, and replaces it if it has more.
+ */
+async function chooseSourceOfForcedPromotion(context: GatewayContext, order: SurveyOrder, assessment: Assessment): Promise<number> {
   const { observations, diverged } = assessment;
   const { primary } = context.leadership.roles;
   let { source } = assessment;
@@ -81,8 +87,8 @@ async function sourceOfForced(context: GatewayContext, order: SurveyOrder, asses
     if (seen?.received !== UNKNOWN_POSITION || [source, primary, ...diverged].includes(node)) continue;
     const relation = await compare(context, order, node, source);
     // If the logs cannot be compared, the newest write of kvctl decides, and the candidate wins among equals.
-    const lead = seen.head - (observations[source]?.head ?? 0);
-    const hasNewerWrite = lead > 0 || (lead === 0 && node === order.candidate);
+    const headDifference = seen.head - (observations[source]?.head ?? 0);
+    const hasNewerWrite = headDifference > 0 || (headDifference === 0 && node === order.candidate);
     if (relation === 'ahead' || (relation === 'unknown' && hasNewerWrite)) source = node;
   }
   return source;

@@ -36,7 +36,7 @@ export interface TakeoverOrder extends SurveyOrder {
 
 export interface TakeoverResult {
   readonly assessment: Assessment;
-  /** The candidate with all that it has of the earlier epochs. */
+  /** The observation of the candidate just before the commit. */
   readonly candidate: Observation;
 }
 
@@ -65,7 +65,8 @@ export class Takeover {
     if (engine.control?.retire !== undefined && candidate !== this.#oldPrimary) await this.#retire(transfer);
     const seen = await this.#observeUnchanged(candidate, assessment);
     quorums.willUse(quorum);
-    leadership.commitPromotion(candidate, { ...seen, position: seen.hasReplayFailed ? seen.position : seen.received }, quorum);
+    const position = seen.hasReplayFailed ? seen.position : seen.received;
+    leadership.commitPromotion(candidate, { incarnation: seen.incarnation, position }, quorum);
     // A primary that is promoted again still has its clients, which could write before the snapshot begins.
     if (candidate !== this.#oldPrimary) snapshots.prepare(candidate, leadership.roles.epoch);
     replicas.promoted(candidate);
@@ -81,7 +82,7 @@ export class Takeover {
     const isPlanned = before.source === primary && candidate !== primary;
     if (isPlanned) {
       leadership.advancePromotion({ name: 'draining' });
-      await until(() => quorums.pending.size === 0, this.#pollUntil(Math.min(deadline, time.now() + DRAIN_MS)));
+      await until(() => quorums.pending.size === 0, this.#pollOptions(Math.min(deadline, time.now() + DRAIN_MS)));
     }
     if (engine.control === null) return before;
     // `fencing` makes the old primary refuse writes. `detaching` disconnects its replicas, so that no write gets its quorum.
@@ -96,7 +97,10 @@ export class Takeover {
     return gather === 'none' ? before : survey(this.#context, this.#order, responders);
   }
 
-  /** Besides the candidate, only replicas that are known to have no more than the source may connect, because it may overwrite them. */
+  /**
+   * Chooses the nodes that may receive the source's log. A source can overwrite the data of a replica that connects to it. So apart from
+   * the candidate, only replicas that are known to have no more than the source may connect.
+   */
   #transferOf({ source, observations }: Assessment): Transfer {
     const { servers, replicas } = this.#context;
     const { candidate, gather } = this.#order;
@@ -112,7 +116,7 @@ export class Takeover {
     const { source, observations } = assessment;
     if (engine.control !== null) await this.#reconcile(source);
     let goal = await this.#observeUnchanged(source, assessment);
-    // The assessment has counted only what such a source has applied.
+    // A source whose replay has failed can pass on only what it has applied.
     if (observations[source]?.hasReplayFailed) goal = { ...goal, received: goal.position };
     const isCaughtUp = async (): Promise<boolean> => {
       goal = await renewGoal(servers, source, goal).catch(() => goal);
@@ -121,9 +125,10 @@ export class Takeover {
       const toApply = engine.appliesLogOnPromotion ? goal.position : goal.received;
       return seen !== null && seen.log === goal.log && seen.received >= goal.received && seen.position >= toApply;
     };
-    if (await until(isCaughtUp, this.#pollUntil())) return;
+    if (await until(isCaughtUp, this.#pollOptions())) return;
     const isPlanned = source === this.#oldPrimary;
-    const why = (await whyNotReplaying(this.#context, candidate)) ?? (isPlanned ? null : await whyNotReplaying(this.#context, source));
+    let why = await whyNotReplaying(this.#context, candidate);
+    if (why === null && !isPlanned) why = await whyNotReplaying(this.#context, source);
     if (why !== null) throw this.#notPromotedError(why);
     const other = servers.idOf(source);
     const finding = `expected ${servers.idOf(candidate)} to receive in time what only ${other} has`;
@@ -139,7 +144,7 @@ export class Takeover {
     if (assessment.observations[candidate]?.hasReplayFailed)
       return engine.control?.keepUnapplied?.(candidate).catch(({ message }: Error) => Promise.reject(this.#notPromotedError(message)));
     const isReady = async (): Promise<boolean> => isReplayed(this.#context, candidate, await this.#observeUnchanged(candidate, assessment));
-    if (await until(isReady, this.#pollUntil())) return;
+    if (await until(isReady, this.#pollOptions())) return;
     throw this.#notPromotedError((await whyNotReplaying(this.#context, candidate)) ?? 'it has not applied its log in time: ask again');
   }
 
@@ -150,8 +155,9 @@ export class Takeover {
   }
 
   /**
-   * Stops the old primary. The candidate then receives what other replicas got from it until it stopped, which are the server's own
-   * records: a replica that is ahead of the new primary could never follow it. If this takes too long, the promotion goes on without it.
+   * Stops the old primary. While it shuts down, it writes some last records without user data, and another replica may get more of them
+   * than the candidate. That replica would be ahead of the new primary, and could never follow it. So the candidate fetches these records
+   * from the replica with the longest log. If that takes too long, the promotion continues without them.
    */
   async #retire(transfer: Transfer): Promise<void> {
     const { leadership, reconciler, servers, time } = this.#context;
@@ -165,12 +171,16 @@ export class Takeover {
       seen = await Promise.all(servers.all.map((node) => (transfer.receivers.includes(node) ? servers.tryObserve(node) : null)));
       return seen.every((each) => each?.isStreaming !== true);
     };
-    await until(haveStoppedReceiving, this.#pollUntil(limit));
+    await until(haveStoppedReceiving, this.#pollOptions(limit));
     const source = nodeWithLongestLog(seen, candidate);
     const goal = seen[source];
     if (source === candidate || goal == null) return;
     leadership.advancePromotion({ name: 'retiring', source, incarnation: goal.incarnation, receivers: [candidate] });
-    await until(async () => ((await servers.tryObserve(candidate))?.received ?? 0) >= goal.received, this.#pollUntil(limit));
+    const hasReachedGoal = async (): Promise<boolean> => {
+      const ofCandidate = await servers.tryObserve(candidate);
+      return (ofCandidate?.received ?? 0) >= goal.received;
+    };
+    await until(hasReachedGoal, this.#pollOptions(limit));
   }
 
   /**
@@ -179,7 +189,7 @@ export class Takeover {
    */
   async #observeUnchanged(node: number, { observations, source }: Assessment): Promise<Observation> {
     const { servers } = this.#context;
-    const seen = await retryUntilSuccess(() => servers.observe(node), this.#pollUntil());
+    const seen = await retryUntilSuccess(() => servers.observe(node), this.#pollOptions());
     const { incarnation, received } = observations[node] as Observation;
     if (seen.incarnation === incarnation && (node !== source || seen.received >= received)) return seen;
     throw this.#notPromotedError(`${servers.idOf(node)} restarted or discarded a part of its log meanwhile: ask again`);
@@ -194,7 +204,7 @@ export class Takeover {
     return new KvctlError('not_open', `${this.#context.servers.idOf(this.#order.candidate)} was not promoted, because ${why}`);
   }
 
-  #pollUntil(deadline = this.#order.deadline): PollOptions {
+  #pollOptions(deadline = this.#order.deadline): PollOptions {
     const { time } = this.#context;
     return { withinMs: deadline - time.now(), everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
   }

@@ -60,14 +60,12 @@ function markerOf(file: string): string {
 function parseTerm(text: string): Term | null {
   try {
     const { primary, epoch, quorum, inherited } = JSON.parse(text) as Term & { readonly inherited?: unknown };
-    const isValid = [primary, epoch, quorum === undefined ? 0 : quorum].every((number) => Number.isInteger(number) && number >= 0);
-    if (!isValid || epoch === 0) return null;
-    return {
-      primary,
-      epoch,
-      ...(quorum !== undefined && { quorum }),
-      ...(typeof inherited === 'number' && { promotedAtPosition: inherited }),
-    };
+    const isCount = (value: number): boolean => Number.isInteger(value) && value >= 0;
+    if (!isCount(primary) || !isCount(epoch) || epoch === 0) return null;
+    if (quorum !== undefined && !isCount(quorum)) return null;
+
+    const term: Term = quorum === undefined ? { primary, epoch } : { primary, epoch, quorum };
+    return typeof inherited === 'number' ? { ...term, promotedAtPosition: inherited } : term;
   } catch {
     return null;
   }

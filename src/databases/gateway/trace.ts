@@ -48,11 +48,11 @@ const APPLY_MS = 500;
 export class GatewayTrace {
   #writes: EndedWrite[] = [];
   /** The writes that are under way, the oldest first. */
-  readonly #open = new Set<{ readonly atMs: Ms }>();
+  readonly #writesInFlight = new Set<{ readonly atMs: Ms }>();
   readonly #sightings = new Map<string, HeadSighting[]>();
-  readonly #polled = new Set<string>();
-  #askedMs = Number.NEGATIVE_INFINITY;
-  #newest = 0;
+  readonly #followersBeingPolled = new Set<string>();
+  #lastRequestAt = Number.NEGATIVE_INFINITY;
+  #newestSeq = 0;
   readonly #time: Time;
 
   constructor(time = SYSTEM_TIME) {
@@ -61,15 +61,15 @@ export class GatewayTrace {
 
   begin(need: number, followersOf: () => readonly TracedFollower[]): EndOfWrite {
     const atMs = this.#time.now();
-    if (atMs - this.#askedMs > KEPT_MS) return () => undefined;
+    if (atMs - this.#lastRequestAt > KEPT_MS) return () => undefined;
     const open = { atMs };
     const followers = followersOf();
-    this.#open.add(open);
+    this.#writesInFlight.add(open);
     for (const follower of followers) void this.#poll(follower);
     return (seq, isAcknowledged) => {
-      this.#open.delete(open);
+      this.#writesInFlight.delete(open);
       if (seq === null) return;
-      this.#newest = Math.max(this.#newest, seq);
+      this.#newestSeq = Math.max(this.#newestSeq, seq);
       this.#writes.push({ seq, atMs, endMs: this.#time.now(), need, isAcknowledged, followers });
     };
   }
@@ -77,14 +77,14 @@ export class GatewayTrace {
   /** Returns the writes after `since` whose number in their epoch is a multiple of `stride`, the oldest first. */
   sample(since: number, stride: number): TraceItem[] {
     const nowMs = this.#time.now();
-    this.#askedMs = nowMs;
+    this.#lastRequestAt = nowMs;
     this.#writes = this.#writes.filter(({ endMs }) => nowMs - endMs < KEPT_MS);
     const wanted = this.#writes.filter(({ seq }) => seq > since && (seq % EPOCH_SIZE) % stride === 0).sort((a, b) => a.seq - b.seq);
-    // A reader ignores a write that comes after a newer one, so none is given before all that began earlier.
-    const [oldest] = this.#open;
+    // The dashboard ignores a write that arrives after a newer one. So a write is held back while an earlier one is still under way.
+    const [oldest] = this.#writesInFlight;
     const items: TraceItem[] = [];
     for (const write of wanted) {
-      const acks = write.followers.map(({ id }) => this.#ackOf(id, write));
+      const acks = write.followers.map(({ id }) => this.#msUntilSeen(id, write));
       const lacksAcks = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need && nowMs - write.endMs < APPLY_MS;
       if (lacksAcks || write.atMs > (oldest?.atMs ?? nowMs)) break;
       items.push(estimateTimes(write, acks));
@@ -92,8 +92,8 @@ export class GatewayTrace {
     return items;
   }
 
-  /** Returns Infinity if the follower was not seen with the write. */
-  #ackOf(id: string, { seq, atMs }: EndedWrite): Ms {
+  /** Returns the time from the start of the write until the follower was first seen with it; Infinity if it was not. */
+  #msUntilSeen(id: string, { seq, atMs }: EndedWrite): Ms {
     const first = this.#sightings.get(id)?.find(({ head }) => head >= seq);
     // A follower with writes of a later epoch may have given this one up.
     const isSameEpoch = first !== undefined && Math.floor(first.head / EPOCH_SIZE) === Math.floor(seq / EPOCH_SIZE);
@@ -102,19 +102,19 @@ export class GatewayTrace {
 
   /** Asks a follower as long as it may lack a write. */
   async #poll({ id, head: headOf }: TracedFollower): Promise<void> {
-    if (this.#polled.has(id)) return;
-    this.#polled.add(id);
+    if (this.#followersBeingPolled.has(id)) return;
+    this.#followersBeingPolled.add(id);
     let last = 0;
-    while ((this.#open.size > 0 || last < this.#newest) && this.#time.now() - this.#askedMs < KEPT_MS) {
-      const askedMs = this.#time.now();
+    while ((this.#writesInFlight.size > 0 || last < this.#newestSeq) && this.#time.now() - this.#lastRequestAt < KEPT_MS) {
+      const polledAt = this.#time.now();
       const head = await headOf().catch(() => last);
       const atMs = this.#time.now();
       const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < 3 * KEPT_MS);
       if (head !== last) this.#sightings.set(id, [...kept, { head, atMs }]);
       last = head;
-      await this.#time.delay(Math.max(POLL_MS, PAUSE_PER_RESPONSE_TIME * (atMs - askedMs)));
+      await this.#time.delay(Math.max(POLL_MS, PAUSE_PER_RESPONSE_TIME * (atMs - polledAt)));
     }
-    this.#polled.delete(id);
+    this.#followersBeingPolled.delete(id);
   }
 }
 

@@ -25,7 +25,7 @@ export class Tracker {
     return this.#records.get(node) ?? UNOBSERVED;
   }
 
-  /** True if the primary was seen with a write that the node was not. */
+  /** Returns true if the primary was seen with a write beyond the node's last known position. */
   isBehind(node: number): boolean {
     const { applied } = this.of(node);
     return applied !== null && this.history.firstWriteAfter(applied) !== null;
@@ -40,7 +40,7 @@ export class Tracker {
     this.#update(node, { contactAt: at });
   }
 
-  /** Call it if the link is not cut. A connected replica has then been in contact with the primary when that last responded. */
+  /** Records that a connected replica was in contact with the primary at the primary's last response. Do not call it during a partition. */
   linked(replica: number, primary: number): void {
     if (this.of(replica).isConnected) this.#update(replica, { linkedAt: this.of(primary).contactAt });
   }

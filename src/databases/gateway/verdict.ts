@@ -20,7 +20,7 @@ import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
 
 export interface PromotionVerdict extends Assessment {
-  /** With any of these, even a safe promotion promises nothing. */
+  /** Settings with which a replica may have skipped writes. If there is one, even a promotion that the logs allow may lose writes. */
   readonly doubts: readonly Doubt[];
   /** True if the candidate lacks a write that no log will give it. */
   readonly hasSkippedWrite: boolean;

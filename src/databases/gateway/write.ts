@@ -65,7 +65,7 @@ export class Writer {
 
   /** Throws `quorum_not_met`, which says what the engine answered, and another error if nothing was written. */
   async write(node: number, write: GatewayWrite): Promise<GatewayAcceptedWrite> {
-    const { key, value, quorum, timeoutMs: clientMs, ifVersion, isOwnOnly = false, ...unhandledOptions } = write;
+    const { key, value, quorum, timeoutMs: requestedTimeoutMs, ifVersion, isOwnOnly = false, ...unhandledOptions } = write;
     // Fails to compile when `RequestedWrite` gains an option, which must be implemented or rejected here instead of being ignored.
     unhandledOptions satisfies Record<string, never>;
     const { leadership, engine, config } = this.#context;
@@ -74,7 +74,7 @@ export class Writer {
       const refusal = engine.whyQuorumUnsupported(quorum, leadership.quorum);
       if (refusal !== null) throw new KvctlError('invalid_quorum', refusal, { got: quorum });
     }
-    const timeoutMs = clientMs ?? config.quorumTimeoutMs;
+    const timeoutMs = requestedTimeoutMs ?? config.quorumTimeoutMs;
     const checked = { key, value, timeoutMs, isOwnOnly, ...(ifVersion !== null && { ifSeq: this.#expectedSeq(ifVersion) }) };
     return this.ifOpen(node, timeoutMs, () => this.#send(node, { ...checked, quorum: quorum ?? leadership.quorum }));
   }
@@ -110,7 +110,7 @@ export class Writer {
       quorum,
       // A response warns if `quorum` is below this. etcd stores every write on a majority, so it needs no warning.
       clusterQuorum: engine.control === null ? quorum : clusterQuorum,
-      floorMs: this.#floorMs(quorum),
+      floorMs: this.#smallestLatencyMs(quorum),
     };
   }
 
@@ -152,7 +152,10 @@ export class Writer {
     return Math.min(leadership.quorum, isSettingKnown ? role.quorum : quorums.recent);
   }
 
-  /** Returns the quorum that an acknowledged write has certainly met. Lowering a server's setting also releases the commits that wait. */
+  /**
+   * Returns the quorum that an acknowledged write has certainly met. If the server's quorum is lowered from 3 to 1 while a write waits, the
+   * server acknowledges that write with one copy, so the result is 1.
+   */
   #metQuorum(write: EngineWrite, { acks }: WriteOutcome, { lowest }: WriteInFlight): Pick<AcceptedWrite, 'quorum' | 'acks'> {
     if (this.#context.engine.setQuorum === undefined) return { quorum: write.quorum, acks };
     const quorum = Math.min(write.quorum, lowest);
@@ -177,7 +180,7 @@ export class Writer {
     throw new KvctlError('bad_request', `expected if_version to be a version that ${title} gave to a write, ${got}`);
   }
 
-  #floorMs(quorum: number): Ms | null {
+  #smallestLatencyMs(quorum: number): Ms | null {
     const { leadership, servers, replicas, network } = this.#context;
     const { primary } = leadership.roles;
     const reached = servers
