@@ -240,8 +240,9 @@ async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const orphans = await findOrphans(home);
   for (const { finding, advice } of orphans.found) found.push(check('leftovers', 'warn', finding, advice));
   const doubts = orphans.doubts.join(', and ');
-  const nothing = doubts === '' ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${doubts}`;
-  return found.length > 0 ? found : [check('leftovers', 'ok', nothing, null, 0)];
+  if (found.length > 0) return found;
+  const summary = doubts === '' ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${doubts}`;
+  return [check('leftovers', 'ok', summary, null, 0)];
 }
 
 /** Returns a warning if nodes of the cluster have ended by themselves, or a killed benchmark has left its settings; otherwise null. */
@@ -249,7 +250,7 @@ async function checkLeftoversIn(name: string, home: string): Promise<DoctorCheck
   const state = readState(clusterPaths(name, home));
   if (state === null) return null;
   const stopped = (await observeNodes(state)).filter((item) => item.state === 'stopped');
-  // `kvctl down` clears the pid and removes the container.
+  // `kvctl down` clears the pid and removes the container, so a stopped node that still has either has ended in another way.
   const dead = stopped.filter(({ node, container }) => node.pid !== null || container !== null).map(({ node }) => node.id);
   if (dead.length === 0) {
     const left = await killedRunLeftovers(state);

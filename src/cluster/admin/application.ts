@@ -25,7 +25,7 @@ export type ConnectionVariables = Readonly<Record<string, string>>;
 
 const RESPONSE_MS: Ms = 2_000;
 
-/** Returns null for kvctl's own store and etcd, which applications reach by HTTP. */
+/** Returns how an application connects to this database. Returns null for kvctl's own store and etcd, which it reaches by HTTP. */
 export function accessOf(store: StoreName): ApplicationAccess | null {
   return isEngine(store) ? (DATABASES[store].application ?? null) : null;
 }
@@ -91,7 +91,9 @@ export async function fallbackNotice(state: ClusterState, stopped: readonly stri
   if (survivor === undefined || others.length > 0) return null;
   const status = await new KvClient({ timeoutMs: RESPONSE_MS }).status(survivor.node.url).catch(() => null);
   if (status?.role !== 'leader') return null;
-  return `REPLICA_DATABASE_URL now leads to the primary, too; ${list(stopped.map(nodeVariableName))} ${stopped.length === 1 ? 'has' : 'have'} no such fallback`;
+  const variables = list(stopped.map(nodeVariableName));
+  const verb = stopped.length === 1 ? 'has' : 'have';
+  return `REPLICA_DATABASE_URL now leads to the primary, too; ${variables} ${verb} no such fallback`;
 }
 
 /**

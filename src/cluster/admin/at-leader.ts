@@ -15,7 +15,7 @@ import type { NodeAddress } from '../state/cluster-state.ts';
 import { clusterPaths } from '../state/paths.ts';
 import { readState } from '../state/state-file.ts';
 
-/** A cluster, and where its settings are changed. */
+/** A cluster, its present leader, and a client for its nodes. */
 export interface ClusterWithLeader {
   readonly cluster: Cluster;
   readonly client: KvClient;
@@ -65,6 +65,7 @@ export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): 
   const { leader } = found;
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (leader?.phase === 'open' && node !== undefined) return { id: node.id, url: node.url };
+  // No leader accepts writes. The rest chooses the error. For a remote cluster without any leader, `requireLeader` throws it.
   if (cluster.target === 'remote') await requireLeader(cluster, found);
   if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
   const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;

@@ -18,7 +18,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Cluster } from '../inspect/cluster-ref.ts';
-import { type SettingsBackup, settingsBackup } from '../state/cluster-state.ts';
+import { type ClusterState, type SettingsBackup, settingsBackup } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from '../state/paths.ts';
 import { readableStates, readState } from '../state/state-file.ts';
@@ -30,10 +30,10 @@ const LOCK_TIMEOUT_MS: Ms = 120_000;
 /** Returns null if there is no backup, or if it cannot be read. */
 export function readBackup(cluster: Cluster): SettingsBackup | null {
   try {
-    const holder = backupHolder(cluster);
-    if (holder.target === 'remote') return readFile(backupPath(holder));
-    const state = readState(clusterPaths(holder.name));
-    return state?.token === holder.token ? (state.run ?? null) : null;
+    const resolved = resolveToLocalState(cluster);
+    if (resolved.target === 'remote') return readBackupFile(backupPath(resolved));
+    const state = readState(clusterPaths(resolved.name));
+    return state?.token === resolved.token ? (state.run ?? null) : null;
   } catch (error) {
     return ignoreIoError(error);
   }
@@ -41,17 +41,17 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
 
 /** Returns false if `readBackup` cannot tell whether a benchmark on this cluster was killed. */
 export function keepsBackupOfKilledRun(cluster: Cluster): boolean {
-  return backupHolder(cluster).target !== 'remote';
+  return resolveToLocalState(cluster).target !== 'remote';
 }
 
 /** Replaces the backup, or removes it for null. */
 export async function writeBackup(cluster: Cluster, backup: SettingsBackup | null): Promise<void> {
   try {
-    const holder = backupHolder(cluster);
-    if (holder.target === 'remote') return writeFile(backupPath(holder), backup);
+    const resolved = resolveToLocalState(cluster);
+    if (resolved.target === 'remote') return writeBackupFile(backupPath(resolved), backup);
     // Another token means that the cluster was purged, and a new one has its name.
-    await changeState(holder, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
-      state.token === holder.token ? { ...state, run: backup ?? undefined } : state,
+    await changeState(resolved, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
+      state.token === resolved.token ? { ...state, run: backup ?? undefined } : state,
     );
   } catch (error) {
     ignoreIoError(error);
@@ -85,13 +85,14 @@ export function describeSuspended({ pid }: Benchmark): string {
 export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   let hasBegun = false;
   try {
-    const path = join(stateHome(), 'locks', `${fileNameFor(backupHolder(cluster))}.settings.lock`);
+    const path = join(stateHome(), 'locks', `${fileNameFor(resolveToLocalState(cluster))}.settings.lock`);
     return await withLock(path, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, signal }, () => {
       hasBegun = true;
       return work();
     });
   } catch (error) {
     if (hasBegun) throw error;
+    // The lock itself has failed. If the state directory is unusable, the work runs without the lock.
     ignoreIoError(error);
     return work();
   }
@@ -107,12 +108,14 @@ export function withLockForChange<T>(cluster: Cluster, work: () => Promise<T>, s
  * Returns the cluster under which the backup is stored. The URL of `--leader` may lead to a cluster that has a state file on this machine.
  * That state is then returned, so that `-n` and `--leader` find the same backup.
  */
-function backupHolder(cluster: Cluster): Cluster {
+function resolveToLocalState(cluster: Cluster): Cluster {
   if (cluster.target !== 'remote') return cluster;
   requirePrivateHome(stateHome());
   // The copy of a database has the token of its original, but other ports.
   const ports = cluster.nodes.map(({ url }) => Number(URL.parse(url)?.port));
-  return readableStates().find(({ token, nodes }) => token === cluster.token && nodes.some(({ port }) => ports.includes(port))) ?? cluster;
+  const isSameCluster = ({ token, nodes }: ClusterState): boolean =>
+    token === cluster.token && nodes.some(({ port }) => ports.includes(port));
+  return readableStates().find(isSameCluster) ?? cluster;
 }
 
 /** A lineage comes from the network, so only its hash is safe as the name of a file. */
@@ -129,13 +132,13 @@ function backupPath(cluster: Cluster): string {
 }
 
 /** The backup of a killed benchmark is ignored, because other administrators may have changed a remote cluster since. */
-function readFile(path: string): SettingsBackup | null {
+function readBackupFile(path: string): SettingsBackup | null {
   const text = attempt(`expected to read ${path}`, () => readFileSync(path, 'utf8'), ANOTHER_HOME);
   const { data: backup } = settingsBackup.safeParse(parseJson(text));
   return backup !== undefined && sameProcess(backup) !== null ? backup : null;
 }
 
-function writeFile(path: string, backup: SettingsBackup | null): void {
+function writeBackupFile(path: string, backup: SettingsBackup | null): void {
   if (backup === null) return removePath(path);
   makePrivateDirectory(dirname(path));
   replaceFile(path, `${JSON.stringify(backup)}\n`);

@@ -30,7 +30,7 @@ import { changeState } from './change-state.ts';
 import { correctVerdictOfOlderNode, forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
 import { type SettingsPart, sendSettings } from './send-settings.ts';
 
-/** The cluster, the node that the change is made at, and a client for both. */
+/** The cluster, the node that gets the request for the change, and a client. */
 export interface ChangeTarget {
   readonly cluster: Cluster;
   readonly client: KvClient;
@@ -183,7 +183,7 @@ function stateAfterPromotion(state: ClusterState, { id, before, request, respons
 async function sendLinksToNewLeader(cluster: ClusterState, leader: string): Promise<void> {
   if (isDatabase(cluster.spec.store)) return;
   await withLockForChange(cluster, async () => {
-    if (findBenchmark(cluster) === null) await sendRecorded(loadState(cluster.name), [leader], ['links']);
+    if (findBenchmark(cluster) === null) await sendSettingsOfStateFile(loadState(cluster.name), [leader], ['links']);
   });
 }
 
@@ -191,7 +191,7 @@ async function sendLinksToNewLeader(cluster: ClusterState, leader: string): Prom
 export function changeNetwork({ cluster, client, node: leader, signal }: ChangeTarget, request: NetworkRequest): Promise<ChangedNetwork> {
   const change = async (): Promise<ChangedNetwork> => {
     const answer = await client.setNetwork(leader.url, request);
-    await updateBackup(cluster, (backup) => networkAfter(backup, request));
+    await updateBackup(cluster, (backup) => backupAfterNetworkChange(backup, request));
     const failure = await changeState(cluster, { signal }, (state) => stateAfterNetworkChange(state, request, answer));
     await sendToFollowers(cluster, leader, (id) => requestForFollower(id, request, answer));
     return { answer, warning: notRecordedWarning('nodes that are started again will have the old network', failure) };
@@ -211,7 +211,7 @@ export async function sendToFollowers(cluster: Cluster, leader: NodeAddress, req
   await Promise.allSettled(followers.map(({ id, url }) => client.setNetwork(url, requestFor(id))));
 }
 
-function networkAfter(backup: SettingsBackup, request: NetworkRequest): Partial<SettingsBackup> {
+function backupAfterNetworkChange(backup: SettingsBackup, request: NetworkRequest): Partial<SettingsBackup> {
   const { links } = withLinks({ links: decodeLinks(backup.links) }, request.nodes ?? {});
   return { seed: request.seed ?? backup.seed, links: encodeLinks(links), network_changes: (backup.network_changes ?? 0) + 1 };
 }
@@ -252,11 +252,11 @@ function isDatabase(store: StoreName): boolean {
  */
 export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[]): Promise<void> {
   const { spec, loss, cut } = state;
-  const isInEnvironment = spec.target === 'local' && loss === undefined && cut === undefined;
-  if (isInEnvironment) return;
+  const hasEnvironmentAllSettings = spec.target === 'local' && loss === undefined && cut === undefined;
+  if (hasEnvironmentAllSettings) return;
   // A gateway that has started again has lost the links of all nodes.
   const receivers = isDatabase(spec.store) ? state.nodes.map(({ id }) => id) : ids;
-  await sendRecorded(state, receivers, ['links', 'cuts']);
+  await sendSettingsOfStateFile(state, receivers, ['links', 'cuts']);
 }
 
 /** Sets the quorum of the spec, if another one is in force. */
@@ -272,11 +272,11 @@ export async function setSpecQuorum(state: ClusterState, leader: string): Promis
 export async function sendMissedNetwork(state: ClusterState, ids: readonly string[]): Promise<void> {
   // The first `kvctl network` saves the original delay and seed in `asked`.
   const wasNetworkChanged = state.asked !== undefined;
-  if (wasNetworkChanged && !isDatabase(state.spec.store)) await sendRecorded(state, ids, ['links']).catch(() => undefined);
+  if (wasNetworkChanged && !isDatabase(state.spec.store)) await sendSettingsOfStateFile(state, ids, ['links']).catch(() => undefined);
 }
 
 /** Sends these nodes the settings and the seed of the state file. */
-async function sendRecorded(state: ClusterState, ids: readonly string[], parts: readonly SettingsPart[]): Promise<void> {
+async function sendSettingsOfStateFile(state: ClusterState, ids: readonly string[], parts: readonly SettingsPart[]): Promise<void> {
   const { seed } = state.spec;
   const settings = recordedSettings(state);
   const client = new KvClient(accessTo(state));

@@ -107,7 +107,7 @@ export class DesiredSettings {
   async isInForce(action: Action, nodes: readonly NodeAddress[]): Promise<boolean> {
     const { quorum, links, faults } = this.#settingsAfter(action);
     const { leader } = this.#cluster;
-    const compareFaults = () =>
+    const readActualAndDesiredFaults = () =>
       Promise.all(
         nodes.map(async ({ id, url }) => ({ actual: await this.#client.faults(url), desired: encodeFaults(faults.get(id) ?? {}) })),
       );
@@ -121,14 +121,14 @@ export class DesiredSettings {
       }
       case 'slow-disk':
       case 'mend-disk':
-        return (await compareFaults()).every(({ actual, desired }) => actual.disk_delay === (desired.disk_delay ?? null));
+        return (await readActualAndDesiredFaults()).every(({ actual, desired }) => actual.disk_delay === (desired.disk_delay ?? null));
       case 'clock':
-        return (await compareFaults()).every(({ actual, desired }) => {
+        return (await readActualAndDesiredFaults()).every(({ actual, desired }) => {
           const offsetMs = actual.wall_clock_ms - Date.now();
           return Math.abs(offsetMs - (desired.clock_offset_ms ?? 0)) < CLOCK_TOLERANCE_MS;
         });
       case 'disk':
-        return (await compareFaults()).every(({ actual }) => actual.storage_failure !== null);
+        return (await readActualAndDesiredFaults()).every(({ actual }) => actual.storage_failure !== null);
       case 'kill':
       case 'pause':
       case 'resume':

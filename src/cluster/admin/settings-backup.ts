@@ -37,12 +37,12 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
     return link !== undefined && now.links.has(id) && !isDeepStrictEqual(link, now.links.get(id));
   };
   const nodes = cluster.nodes.filter(isChanged).map(({ id }) => id);
-  const left: string[] = [];
-  if (now.quorum !== before.quorum) left.push(`quorum ${now.quorum} instead of ${before.quorum}`);
-  if (nodes.length > 0) left.push(`other delays to ${nodes.join(', ')}`);
-  if (left.length === 0) return null;
+  const leftovers: string[] = [];
+  if (now.quorum !== before.quorum) leftovers.push(`quorum ${now.quorum} instead of ${before.quorum}`);
+  if (nodes.length > 0) leftovers.push(`other delays to ${nodes.join(', ')}`);
+  if (leftovers.length === 0) return null;
   return {
-    finding: `an earlier \`kvctl bench\` left ${left.join(' and ')}`,
+    finding: `an earlier \`kvctl bench\` left ${leftovers.join(' and ')}`,
     advice: `${suggest('bench --restore', optionOf(cluster))} restores the settings`,
   };
 }

@@ -22,11 +22,12 @@ import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-se
 import { backupOfKilledRun } from './settings-backup.ts';
 
 const POLL_MS: Ms = 100;
-/** If all followers are paused, none of them reports its link to the leader. */
+/** Limits the reading of the user's settings, which would otherwise hang if all followers are paused. */
 const RESPONSE_TIMEOUT_MS: Ms = 5_000;
 
 /**
- * Returns true if it had to wait. There is no timeout, because a benchmark may run for hours.
+ * Waits until another benchmark of this cluster has ended, and returns false if there was none.
+ * There is no timeout, because a benchmark may run for hours.
  * @param onWait called at the beginning, and whenever the other benchmark is found suspended
  */
 export async function waitForOtherBenchmark(cluster: Cluster, signal: AbortSignal, onWait: (text: string) => void): Promise<boolean> {
@@ -52,16 +53,16 @@ function otherBenchmark(cluster: Cluster): Benchmark | null {
 
 export class SettingsLease {
   /** The network as the benchmark has set it; null if that is unknown, and all of it is to be restored. */
-  #network: NetworkResponse | null = null;
+  #benchmarkNetwork: NetworkResponse | null = null;
   readonly #cluster: Cluster;
   readonly #atLeader: AtLeader;
   /** Used only if the backup could not be stored. */
-  #fallback: SettingsBackup;
+  #backupInMemory: SettingsBackup;
   readonly #initialQuorum: number;
   /** Every quorum that the benchmark has found or sent. Null if this lease only restores the settings of a benchmark that was killed. */
   readonly #benchmarkQuorums: Set<number> | null;
   /** The quorum that the benchmark has set last, with the epoch of the leader that confirmed it. Null while that is uncertain. */
-  #confirmed: { readonly quorum: number; readonly epoch: number } | null = null;
+  #lastConfirmedQuorum: { readonly quorum: number; readonly epoch: number } | null = null;
   /** The length of the backup's `typed_quorums` at the last `setQuorum`. */
   #typedQuorumCount = 0;
 
@@ -88,13 +89,13 @@ export class SettingsLease {
   private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, benchmarkQuorums: Set<number> | null) {
     this.#cluster = cluster;
     this.#atLeader = atLeader;
-    this.#fallback = backup;
+    this.#backupInMemory = backup;
     this.#initialQuorum = backup.quorum;
     this.#benchmarkQuorums = benchmarkQuorums;
   }
 
   get backup(): SettingsBackup {
-    return readBackup(this.#cluster) ?? this.#fallback;
+    return readBackup(this.#cluster) ?? this.#backupInMemory;
   }
 
   /** False if only this process has the backup, for example on a full disk. */
@@ -109,22 +110,24 @@ export class SettingsLease {
 
   /** Records the network that the benchmark has set, so that a change by another client can be detected. */
   recordNetwork(network: NetworkResponse): void {
-    this.#network = network;
+    this.#benchmarkNetwork = network;
   }
 
   /** Returns true if another client has changed delays or losses since `recordNetwork`. */
   isNetworkChanged(current: NetworkResponse): boolean {
-    return this.backup.network_changes !== undefined || !haveSameLinks(this.#network ?? current, current);
+    return this.backup.network_changes !== undefined || !haveSameLinks(this.#benchmarkNetwork ?? current, current);
   }
 
-  /** Returns the previous quorum. If another client has set that one, it goes into the backup. */
+  /**
+   * Sets the benchmark's quorum, and returns the previous one. If another client had set the previous quorum, it is restored at the end.
+   */
   setQuorum(quorum: number): Promise<number> {
     const set = async (target: ClusterWithLeader): Promise<number> => {
-      const { epoch } = await this.#backUpForeignQuorum(target);
+      const { epoch } = await this.#backUpQuorumOfOtherClient(target);
       this.#benchmarkQuorums?.add(quorum);
-      this.#confirmed = null;
+      this.#lastConfirmedQuorum = null;
       const previous = await setMeasuredQuorum(target.client, target.leader.url, quorum);
-      this.#confirmed = { quorum, epoch };
+      this.#lastConfirmedQuorum = { quorum, epoch };
       this.#typedQuorumCount = this.backup.typed_quorums?.length ?? 0;
       return previous;
     };
@@ -154,7 +157,7 @@ export class SettingsLease {
 
   async #restoreQuorum(target: ClusterWithLeader): Promise<string[]> {
     const { cluster, client, leader } = target;
-    const { write_quorum: current } = await this.#backUpForeignQuorum(target);
+    const { write_quorum: current } = await this.#backUpQuorumOfOtherClient(target);
     const { quorum } = this.backup;
     if (current !== quorum)
       await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
@@ -162,11 +165,11 @@ export class SettingsLease {
   }
 
   /** If another client has set the quorum that is in force, writes it into the backup. Returns the leader's status. */
-  async #backUpForeignQuorum({ client, leader }: ClusterWithLeader): Promise<NodeStatus> {
+  async #backUpQuorumOfOtherClient({ client, leader }: ClusterWithLeader): Promise<NodeStatus> {
     const status = await client.status(leader.url);
     if (status.phase === 'open' && !this.#hasBenchmarkQuorum(status)) {
-      this.#fallback = { ...this.backup, quorum: status.write_quorum };
-      await writeBackup(this.#cluster, this.#fallback);
+      this.#backupInMemory = { ...this.backup, quorum: status.write_quorum };
+      await writeBackup(this.#cluster, this.#backupInMemory);
     }
     return status;
   }
@@ -176,7 +179,7 @@ export class SettingsLease {
    * has set last counts. After a failed request or a change of the leader, any of its earlier quorums may be in force, too.
    */
   #hasBenchmarkQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
-    if (this.#confirmed?.epoch === epoch) return this.#confirmed.quorum === quorum;
+    if (this.#lastConfirmedQuorum?.epoch === epoch) return this.#lastConfirmedQuorum.quorum === quorum;
     return this.#benchmarkQuorums?.has(quorum) ?? true;
   }
 
@@ -185,7 +188,7 @@ export class SettingsLease {
     const current = await client.network(leader.url);
     // A new leader may have other links without any change by a client.
     const isSameLeader = leader.id === backup.leader;
-    const ofBenchmark = isSameLeader && this.#network !== null ? this.#network : current;
+    const ofBenchmark = isSameLeader && this.#benchmarkNetwork !== null ? this.#benchmarkNetwork : current;
     const links = Object.entries(backup.links).map(([id, saved]) => {
       return [id, linkToRestore(saved, ofBenchmark.nodes[id], current.nodes[id])] as const;
     });
@@ -195,7 +198,7 @@ export class SettingsLease {
     // A follower has the links of the benchmark if it has led meanwhile, or if `kvctl network` has passed them on.
     await sendToFollowers(cluster, leader, requestFor);
     const isChanged = backup.network_changes !== undefined || !haveSameLinks(ofBenchmark, current);
-    return isChanged && this.#network !== null ? ['another client changed delays during the run, so they stay'] : [];
+    return isChanged && this.#benchmarkNetwork !== null ? ['another client changed delays during the run, so they stay'] : [];
   }
 }
 

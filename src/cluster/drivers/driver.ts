@@ -36,7 +36,7 @@ export interface NodeStartOptions extends DriverOptions {
   readonly nodes: readonly NodePlan[];
   /** The program that each node runs. Defaults to the node of this package. Only for clusters of processes. */
   readonly entry?: string | undefined;
-  /** How long to wait for other nodes that must take these in, in ms. By default, the driver decides. */
+  /** How long the members of etcd may take to add a node again that has lost its data, in ms. By default, the driver decides. */
   readonly timeoutMs?: number | undefined;
   /** Called with each process before it does anything. If this throws, the process ends. */
   readonly onStarted: (id: string, identity: ProcessIdentity) => void;

@@ -71,7 +71,7 @@ export async function followLogs(
   onLines: (lines: LogLine[]) => void,
   signal: AbortSignal,
 ): Promise<void> {
-  const positions = sources.map((source) => ({ source, size: fromSize.get(source.id) ?? 0, rest: Buffer.alloc(0) }));
+  const positions = sources.map((source) => ({ source, size: fromSize.get(source.id) ?? 0, partialLine: Buffer.alloc(0) }));
   while (!signal.aborted) {
     for (const position of positions) {
       const lines = readAppended(position);
@@ -81,7 +81,7 @@ export async function followLogs(
   }
 }
 
-function readAppended(position: { source: NodeLogFile; size: number; rest: Buffer }): LogLine[] {
+function readAppended(position: { source: NodeLogFile; size: number; partialLine: Buffer }): LogLine[] {
   const file = openLog(position.source.log);
   if (file === null) {
     // A new file may be longer than the removed one by the next poll.
@@ -92,11 +92,11 @@ function readAppended(position: { source: NodeLogFile; size: number; rest: Buffe
     const { size } = fstatSync(file);
     if (size < position.size) position.size = 0;
     if (size === position.size) return [];
-    const text = Buffer.concat([position.rest, readAt(file, position.size, size - position.size)]);
+    const text = Buffer.concat([position.partialLine, readAt(file, position.size, size - position.size)]);
     position.size = size;
     // Keep the incomplete last line as bytes: it may end in the middle of a character.
     const end = text.lastIndexOf(0x0a) + 1;
-    position.rest = Buffer.from(text.subarray(end));
+    position.partialLine = Buffer.from(text.subarray(end));
     return splitLines(text.subarray(0, end).toString('utf8')).map((line) => parseLogLine(position.source.id, line));
   } finally {
     closeSync(file);

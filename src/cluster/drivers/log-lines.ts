@@ -64,7 +64,8 @@ export function mergeLogLines(byNode: readonly (readonly LogLine[])[]): LogLine[
     });
   });
   // The sort is stable, so equal times keep the order of the nodes and of each node's lines.
-  return dated.sort((a, b) => a.at - b.at || (a.line.node === b.line.node ? a.index - b.index : 0)).map(({ line }) => line);
+  dated.sort((a, b) => a.at - b.at || (a.line.node === b.line.node ? a.index - b.index : 0));
+  return dated.map(({ line }) => line);
 }
 
 /**

@@ -42,8 +42,8 @@ export interface PortOptions {
 }
 
 /**
- * Returns a `firstPort` that few others use, below those that Linux gives to outgoing connections. The port of a dead node is
- * free for every program, and the node cannot start again while another program has it. `fraction`, from 0 to 1, is the place in the range.
+ * Returns a `firstPort` from 20,000 to 32,000, by default a random one. While a node is down, any program may take its port, and the node
+ * then cannot start again. Few programs listen in this range, and Linux does not use it for outgoing connections.
  */
 export function seldomUsedPort(fraction: number = Math.random()): number {
   return 20_000 + Math.floor(fraction * 12_000);

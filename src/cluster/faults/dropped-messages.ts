@@ -5,8 +5,8 @@ import type { NodeAddress } from '../state/cluster-state.ts';
 
 export class DroppedMessages {
   readonly #client: KvClient;
-  /** How many messages both ends of a link had dropped when it was cut, by `n2 n3`. */
-  readonly #before = new Map<string, number>();
+  /** How many messages both ends of a link had dropped when it was cut. The key names the two nodes, such as `n2 n3`. */
+  readonly #countsAtCut = new Map<string, number>();
 
   constructor(client: KvClient) {
     this.#client = client;
@@ -15,10 +15,12 @@ export class DroppedMessages {
   /**
    * Call it before the links between the pairs are changed. For a cut, it saves the counters of the links, and returns 0. For a heal
    * (`open`), it returns how many messages these links have dropped since their cut.
-   * @param present the nodes that can be asked
+   * @param responsiveNodes the nodes that can be asked
    */
-  async count(change: CutChange, pairs: readonly NodePair[], present: readonly NodeAddress[]): Promise<number> {
-    const answers = await Promise.all(present.map(async ({ id, url }) => [id, await this.#client.network(url).catch(() => null)] as const));
+  async count(change: CutChange, pairs: readonly NodePair[], responsiveNodes: readonly NodeAddress[]): Promise<number> {
+    const answers = await Promise.all(
+      responsiveNodes.map(async ({ id, url }) => [id, await this.#client.network(url).catch(() => null)] as const),
+    );
     const networks = new Map(answers);
     // `blocked` is the number of messages on the link to `other` that this node has dropped since its start.
     const countAt = (id: string, other: string): number => networks.get(id)?.nodes[other]?.blocked ?? 0;
@@ -26,12 +28,12 @@ export class DroppedMessages {
     for (const [a, b] of pairs) {
       const link = [a, b].sort().join(' ');
       const count = countAt(a, b) + countAt(b, a);
-      const before = this.#before.get(link);
-      if (change !== 'open') this.#before.set(link, before ?? count);
+      const before = this.#countsAtCut.get(link);
+      if (change !== 'open') this.#countsAtCut.set(link, before ?? count);
       else if (before !== undefined) {
         // A node that was started again meanwhile counts from 0.
         dropped += count < before ? count : count - before;
-        this.#before.delete(link);
+        this.#countsAtCut.delete(link);
       }
     }
     return dropped;

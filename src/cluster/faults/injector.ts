@@ -153,16 +153,8 @@ export class FaultInjector {
         const ready = `${nodes.join(', ')} ready again after ${Math.round(awakeNow() - beganMs)} ms`;
         return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
-      case 'promote': {
-        const [node] = this.#addresses(nodes);
-        const previous = this.#cluster.leader.id;
-        const { sentence, refusal }: PromotionAttempt = node === undefined ? {} : await this.#promote(node, action);
-        let outcome = result(sentence ?? `${action.nodes} was refused, or led already`, sentence !== undefined);
-        if (refusal !== undefined) outcome = { ...outcome, refusal };
-        const hasStoppedPrimary = sentence !== undefined && (await this.#wasStoppedByPromotion(previous));
-        if (!hasStoppedPrimary) return outcome;
-        return { ...outcome, detail: `${sentence}; ${previous} was stopped`, stoppedPrimary: previous };
-      }
+      case 'promote':
+        return this.#injectPromotion(action, nodes);
       case 'disk': {
         const reports = await Promise.all(this.#addresses(nodes).map((node) => this.#failDisk(node, action.failure)));
         const failures = reports.filter((report) => report !== null);
@@ -175,6 +167,20 @@ export class FaultInjector {
         await Promise.all(this.responsive(this.#addresses(nodes)).map((node) => this.#settings.sendFaults(node)));
         return result(describeAction(action), await this.isInForce(action));
     }
+  }
+
+  async #injectPromotion(action: Extract<Action, { kind: 'promote' }>, nodes: readonly string[]): Promise<ActionResult> {
+    const [candidate] = this.#addresses(nodes);
+    const previous = this.#cluster.leader.id;
+    const { sentence, refusal }: PromotionAttempt = candidate === undefined ? {} : await this.#promote(candidate, action);
+    const hasNewLeader = sentence !== undefined;
+
+    const detail = sentence ?? `${action.nodes} was refused, or led already`;
+    let result: ActionResult = { detail, nodes, pairs: [], isObserved: hasNewLeader };
+    if (refusal !== undefined) result = { ...result, refusal };
+    if (hasNewLeader && (await this.#wasStoppedByPromotion(previous)))
+      result = { ...result, detail: `${sentence}; ${previous} was stopped`, stoppedPrimary: previous };
+    return result;
   }
 
   /** Returns the refusal of a promotion as `kvctl promote` reports it, with the next steps that fit the present faults. */
@@ -285,7 +291,8 @@ export class FaultInjector {
     const dropped = await this.#dropped.count(cutChangeOf(action.kind), pairs, endpoints);
     this.#settings.record(action);
     await this.#settings.sendCuts(endpoints);
-    const detail = `${describeAction(action)}${dropped === 0 ? '' : `: the partition had blocked ${count(dropped, 'message')}`}`;
+    let detail = describeAction(action);
+    if (dropped !== 0) detail += `: the partition had blocked ${count(dropped, 'message')}`;
     // If one group is cut off from the rest, only its members count as affected.
     const nodes = groups.length === 1 ? groups.flat() : [...new Set(pairs.flat())];
     return { detail, nodes, pairs, isObserved: dropped > 0 };

@@ -94,7 +94,10 @@ export async function readCuts(cluster: Cluster): Promise<ReadonlySet<string>> {
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: isRemote ? REMOTE_RESPONSE_TIMEOUT_MS : CALL_MS });
   const reports = cluster.nodes.map(async ({ id, url }): Promise<string[]> => {
     const network = away.includes(id) ? null : await client.network(url).catch(() => null);
-    if (network === null) return isRemote ? [] : (cluster.cut ?? []).filter((direction) => direction.split(' ').includes(id));
+    if (network === null) {
+      const recorded = isRemote ? [] : (cluster.cut ?? []);
+      return recorded.filter((direction) => direction.split(' ').includes(id));
+    }
     const directions: string[] = [];
     for (const [other, { is_partitioned: isCut, one_way: oneWay }] of Object.entries(network.nodes)) {
       if (isCut || oneWay === 'out') directions.push(`${id} ${other}`);
@@ -146,7 +149,7 @@ async function setLinks(
     const away = hasRunningGateway ? [] : absent;
     await sendCuts(state, without(affected, away), links, CALL_MS);
     recordCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
-    // A node that is started again is told which of its links are cut, but one that was paused still has its old ones.
+    // A stopped node is not reported as unreached, because it gets the cuts at its next start. A paused node keeps its old cuts.
     const stopped = stoppedOf(observed).map(({ node }) => node.id);
     return { pairs, unreached: away.filter((id) => affected.includes(id) && !stopped.includes(id)), reconnected: [] };
   });
@@ -177,7 +180,7 @@ async function sendCuts(cluster: Cluster, ids: readonly string[], links: Pick<Ru
   await Promise.all(told.map(({ id, url }) => client.setNetwork(url, { nodes: cutsAt(links, id) })));
 }
 
-/** Returns the nodes of this machine that cannot receive a request. Throws `node_failed` if one of the named is among them. */
+/** Returns the nodes that cannot receive a request. Throws `node_failed` if the user has named one of them. */
 function findAwayNodes({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
   const wanted = observed.filter(({ node }) => named.includes(node.id));
   requireRunning(name, wanted, observed);

@@ -21,7 +21,7 @@ export interface FaultOutcome<State extends string = ProcessState> {
 }
 
 export interface PauseOptions extends LifecycleOptions {
-  /** True to leave out nodes that do not run, unless there are no others. */
+  /** True to skip the selected nodes that are stopped, instead of throwing. It is still an error if all of them are stopped. */
   readonly leavesStopped?: boolean;
 }
 

@@ -72,7 +72,7 @@ export async function diagnoseNodes(cluster: Cluster, requestedQuorum?: number):
 
 /** Like `diagnoseNodes`, with a status that the caller has just fetched. */
 export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, requestedQuorum?: number): Promise<DiagnosisText | null> {
-  // Only `kvctl up` helps here.
+  // A cluster whose nodes are all stopped gets no diagnosis, because the only next step is `kvctl up`.
   if (status.nodes.every(({ state }) => state === 'stopped')) return null;
   return diagnoseFromFacts(cluster, status, () => inspectCluster(cluster, status), { requestedQuorum });
 }
@@ -86,7 +86,8 @@ export interface EffectOfChange {
 
 /**
  * Like `diagnoseNodes`, directly after a command such as `kill` has changed the cluster. It reports no trouble if followers only have to
- * connect, or nodes to elect a leader. A dry run would wait for a paused node, so it is made then only if no advice is possible without it.
+ * connect, or nodes to elect a leader. A dry run of a promotion would wait for a paused node. So if a node may stay silent, the first
+ * diagnosis skips the dry runs, and they follow only if that diagnosis cannot name a next step.
  * @param undo the step that reverses the command, if that has caused a fault
  */
 export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise<EffectOfChange> {
@@ -115,7 +116,7 @@ function isOpening(cluster: Cluster, status: ClusterStatus): boolean {
   return isCandidate && conditionsOf(cluster, status).filter(isAvailable).length >= majorityOf(status.nodes.length);
 }
 
-/** Adds why no failover ends the outage. While nodes start or elect a leader, that is not known yet. */
+/** Appends the reason why automatic failover does not end the outage. Adds nothing while nodes are starting or electing a leader. */
 function withFailoverObstacle(text: DiagnosisText, facts: SeenCluster): DiagnosisText {
   const obstacle = hasRemedy(text) ? whyNoFailover(facts) : null;
   return obstacle === null ? text : { ...text, finding: `${text.finding}, and ${obstacle}`, explainsFailover: true };
@@ -133,14 +134,14 @@ async function diagnoseFromFacts(
   { requestedQuorum, undo }: DiagnosisQuery,
 ): Promise<DiagnosisText | null> {
   const { nodes } = status;
-  // Only kvctl on another machine helps here.
+  // A node that was started on another machine can be diagnosed only there.
   if (nodes.some(({ state }) => state === 'elsewhere')) return null;
   if (cluster.target !== 'remote' && lacksGateway(cluster)) {
     const next: Plans = [[{ kind: 'restart', nodes: [] }]];
     const finding = "every write fails: the gateway, kvctl's own process in front of the database, has ended";
     return { finding, next, advice: formatPlans(next, commandsFor(cluster)) };
   }
-  // Only the leader could report whether enough followers respond.
+  // If kvctl knows the leader only from a follower's report, it is unknown whether enough followers respond to that leader.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
   const facts = await collectFacts();
   const confirmed = await confirmOverdue(cluster, { ...facts, quorum: requestedQuorum ?? facts.quorum });
@@ -153,7 +154,8 @@ async function diagnoseFromFacts(
     const finding = `${unreplicatedFinding(facts.store)}: the quorum in force is ${status.effective_quorum}, and not ${facts.quorum}`;
     return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
   }
-  return status.is_full ? { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) } : null;
+  if (!status.is_full) return null;
+  return { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) };
 }
 
 /**
@@ -310,11 +312,17 @@ function isFirstStart(cluster: Cluster, { nodes }: ClusterStatus): boolean {
 
 /** Returns true if all processes of a new cluster run, no fault is known, and a node is slow or nothing has been written yet. */
 export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean {
-  const isNew = cluster.target === 'remote' ? Date.now() - (cluster.compose?.startedAt ?? 0) < SLOW_START_MS : cluster.born_at === null;
+  const isNew = isNewCluster(cluster);
   const hasFault = ({ state, cut_from: cut }: NodeRow): boolean => ['stopped', 'paused', 'failed'].includes(state) || Boolean(cut?.length);
   if (!isNew || nodes.some(hasFault)) return false;
   const isSlow = (row: NodeRow): boolean => ['unreachable', 'connecting'].includes(conditionOfRow(row));
   return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
+}
+
+function isNewCluster(cluster: Cluster): boolean {
+  if (cluster.target !== 'remote') return cluster.born_at === null;
+  const startedAt = cluster.compose?.startedAt ?? 0;
+  return Date.now() - startedAt < SLOW_START_MS;
 }
 
 async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, PromotionDryRun>> {

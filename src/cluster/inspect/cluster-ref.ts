@@ -147,10 +147,11 @@ async function respondsAt(url: string, { lineage, node }: NodeStatus): Promise<b
 /** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */
 export async function reach(cluster: RemoteCluster, id: string, timeoutMs = responseTimeoutOf(cluster)): Promise<NodeStatus> {
   const condition = remoteProcessOf(cluster, id);
-  if (condition === 'stopped' || condition === 'paused')
-    throw new KvctlError('unreachable', `${id} is ${stateName(condition)}`, { node: id }).shownAt(commandsFor(cluster), [
-      [{ kind: condition === 'paused' ? 'resume' : 'restart', nodes: [id] }],
-    ]);
+  if (condition === 'stopped' || condition === 'paused') {
+    const error = new KvctlError('unreachable', `${id} is ${stateName(condition)}`, { node: id });
+    const kind = condition === 'paused' ? 'resume' : 'restart';
+    throw error.shownAt(commandsFor(cluster), [[{ kind, nodes: [id] }]]);
+  }
   const { url } = cluster.nodes.find((node) => node.id === id) as NodeAddress;
   const answer = await fetchStatus(url, timeoutMs).catch((error: unknown) => {
     throw unreachable(error, (reason) => `expected to reach ${id} at ${url}, got ${reason}: ${nodeUrlAdvice([id])}`);
@@ -198,7 +199,7 @@ export function describeUnusedQuorumVariable(cluster: Cluster, quorum: number | 
 export function accessTo(cluster: Cluster): Access {
   const { token } = cluster;
   const isGateway = traitsOf(storeOf(cluster)).hasGateway;
-  // The names of nodes elsewhere are known only from what answers there.
+  // A remote cluster has no state file, so the client gets no list of the nodes to expect.
   if (cluster.target === 'remote') {
     const stopped = cluster.nodes.filter(({ id }) => remoteProcessOf(cluster, id) === 'stopped');
     return { token, isGateway, stoppedUrls: stopped.map(({ url }) => url) };

@@ -152,8 +152,10 @@ async function observeProject(projects: readonly UserProject[], query: ComposeQu
   const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
   const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
   const answers = await ask(Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS));
-  if (answers.length > 0 || timeoutMs <= REMOTE_RESPONSE_TIMEOUT_MS || signal.aborted) return dropAddedContainers({ project, answers });
-  return dropAddedContainers({ project, answers: await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS) });
+  const mayWaitLonger = timeoutMs > REMOTE_RESPONSE_TIMEOUT_MS && !signal.aborted;
+  if (answers.length > 0 || !mayWaitLonger) return dropAddedContainers({ project, answers });
+  const lateAnswers = await ask(timeoutMs - REMOTE_RESPONSE_TIMEOUT_MS);
+  return dropAddedContainers({ project, answers: lateAnswers });
 }
 
 /** Returns the stored members; undefined if no node that responds has any. A node without data reports the configured ones. */
@@ -216,7 +218,8 @@ export async function findComposeCluster(directory: string | null, query: Compos
     throw new KvctlError('unreachable', `${finding}: try again, or see ${suggest('logs')}`);
   }
   const [entry] = answers;
-  if (entry === undefined || !answers.every((answer) => running.some((container) => isFrom(container, answer)))) {
+  const areAllFromContainers = answers.every((answer) => running.some((container) => isFrom(container, answer)));
+  if (entry === undefined || !areAllFromContainers) {
     const finding = `the containers of Compose project "${name}" run, but ${entry ? 'other nodes' : 'they do not'} respond at their ports on 127.0.0.1`;
     throw new KvctlError('unreachable', `${finding}: see ${suggest('logs')}, or give --leader URL if Docker runs on another machine`);
   }
@@ -253,13 +256,16 @@ function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteC
 
 /** Returns null if the variable is not set, or if the containers disagree. */
 function configuredQuorumOf(containers: readonly NodeContainer[]): number | null {
-  const [text = '', ...others] = new Set(containers.map(({ environment }) => environment.get('WRITE_QUORUM')?.trim()));
-  return others.length === 0 && /^\d+$/.test(text) ? Number(text) : null;
+  const values = new Set(containers.map(({ environment }) => environment.get('WRITE_QUORUM')?.trim()));
+  if (values.size !== 1) return null;
+  const [text = ''] = values;
+  return /^\d+$/.test(text) ? Number(text) : null;
 }
 
-/** Returns true if a response of the other nodes would not change what the command can do. */
+/** Returns true if the command need not wait for more responses, because the nodes that it needs have responded or are down. */
 function hasNeededNodes({ project, answers }: ProjectResponses, { needs = 'leader' }: ComposeQuery): boolean {
   if (needs === 'all') return false;
+  // How many followers the leader must reach. Undefined stands for the cluster's quorum.
   let quorum: number | undefined = 0;
   if (needs !== 'leader') {
     if ('node' in needs && !answers.some(({ node }) => node === needs.node)) return false;
@@ -285,7 +291,10 @@ function silentIn({ project, answers }: ProjectResponses): RunningContainer[] {
   return runningIn(project).filter(({ id }) => !answers.some(({ node }) => node === id));
 }
 
-/** Returns true if a container is new, and not all running nodes respond, or a node that can lead them does not reach them yet. */
+/**
+ * Returns true if waiting may help, because the containers were started only recently. That is so in two cases: a running node does not
+ * respond yet, or all respond, no fault is known, and the leader has not connected to all of them yet.
+ */
 function isStarting({ project, answers }: ProjectResponses): boolean {
   const running = runningIn(project);
   const silent = silentIn({ project, answers });
@@ -297,7 +306,8 @@ function isStarting({ project, answers }: ProjectResponses): boolean {
     const { phase, members, replicas } = leader;
     if (running.length < majorityOf(members.length) || whyStuck(leader, answers) !== null) return false;
     if (findsOtherData(leader, answers)) return false;
-    if (phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= running.length - 1) return false;
+    const connectedFollowers = replicas.filter(({ is_up: isUp }) => isUp).length;
+    if (phase === 'open' && connectedFollowers >= running.length - 1) return false;
     return ageMs < (running.length === members.length ? START_MS : PARTIAL_START_MS);
   };
   return answers.filter(({ role }) => role === 'leader').some(isConnecting);

@@ -26,7 +26,7 @@ import { openLeader } from './preconditions.ts';
 
 interface OtherNodes {
   /** The nodes that keep their data. */
-  readonly holders: readonly string[];
+  readonly keepingData: readonly string[];
   /** The nodes that do not answer. */
   readonly silent: readonly string[];
 }
@@ -55,17 +55,17 @@ export async function dataLossRisk(
       `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,
     );
   }
-  const { holders, silent } = await inspectOtherNodes(state, ids, leader, timeoutMs);
+  const { keepingData, silent } = await inspectOtherNodes(state, ids, leader, timeoutMs);
   const majority = majorityOf(state.nodes.length);
   // With a single follower there is never a majority, and no other way to fill it.
-  if (holders.length < majority && state.nodes.length > 2) {
+  if (keepingData.length < majority && state.nodes.length > 2) {
     return risk(
-      `${majority} of ${state.nodes.length} nodes to keep their data, but only ${holders.join(', ')} would: ` +
+      `${majority} of ${state.nodes.length} nodes to keep their data, but only ${keepingData.join(', ')} would: ` +
         'name fewer, or let the others be filled first',
     );
   }
   // An emptied node is filled again only after a majority of the other nodes has responded to it.
-  const answering = holders.filter((id) => !silent.includes(id));
+  const answering = keepingData.filter((id) => !silent.includes(id));
   if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return null;
   const restart = (nodes: readonly string[]) => commandLine(`restart ${nodes.join(',')}`, nameOption(state.name));
   const names = silent.join(', ');
@@ -82,21 +82,24 @@ async function inspectOtherNodes(state: ClusterState, ids: readonly string[], le
   if (traitsOf(state.spec.store).hasGateway) {
     // A blank node has lost its data, and no leader has filled it again.
     const replicas = leader.replicas.filter((replica) => !replica.is_blank).map(({ node }) => node);
-    return { holders: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
+    return { keepingData: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
   }
   const others = (await observeNodes(state)).filter(({ node }) => !ids.includes(node.id));
   const running = others.filter((item) => item.state === 'running' && item.container?.isConnected !== false).map(({ node }) => node);
   const answers = await askNodes(running, { timeoutMs });
   const hasFiles = await Promise.all(others.map(isStoppedWithData));
-  const stoppedHolders = others.filter((_, index) => hasFiles[index]).map(({ node }) => node.id);
-  const runningHolders = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
+  const stoppedWithData = others.filter((_, index) => hasFiles[index]).map(({ node }) => node.id);
+  const runningWithData = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
   return {
-    holders: state.nodes.map(({ id }) => id).filter((id) => runningHolders.includes(id) || stoppedHolders.includes(id)),
+    keepingData: state.nodes.map(({ id }) => id).filter((id) => runningWithData.includes(id) || stoppedWithData.includes(id)),
     silent: others.map(({ node }) => node.id).filter((id) => !answers.some(({ node }) => node === id)),
   };
 }
 
-/** Returns true for a stopped node whose files exist, unless it is blank: still to be filled by a leader. The files of containers are not seen from here. */
+/**
+ * Returns true for a stopped node that has its data file, and is not still waiting to be refilled by a leader. It is false for a container,
+ * whose files cannot be seen from here.
+ */
 async function isStoppedWithData({ node, state }: ObservedNode): Promise<boolean> {
   const { data_dir: directory } = node;
   if (state !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;

@@ -71,7 +71,7 @@ export async function waitForOpenLeader(
   return found;
 }
 
-/** Returns the status of each node that answers, or as soon as they are enough, of those that have. */
+/** Asks all nodes for their status at once, and returns the responses. It returns early if `areEnough` accepts the responses so far. */
 export async function askNodes(
   nodes: readonly NodeAddress[],
   { timeoutMs, lineage = null, lingerMs, onError, signal }: StatusQuery,
@@ -126,7 +126,11 @@ export function unchallengedLeader(answers: readonly NodeStatus[]): NodeStatus |
 
 /** Returns the answer with the newest epoch, and of several the last one; null if there is none. */
 export function newestOf<Status extends NodeStatus>(answers: readonly Status[]): Status | null {
-  return answers.reduce<Status | null>((best, next) => (best === null || next.epoch >= best.epoch ? next : best), null);
+  let newest: Status | null = null;
+  for (const answer of answers) {
+    if (newest === null || answer.epoch >= newest.epoch) newest = answer;
+  }
+  return newest;
 }
 
 /**
@@ -185,7 +189,10 @@ export function reportedLeaderOf(answers: readonly NodeStatus[]): ReportedLeader
   return null;
 }
 
-/** Returns null unless the node has just had a request of its leader. An older kvctl reports only whether its election timeout is over. */
+/**
+ * Returns the time since the node's last request from its leader, if that was recent; otherwise null. A node of an older kvctl reports only
+ * whether its election timeout has passed, so that timeout is returned as the upper bound.
+ */
 function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): Ms | null {
   if (silentMs === undefined) {
     const isWithinTimeout = failover?.missing_ms === null;
@@ -207,7 +214,7 @@ export function explainMissingFailover(answers: readonly NodeStatus[], running: 
   if (running.length === 0) return 'no node runs';
   const last = newestOf(answers);
   if (last === null) return null;
-  // The last leader knows what it has acknowledged. Without it, each write has to be on one of the others.
+  // If the last leader is down, enough followers must run that each acknowledged write is on one of them. If it runs, a majority is enough.
   if (last.leader === null || !running.includes(last.leader)) {
     // `k_min` is the smallest quorum of a write that some node may still lack.
     const quorum = Math.min(...answers.map(({ k_min }) => k_min ?? Number.POSITIVE_INFINITY));

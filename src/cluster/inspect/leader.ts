@@ -123,28 +123,29 @@ export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leade
   const startMs = awakeNow();
   const timeoutMs = wait.timeoutMs ?? Math.max(wait.withinMs, responseTimeoutOf(cluster));
   let current = cluster;
-  let attemptBegunMs = startMs;
-  let firstMissMs: Ms | null = null;
+  let attemptBeganAt = startMs;
+  let firstFailedAttemptAt: Ms | null = null;
   let onWait = wait.onWait;
   const find = (): Promise<LeaderSearch> => {
-    if (firstMissMs !== null) current = wait.reload?.() ?? cluster;
-    attemptBegunMs = awakeNow();
-    return findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(attemptBegunMs - startMs) });
+    if (firstFailedAttemptAt !== null) current = wait.reload?.() ?? cluster;
+    attemptBeganAt = awakeNow();
+    return findLeader(current, { ...wait, timeoutMs: timeoutMs - Math.round(attemptBeganAt - startMs) });
   };
-  return waitForOpenLeader(find, wait, async (found) => {
-    firstMissMs ??= awakeNow();
+  const keepsWaiting = async (found: LeaderSearch): Promise<boolean> => {
+    firstFailedAttemptAt ??= awakeNow();
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
     if (reported !== null) {
       // A follower reports a leader that kvctl cannot reach, and that may have just ended. If the leader has contacted the follower after
       // kvctl first missed it, it still runs, and no failover will come.
-      const lastContactMs = attemptBegunMs - reported.silentMs;
-      return lastContactMs <= firstMissMs;
+      const lastContactAt = attemptBeganAt - reported.silentMs;
+      return lastContactAt <= firstFailedAttemptAt;
     }
     if (!(await isLeaderExpected(current, found, wait.during))) return false;
     onWait?.();
     onWait = undefined;
     return true;
-  });
+  };
+  return waitForOpenLeader(find, wait, keepsWaiting);
 }
 
 async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSearch, during: LeaderWait['during']): Promise<boolean> {
@@ -159,7 +160,7 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSea
   return isStarting || (running.length >= majorityOf(cluster.nodes.length) && (isOpening || mayFailOver));
 }
 
-/** Returns why a node that tries to lead will not without an operator; null if it may, or if other nodes may take over. */
+/** Returns why a candidate cannot become the leader without an operator. Returns null if it can, or if another node may take over. */
 export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
   const { node, phase, members, failover } = candidate;
   if (!failover && findsOtherData(candidate, answers))

@@ -50,7 +50,7 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
 
 /** Returns why each of these nodes has failed, by its id: only a restart helps it. Nodes that are well, or do not answer, are left out. */
 export async function fetchFailures(client: Pick<KvClient, 'health'>, nodes: readonly NodeAddress[]): Promise<ReadonlyMap<string, string>> {
-  const messages = await Promise.all(nodes.map(({ url }) => client.health(url).then(() => null, failureIn)));
+  const messages = await Promise.all(nodes.map(({ url }) => client.health(url).then(() => null, failureFromHealthError)));
   const failures = new Map<string, string>();
   for (const [index, { id }] of nodes.entries()) {
     const message = messages[index] ?? null;
@@ -82,7 +82,7 @@ async function readStartFailure({ id, log, failedContainer }: InspectedNode): Pr
   return refusalIn({ id, log });
 }
 
-function failureIn(error: unknown): string | null {
+function failureFromHealthError(error: unknown): string | null {
   if (!(error instanceof KvctlError)) return null;
   if (error.code !== 'unreachable') return error.message;
   return error.detail.status === 500 ? 'it handles no more requests' : null;
@@ -120,9 +120,9 @@ export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, t
   };
   // A node refuses a dry run during a promotion, and one of an earlier version also when another dry run arrives. Such a refusal names no
   // missing nodes. The pause is random, so that concurrent commands do not keep interrupting each other.
-  const isComplete = (refusal: KvctlError | null): boolean => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
+  const wasNotInterrupted = (refusal: KvctlError | null): boolean => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
   const findRefusal = (isForced: boolean): Promise<KvctlError | null> =>
-    pollFor(() => tryDryRun(isForced), isComplete, { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) });
+    pollFor(() => tryDryRun(isForced), wasNotInterrupted, { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) });
   const refusal = await findRefusal(false);
   if (refusal === null) return { candidacy: { kind: isDoubtful ? 'doubtful' : 'safe' }, responders };
   // `not_lossless` means that the promotion could lose acknowledged writes. A second dry run shows whether force would help: it does not

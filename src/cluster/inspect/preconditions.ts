@@ -49,13 +49,17 @@ function otherEngineError({ name }: ClusterState): KvctlError {
 /** @param holder the pid of the process that has locked the node's data; null if there is no lock to test */
 function mayStillRunError({ name, machine }: ClusterState, { id, log }: NodeState, holder: number | null): KvctlError {
   const { host } = machine;
-  const there =
-    holder !== null
-      ? `process ${holder} on ${host} has its data: run this command on ${host}`
-      : `it was started on ${host}, and nothing here tells whether it has ended: ` +
-        `run this command on ${host}; if that machine is gone, remove ${dirname(dirname(log))}`;
-  const here = `process ${holder} has its data, and the state file does not know it: end that process`;
-  const found = isThisMachine(machine) ? here : there;
+  let found: string;
+  if (isThisMachine(machine)) {
+    found = `process ${holder} has its data, and the state file does not know it: end that process`;
+  } else if (holder !== null) {
+    found = `process ${holder} on ${host} has its data: run this command on ${host}`;
+  } else {
+    const clusterDirectory = dirname(dirname(log));
+    found =
+      `it was started on ${host}, and nothing here tells whether it has ended: ` +
+      `run this command on ${host}; if that machine is gone, remove ${clusterDirectory}`;
+  }
   return new KvctlError('node_failed', `expected ${id} of cluster "${name}" to run here or not at all, but ${found}`, { node: id, host });
 }
 

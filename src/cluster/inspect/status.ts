@@ -137,7 +137,7 @@ export interface NodeRow
 const QUICK_TIMEOUT_MS = 800;
 /** How long every other local node may take, in ms. On a busy machine a healthy node needs seconds. */
 const SLOW_TIMEOUT_MS = 5_000;
-/** How much later than its leader a node may respond to a brief look, in ms. The leader reports on those that are slower. */
+/** With `isBrief`, how long to wait for the other nodes after the leader has responded, in ms. The leader reports on slower nodes. */
 const LINGER_MS = 250;
 const disconnectedMessage = (): string => `it was taken off the network (${suggest('heal')} puts it back)`;
 
@@ -149,7 +149,7 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const inspected = await inspectNodes(cluster);
   const running = inspected.filter(({ process }) => process === 'running');
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: SLOW_TIMEOUT_MS });
-  const [statuses, refusals] = await Promise.all([fetchStatuses(cluster, running, isBrief), readStartFailures(inspected)]);
+  const [statuses, startFailures] = await Promise.all([fetchStatuses(cluster, running, isBrief), readStartFailures(inspected)]);
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
@@ -158,7 +158,7 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
   const responses: ClusterResponses = { cluster, statuses, leader, reported, cutFromLeader };
   const rows = reports.map(({ item, status, failure, cutFrom }) => {
-    const report = { status, failure: refusals.get(item.id) ?? failure, cutFrom };
+    const report = { status, failure: startFailures.get(item.id) ?? failure, cutFrom };
     return buildNodeRow(item, report, responses);
   });
   return summarize(responses, running, rows);
@@ -254,10 +254,13 @@ function lagWithoutLeader(status: NodeStatus, statuses: readonly NodeStatus[]): 
   const writes = writesBetween(watermark, newest);
   // The numbers of a database's writes can have a gap between two epochs.
   const mayHaveGap = traitsOf(status.store).hasGateway && watermark.epoch !== newest.epoch;
-  const isUncounted = writes === 0 ? status.is_behind : mayHaveGap;
-  return isUncounted ? { lag_records: null, is_behind: true, lag_ms: null } : { lag_records: writes, lag_ms: null };
+  // A replica with all of kvctl's writes can still be behind by the writes of other clients, which have no numbers.
+  const isBehindByUnknownCount = writes === 0 ? status.is_behind : mayHaveGap;
+  if (isBehindByUnknownCount) return { lag_records: null, is_behind: true, lag_ms: null };
+  return { lag_records: writes, lag_ms: null };
 }
 
+/** Returns how long the follower has been without a connection. Unless the leader reports it, it is estimated from silence and uptimes. */
 function connectingMsOf(follower: NodeStatus, leader: NodeStatus): number {
   const link = leader.replicas.find(({ node }) => node === follower.node);
   return link?.connecting_ms ?? Math.min(link?.silent_ms ?? leader.uptime_ms, follower.uptime_ms);

@@ -24,7 +24,7 @@ import { freeProject, reservedPorts, stoppedNodes } from './prepare.ts';
 
 export interface AdoptOptions extends DriverOptions {
   readonly home?: string | undefined;
-  /** The port of n1; by default the first of a free block that no cluster beside the original has. */
+  /** The port of n1. By default, a free block is chosen that no cluster in this state directory or in that of the original has. */
   readonly port?: number | undefined;
 }
 

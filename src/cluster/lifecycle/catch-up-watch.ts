@@ -6,8 +6,8 @@ export class CatchUpWatch {
   readonly #lags = new Map<string, { readonly least: number; readonly most: number }>();
 
   /**
-   * Returns true if a follower lacks fewer writes than ever before. A follower that starts again and again, or that clients outrun, therefore
-   * makes no progress.
+   * Records the lags, and returns true if a follower has made progress: its lag is lower than ever before. A follower that keeps
+   * restarting, or that is slower than the clients write, never reaches a new low.
    */
   observe(replicas: readonly ReplicaStatus[]): boolean {
     let hasProgressed = false;

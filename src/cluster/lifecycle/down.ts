@@ -23,7 +23,9 @@ import { stopNodes } from './stop-nodes.ts';
 export interface DownOutcome {
   /** Ids of the nodes that were running. */
   readonly ended: readonly string[];
-  /** False also if a link has kept the data from being deleted. */
+  /**
+   * True if the data were deleted. It is false after a purge, too, if the data are behind a symbolic link, which a purge does not follow.
+   */
   readonly isPurged: boolean;
   /** True if a purge has found none of the cluster's volumes. Another container engine may have them. */
   readonly lackedVolumes?: boolean;
@@ -70,7 +72,10 @@ async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: Life
   const hasStateFile = existsSync(paths.stateFile);
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
   const lackedVolumes = isPurged && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
-  if (state !== null) await (await driverOf(state)).release(state, paths, isPurged);
+  if (state !== null) {
+    const driver = await driverOf(state);
+    await driver.release(state, paths, isPurged);
+  }
   // Orphans are nodes that run although no state file names them. Without the state file, the nodes above were read from its spare copy,
   // and an older kvctl may have started others without updating that copy.
   if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });

@@ -58,8 +58,8 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   if (restarted.length > 0) await restart(name, restarted, options);
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
   if (trouble !== null) {
-    const isOnlyReported = needsAdministrator(status, trouble) || hasPauseOrCut(state, status) || hasEmptiedLeader(state, status);
-    if (!isOnlyReported)
+    const isWarningEnough = needsAdministrator(status, trouble) || hasPauseOrCut(state, status) || hasEmptiedLeader(state, status);
+    if (!isWarningEnough)
       throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
   }
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
@@ -69,7 +69,10 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   return { ...outcome, settings, state: stateWithLeader, stopped, restarted, trouble, unavailable };
 }
 
-/** Waits while the cluster repairs itself: by a failover, because followers connect, or because all nodes run. */
+/**
+ * Returns the status and the diagnosis. It first waits while the trouble may end by itself, as during a failover or while followers
+ * connect.
+ */
 function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): Promise<Examination> {
   const reconnectDeadlineMs = awakeNow() + RECONNECT_MS;
   const examineOnce = async (): Promise<Examination> => {
@@ -80,7 +83,8 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
   const isFinal = ({ state, status, trouble }: Examination): boolean => {
     if (trouble === null) return true;
     const step = trouble.next[0]?.[0]?.kind;
-    if (step === 'wait' || (step === 'status' && status.nodes.some((row) => row.is_connecting))) return false;
+    const areFollowersConnecting = step === 'status' && status.nodes.some((row) => row.is_connecting);
+    if (step === 'wait' || areFollowersConnecting) return false;
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
     return (
       needsAdministrator(status, trouble) ||
@@ -92,7 +96,9 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
   return pollFor(examineOnce, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
 }
 
-/** True for a database that is only full, or has a weakened quorum. Any other trouble is diagnosed first, and has next steps. */
+/**
+ * Returns true if the only trouble is that a database is full or has a weakened quorum. The diagnosis of any other trouble has next steps.
+ */
 function needsAdministrator(status: ClusterStatus, trouble: DiagnosisText): boolean {
   return (status.is_full === true || status.effective_quorum !== undefined) && trouble.next.length === 0;
 }

@@ -62,7 +62,10 @@ export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<Clu
   return kept === null || spec.store === 'memory' ? plan : withLastLeader(plan, kept);
 }
 
-/** n1 leads only a new cluster. The state file does not record a failover, so running nodes and their files take precedence. */
+/**
+ * Marks the node that led last as the leader of the plan, instead of n1. The state file does not record a failover, so the running nodes
+ * are asked first, then their files, and the state file last.
+ */
 async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<ClusterPlan> {
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
   const localNodes = state.target === 'local' ? state.nodes : [];
@@ -79,7 +82,7 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
 export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   // `asked` has the delay and the seed of the original `kvctl up`, if `kvctl network` has changed them since.
   const { asked } = running;
-  // `kvctl network` may have changed the delay and the seed. To repeat the original `up` still asks for the same cluster.
+  // A repetition of that original command still asks for the same cluster.
   const repeatsOriginalUp = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
   const runningSpec = repeatsOriginalUp ? { ...running.spec, ...asked } : running.spec;
   const found = differences(runningSpec, running.nodes[0]?.port ?? null, spec);
@@ -87,7 +90,7 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   const what = `cluster "${spec.name}" is already running with other options`;
   const option = nameOption(spec.name);
   if (fixedDifferences(running, spec).length > 0)
-    throw differs(
+    throw clusterDiffersError(
       spec.name,
       what,
       found,
@@ -96,7 +99,7 @@ export function requireSame(running: ClusterState, spec: ClusterSpec): void {
   const advice =
     `leave these options out, change quorum and delay while it runs (${suggest('quorum', option)}, ` +
     `${suggest('network', option)}), stop it first with ${suggest('down', option)}`;
-  throw differs(spec.name, what, found, advice);
+  throw clusterDiffersError(spec.name, what, found, advice);
 }
 
 /** Returns the differences in those options that the data of a cluster fix. */
@@ -118,13 +121,13 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
   if (existing === null) {
     if (!hasFiles(paths)) return null;
     const keep = `keep it with ${suggestMoveAside(paths.directory)}, ${advice}`;
-    throw differs(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
+    throw clusterDiffersError(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
   const driver = await driverOf(existing);
   if (!(await driver.hasData(existing, paths))) return null;
   const found = fixedDifferences(existing, spec);
   if (found.length === 0) return existing;
-  throw differs(
+  throw clusterDiffersError(
     spec.name,
     `the data of cluster "${spec.name}" belongs to another set of nodes`,
     found,
@@ -184,7 +187,10 @@ export async function reserve(
   });
 }
 
-/** Returns a project name that Docker does not know: a state directory that was moved away keeps the name that its cluster got here. */
+/**
+ * Returns a name for the Compose project that Docker does not know yet. The usual name may be taken, because a cluster keeps its project
+ * when its state directory is moved away from this path.
+ */
 export async function freeProject({ project }: ClusterPaths): Promise<string> {
   const { isProjectKnown } = await import('../drivers/compose/containers.ts');
   for (let count = 1; ; count += 1) {
@@ -206,7 +212,8 @@ export function discard(paths: ClusterPaths): void {
 async function chooseBasePort(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
   const keptPort = kept?.nodes[0]?.port;
   const reserved = reservedPorts(spec.name, paths.home);
-  if (keptPort !== undefined && (spec.port ?? keptPort) === keptPort) return keptPort;
+  const wantsOtherPort = spec.port !== null && spec.port !== keptPort;
+  if (keptPort !== undefined && !wantsOtherPort) return keptPort;
   return choosePorts({ ...choice, count: portCount(spec), port: spec.port, reserved });
 }
 
@@ -234,7 +241,7 @@ function hasFiles(paths: ClusterPaths): boolean {
   return existsSync(paths.dataRoot) && readdirSync(paths.dataRoot).length > 0;
 }
 
-function differs(name: string, what: string, found: readonly string[], advice: string): KvctlError {
+function clusterDiffersError(name: string, what: string, found: readonly string[], advice: string): KvctlError {
   const list = found.map((line) => `  ${line}\n`).join('');
   const message = `${what}:${list === '' ? ' ' : `\n${list}`}${advice}, or choose another name with --name`;
   return new KvctlError('cluster_differs', message, { name, differences: found });

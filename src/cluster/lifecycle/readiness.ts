@@ -77,10 +77,10 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfEnded(options, startedPids);
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
-    const askedMs = performance.now();
+    const pollBeganAt = performance.now();
     const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
-    const hasPollTimedOut = performance.now() - askedMs >= 0.9 * STATUS_TIMEOUT_MS;
+    const hasPollTimedOut = performance.now() - pollBeganAt >= 0.9 * STATUS_TIMEOUT_MS;
     if (snapshot.leader === null && hasPollTimedOut) client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
     if (snapshot.leader !== null && snapshot.missing.length === 0) {
       await throwIfEnded(options, startedPids);
@@ -188,7 +188,7 @@ async function fetchStatuses(client: KvClient, nodes: readonly NodeState[]): Pro
  */
 async function isLeaderless(options: ReadinessOptions, statuses: readonly NodeStatus[]): Promise<boolean> {
   if (statuses.length === 0 || traitsOf(options.state.spec.store).successor === 'elected') return false;
-  // With failover another node takes over, unless they say why they cannot.
+  // With automatic failover, a node may still take over, unless every node reports why it cannot.
   if (statuses.some(({ failover }) => failover && failover.waiting_for === null)) return false;
   return haveAllResponded(options.state, statuses);
 }
@@ -212,7 +212,8 @@ function throwIfOnlyStuckAreMissing({ state }: ReadinessOptions, { missing }: Re
   if (missing.length === 0 || missing.some(({ stuck }) => stuck === undefined)) return;
   const repairs = missing.map(({ stuck }) => decodePlans(stuck?.next ?? []));
   // One replica gets all its alternative repairs. Several get one plan, which joins the first repair of each.
-  const next = repairs.length === 1 ? repairs.flat() : [repairs.flatMap(([first = []]) => first)];
+  const firstRepairs = repairs.flatMap((alternatives) => alternatives[0] ?? []);
+  const next = repairs.length === 1 ? repairs.flat() : [firstRepairs];
   const { id: node, log } = state.nodes.find(({ id }) => id === missing[0]?.id) as NodeState;
   const detail = { node, log, exit_code: null, missing: missing.map(({ id }) => id) };
   throw new KvctlError('not_ready', missing.map(({ why }) => why).join('; '), detail).shownAt(commandsFor(state), next);
@@ -265,11 +266,11 @@ async function leaderlessError(
 ): Promise<KvctlError> {
   const wasStartedHere = (id: string) => options.started.some((node) => node.id === id);
   // The end of a process may not have been reported yet. How it ended says more than that it is missing, so wait a little for it.
-  const haveNoneEnded = async () => {
+  const areStartedNodesAlive = async () => {
     await throwIfEnded(options, startedPids);
     return !(await observeNodes(options.state)).some(({ node, state }) => state === 'stopped' && wasStartedHere(node.id));
   };
-  await until(haveNoneEnded, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
+  await until(areStartedNodesAlive, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
   const absent = (await observeNodes(options.state)).filter(({ state }) => state !== 'running');
   const list = absent.map(({ node, state }) => `${node.id} (${stateName(state)})`).join(', ');
   const candidates = absent.length === 0 ? '' : `: expected a leader, which must be among ${list}`;
@@ -335,7 +336,8 @@ async function notReadyError({ state }: ReadinessOptions, id: string, what: stri
       ? `its log ${node.log} is empty`
       : `the end of its log, ${node.log}:\n${logLines.map((line) => `  ${line}`).join('\n')}`;
   // Databases use other exit codes for a port that is taken, but all of them log these words.
-  const isTaken = exitCode === NODE_EXIT_PORT_TAKEN || (exitCode !== null && logLines.some((line) => /address already in use/i.test(line)));
+  const hasLoggedPortInUse = exitCode !== null && logLines.some((line) => /address already in use/i.test(line));
+  const isTaken = exitCode === NODE_EXIT_PORT_TAKEN || hasLoggedPortInUse;
   const hint = isTaken ? ephemeralPortHint(node.port) : '';
   return new KvctlError(isTaken ? 'port_taken' : 'not_ready', `${what}; ${tail}${advice}${hint}`, {
     node: id,

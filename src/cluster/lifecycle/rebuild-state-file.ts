@@ -49,9 +49,11 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
     const first = members.find(({ id }) => id === 'n1');
     const spec = parseSpec({ name, followers: members.length - 1 });
     const token = randomBytes(24).toString('hex');
-    const plan = planCluster(spec, Number(new URL(first?.url ?? 'http://none').port), paths, token);
-    const isKnown = plan.nodes.every(({ id, url }) => members.some((member) => member.id === id && member.url === url));
-    if (!isKnown) throw unknownNodesError(paths);
+    // Without n1, the port is 0, and the check below fails.
+    const basePort = first === undefined ? 0 : Number(new URL(first.url).port);
+    const plan = planCluster(spec, basePort, paths, token);
+    const matchesStoredMembers = plan.nodes.every(({ id, url }) => members.some((member) => member.id === id && member.url === url));
+    if (!matchesStoredMembers) throw unknownNodesError(paths);
     options.onStep?.('stopping the nodes that run');
     for (const member of members) await stopHolder(join(paths.dataRoot, member.id), member);
     if (existsSync(paths.stateFile))

@@ -25,7 +25,7 @@ const ANSWER_MS = 5_000;
 export async function restartOlderNodes(name: string, signal: AbortSignal): Promise<readonly string[]> {
   const state = loadState(name);
   if (!mayLoseFiles(state)) return [];
-  const older = await olderNodes(state);
+  const older = await findNodesWithLostFiles(state);
   if (older.length === 0) return [];
   const { leader } = await findLeaderAmong(state.nodes, { timeoutMs: ANSWER_MS });
   const ids = [...older.filter((id) => id !== leader?.node), ...older.filter((id) => id === leader?.node)];
@@ -41,7 +41,7 @@ export async function requireProgramFiles(state: ClusterState, id: string): Prom
   throw new KvctlError('internal', `${id} cannot load its program, which was moved or upgraded: run ${suggest('restart all')}`);
 }
 
-/** The process in front of a database has always loaded all that it needs. */
+/** Returns true for kvctl's own nodes as processes. A container has its own files, and a gateway loads all its code at its start. */
 function mayLoseFiles({ target, spec }: ClusterState): boolean {
   return target === 'local' && !traitsOf(spec.store).hasGateway;
 }
@@ -56,13 +56,13 @@ async function hasLostFiles(state: ClusterState, { url }: NodeState): Promise<bo
   }
 }
 
-async function olderNodes(state: ClusterState): Promise<string[]> {
+async function findNodesWithLostFiles(state: ClusterState): Promise<string[]> {
   const running = (await observeNodes(state)).filter((item) => item.state === 'running');
   const answers = await Promise.all(running.map(({ node }) => hasLostFiles(state, node)));
   return running.filter((_, index) => answers[index]).map(({ node }) => node.id);
 }
 
-/** Without a leader the nodes run, and cannot be ready. */
+/** Ignores `not_ready`. In a cluster without a leader, the restarted nodes run, but cannot become ready. */
 function acceptNoLeader(error: unknown): void {
   if (!(error instanceof KvctlError) || error.code !== 'not_ready') throw error;
 }

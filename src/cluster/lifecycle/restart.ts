@@ -174,8 +174,8 @@ async function startWithDamagedData(
   const changed = (await driver.changedData?.(state, ids)) ?? [];
   if (changed.length === 0) return startNodes(state, ids, paths, options);
   const intact = ids.filter((id) => !changed.includes(id));
-  const first = intact.length === 0 ? null : await startNodes(state, intact, paths, options);
-  const current = first?.state ?? state;
+  const intactStart = intact.length === 0 ? null : await startNodes(state, intact, paths, options);
+  const current = intactStart?.state ?? state;
   const { waitTimeoutMs: withinMs = DEFAULT_WAIT_MS, signal, onStep, onLoss } = options;
   const names = changed.join(', ');
   onStep?.(`looking for nodes that have the data of ${names}`);
@@ -189,8 +189,9 @@ async function startWithDamagedData(
     const keys = (await driver.acceptData?.(current, id)) ?? [];
     onLoss?.(describeAcceptedDamage(id, keys));
   }
-  const rest = await startNodes(current, changed, paths, options);
-  return { ...rest, wanted: ids, started: [...(first?.started ?? []), ...rest.started], stoppedAt: (first ?? rest).stoppedAt };
+  const damagedStart = await startNodes(current, changed, paths, options);
+  if (intactStart === null) return { ...damagedStart, wanted: ids };
+  return { ...damagedStart, wanted: ids, started: [...intactStart.started, ...damagedStart.started], stoppedAt: intactStart.stoppedAt };
 }
 
 function describeAcceptedDamage(id: string, keys: readonly string[]): string {

@@ -118,6 +118,7 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
   const { spec, reused, paths, deadlineMs } = request;
   const hasFixedPorts = reused !== null || spec.port !== null;
   for (let attempt = 1; ; attempt += 1) {
+    // The first attempt takes the first free block of ports. Later attempts skip a random number of free blocks.
     const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
     const planned = await reserve(spec, reused, paths, { ...options, skip });
     try {

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { retryUntilSuccess } from '../../io/wait.ts';
 
 await once(process.stdin.resume(), 'end');
-// Most watchdogs are dismissed, and should not take processor time from the start of the nodes.
+// execa is loaded only now. Most watchdogs never get here, and loading it earlier would take processor time while the nodes start.
 const { execa } = await import('execa');
 // A program like initdb may still be writing to the directory.
 await retryUntilSuccess(() => execa(process.execPath, process.argv.slice(2), { stdio: 'ignore' }), { withinMs: 15_000, everyMs: 1_000 });

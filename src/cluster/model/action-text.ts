@@ -49,12 +49,12 @@ function wordsOf(text: string): string[] {
 }
 
 /** `parseAction` ignores further words after these forms, because released versions did: `put a 1` is read as `put`. */
-const OPEN_FORMS = ['put', 'network --delay DELAY --node NODE'];
+const FORMS_IGNORING_MORE_WORDS = ['put', 'network --delay DELAY --node NODE'];
 
 /** Returns a warning if the last words of a valid action have no effect; otherwise null. */
 export function leftoverWarning(text: string): string | null {
   const words = wordsOf(text);
-  const form = OPEN_FORMS.map(wordsOf).find(([kind]) => kind === words[0]);
+  const form = FORMS_IGNORING_MORE_WORDS.map(wordsOf).find(([kind]) => kind === words[0]);
   if (form === undefined || words.length <= form.length) return null;
   const leftover = JSON.stringify(words.slice(form.length).join(' '));
   return `${leftover} is ignored, because this action takes nothing after \`${words.slice(0, form.length).join(' ')}\``;

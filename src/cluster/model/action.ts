@@ -58,7 +58,7 @@ interface ActionTraits {
    * refuse these.
    */
   readonly needsInjection?: true;
-  /** The colour of its mark in charts. Absent for what ends a fault, which the end of the fault's shade shows. */
+  /** The colour of its mark in charts. Absent for an action that ends a fault, because a chart shades the time of the fault instead. */
   readonly tint?: string;
   /** The word on the button of a page that does it to one node. */
   readonly button?: string;
@@ -73,7 +73,7 @@ interface ActionTraits {
   readonly isSimulatedByNode?: true;
   /** True if the effect is known only when the fault ends: a heal counts the messages that the partition has dropped. */
   readonly isSeenLate?: true;
-  /** Chaos has one of this kind at a time. */
+  /** True if chaos never has two faults of this kind at the same time. */
   readonly isSingle?: true;
 }
 

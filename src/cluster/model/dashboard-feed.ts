@@ -85,15 +85,15 @@ interface KeptWrite {
 }
 
 export class DashboardFeed {
-  #clusters: ClusterLine[] = [];
+  #clusterLines: ClusterLine[] = [];
   #marks: MarkLine[] = [];
   #refused: ShownRefusal[] = [];
   /** By version, the oldest first. */
   readonly #writes = new Map<string, KeptWrite>();
   /** The version of the newest write that was seen. */
-  #newest = '0.0';
+  #newestVersion = '0.0';
   /** The line of the cluster that was sent last. */
-  #last: ClusterLine | null = null;
+  #lastClusterLine: ClusterLine | null = null;
   /** The leader's newest write at several times of the last second. */
   #headSamples: { readonly atMs: Ms; readonly epoch: number; readonly seq: number }[] = [];
   /** What to add to the clock of the leader's process to get that of this one. */
@@ -102,50 +102,53 @@ export class DashboardFeed {
   /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */
   observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
     this.#forgetBefore(atMs - RETENTION_MS);
-    const last = this.#last?.cluster ?? null;
+    const last = this.#lastClusterLine?.cluster ?? null;
     const isReplaced = snapshot !== null && snapshot.replacedMs !== last?.replacedMs;
     if (snapshot === null || isReplaced) {
       // A recreated cluster begins with the same versions.
       this.#writes.clear();
-      this.#newest = '0.0';
+      this.#newestVersion = '0.0';
       this.#headSamples = [];
     }
     const before = isReplaced ? null : last;
     const beforeIfSameName = before?.name === snapshot?.name ? before : null;
     const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, beforeIfSameName);
-    if (this.#last !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
+    if (this.#lastClusterLine !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
     const line: ClusterLine = { kind: 'cluster', atMs, cluster };
     const events = before === null || cluster === null ? [] : marksBetween(before, cluster);
     const marks = events.map((mark): MarkLine => ({ kind: 'mark', atMs, ...mark }));
-    if (this.#last === null || stableFingerprint(cluster) !== stableFingerprint(before)) this.#clusters.push(line);
-    this.#last = line;
+    if (this.#lastClusterLine === null || stableFingerprint(cluster) !== stableFingerprint(before)) this.#clusterLines.push(line);
+    this.#lastClusterLine = line;
     this.#marks.push(...marks);
     return [line, ...marks];
   }
 
   /** Returns what to ask the leader's trace for: every write that is new or may still change, but not more of them than are shown. */
   traceQuery({ head }: Pick<LeaderReport, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
-    const { stride = 1, nodes = [] } = this.#last?.cluster ?? {};
+    const { stride = 1, nodes = [] } = this.#lastClusterLine?.cluster ?? {};
     const { epoch, seq: headSeq } = versionOf(head);
     const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
     const running = new Set(nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
-    const ackedMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
+    // The age at which a write normally has the acks of all followers.
+    const longestAckMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
     const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
       const ageMs = atMs - admittedMs;
       if (ended === null) return ageMs < WRITE_TIMEOUT_MS;
-      // On a busy machine an ack takes longer, but it comes. Acks of unavailable nodes are not awaited, or no write would ever be final.
+      // The ack of a running follower is awaited beyond the normal time, because the machine may be busy. That of another follower is not.
       const isAwaited = ([id, follower]: [string, ShownWrite['followers'][string]]): boolean =>
-        follower.ackedMs === null && (ageMs < ackedMs || running.has(id));
-      return ageMs < Math.max(WRITE_TIMEOUT_MS, ackedMs) && Object.entries(followers).some(isAwaited);
+        follower.ackedMs === null && (ageMs < longestAckMs || running.has(id));
+      return ageMs < Math.max(WRITE_TIMEOUT_MS, longestAckMs) && Object.entries(followers).some(isAwaited);
     };
     for (const { write } of this.#writes.values()) {
       // The age is tested first, because most writes are too old to change, and this loop runs several times a second.
-      if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, ackedMs) || !mayChange(write)) continue;
+      if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, longestAckMs) || !mayChange(write)) continue;
       const { epoch: writeEpoch, seq } = versionOf(write.version);
       if (writeEpoch === epoch) return { since: `${epoch}.${seq - 1}`, stride };
     }
-    const isKnown = versionOf(this.#newest).epoch === epoch;
-    return { since: isKnown ? this.#newest : `${epoch}.${Math.max(0, headSeq - FIRST_WRITES * stride)}`, stride };
+    const hasSeenThisEpoch = versionOf(this.#newestVersion).epoch === epoch;
+    if (hasSeenThisEpoch) return { since: this.#newestVersion, stride };
+    const firstShownSeq = Math.max(0, headSeq - FIRST_WRITES * stride);
+    return { since: `${epoch}.${firstShownSeq}`, stride };
   }
 
   /** Merges a page of the leader's trace. `process` identifies the process that responded, because each has a separate clock. */
@@ -158,14 +161,16 @@ export class DashboardFeed {
     for (const item of items) {
       const known = this.#writes.get(item.version)?.write;
       // A write that an earlier, larger stride skipped is not added afterwards.
-      if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newest))) continue;
+      if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newestVersion))) continue;
       const write = toShownWrite(item, known?.atMs ?? item.at_ms + offsetMs);
-      if (atMs - write.atMs > RETENTION_MS || (known !== undefined && JSON.stringify(known) === JSON.stringify(write))) continue;
+      if (atMs - write.atMs > RETENTION_MS) continue;
+      const isUnchanged = known !== undefined && JSON.stringify(known) === JSON.stringify(write);
+      if (isUnchanged) continue;
       this.#writes.set(item.version, { write, changedMs: atMs });
-      if (known === undefined) this.#newest = item.version;
+      if (known === undefined) this.#newestVersion = item.version;
       changed.push(write);
     }
-    this.#recordHead(this.#newest, atMs);
+    this.#recordHead(this.#newestVersion, atMs);
     return changed.length === 0 ? [] : [{ kind: 'writes', atMs, writes: changed, refused: [] }];
   }
 
@@ -194,10 +199,10 @@ export class DashboardFeed {
   /** Returns the lines for a page that knows everything up to `sinceMs`; 0 for one that knows nothing. */
   history(sinceMs: Ms, atMs: Ms): DashboardLine[] {
     const isNew = (line: { readonly atMs: Ms }): boolean => line.atMs > sinceMs;
-    const lines = [...this.#clusters, ...this.#marks].filter(isNew).sort((a, b) => a.atMs - b.atMs);
+    const lines = [...this.#clusterLines, ...this.#marks].filter(isNew).sort((a, b) => a.atMs - b.atMs);
     const writes = [...this.#writes.values()].filter(({ changedMs }) => changedMs > sinceMs).map(({ write }) => write);
     const refused = this.#refused.filter((write) => write.atMs + write.endedMs > sinceMs);
-    const last = this.#last === null || lines.includes(this.#last) ? [] : [this.#last];
+    const last = this.#lastClusterLine === null || lines.includes(this.#lastClusterLine) ? [] : [this.#lastClusterLine];
     return [{ kind: 'time', atMs }, ...lines, ...last, { kind: 'writes', atMs, writes, refused }];
   }
 
@@ -289,8 +294,8 @@ export class DashboardFeed {
   #forgetBefore(fromMs: Ms): void {
     const isKept = ({ atMs }: { readonly atMs: Ms }): boolean => atMs >= fromMs;
     // The cluster as it was when the minute began is kept, however old it is.
-    const first = this.#clusters.findLastIndex((line) => !isKept(line));
-    this.#clusters = this.#clusters.slice(Math.max(0, first));
+    const first = this.#clusterLines.findLastIndex((line) => !isKept(line));
+    this.#clusterLines = this.#clusterLines.slice(Math.max(0, first));
     this.#marks = this.#marks.filter(isKept);
     this.#refused = this.#refused.filter(isKept);
     for (const [version, { write }] of this.#writes) {
@@ -389,7 +394,8 @@ function delayMarks(before: ShownCluster, after: ShownCluster): FeedMark[] {
   const changed = new Map<string, string[]>();
   for (const { id, delay } of followers) {
     const text = textOf(delay);
-    if (text !== textOf(before.nodes.find((node) => node.id === id)?.delay ?? null)) changed.set(text, [...(changed.get(text) ?? []), id]);
+    const delayBefore = before.nodes.find((node) => node.id === id)?.delay ?? null;
+    if (text !== textOf(delayBefore)) changed.set(text, [...(changed.get(text) ?? []), id]);
   }
   return [...changed].map(([delay, nodes]) =>
     nodes.length === followers.length ? { text: `delay ${delay}`, nodes: [] } : { text: `delay ${delay} of ${nodes.join(', ')}`, nodes },

@@ -169,7 +169,8 @@ export function isAvailable({ condition }: Pick<SeenNode, 'condition'>): boolean
 export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'cutFrom' | 'isBlank' | 'needsCopy'>;
 
 /**
- * Marks the nodes that a partition keeps from the leader, or without one from the available node that has lost the fewest links.
+ * Marks the nodes that a partition separates from the leader. Without a leader, the available node with the fewest cut links takes its
+ * place.
  * @param cuts the directions that are cut, like `n1 n2`
  */
 export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
@@ -177,17 +178,17 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
   const cutFrom = (node: string): string[] => ids.filter((id) => cuts.has(`${id} ${node}`) || cuts.has(`${node} ${id}`));
   const [bestConnected] = nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length);
   // A node counts as cut off if a partition separates it from this one.
-  const centre = leader ?? bestConnected?.id ?? '';
+  const referenceNode = leader ?? bestConnected?.id ?? '';
   const marked = nodes.map(({ id, condition, isBlank }): Availability => {
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
-    const isCutOff = cutFrom(centre).includes(id);
+    const isCutOff = cutFrom(referenceNode).includes(id);
     // A `heal` that names two nodes leaves the link between them cut, and a candidate needs it.
-    const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(centre).includes(other));
+    const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(referenceNode).includes(other));
     if (isAvailable({ condition }) || condition === 'cut off')
       return { id, condition: isCutOff ? 'cut off' : condition, isCut: isCutFromPeer };
     // A node that returns does not need its links to nodes that are cut off themselves.
-    const lacksNeededLink = cutFrom(id).some((other) => !cutFrom(centre).includes(other));
+    const lacksNeededLink = cutFrom(id).some((other) => !cutFrom(referenceNode).includes(other));
     return { id, condition, isCut: leader === null ? lacksNeededLink : isCutOff };
   });
   return marked.map((node) => (cutFrom(node.id).length === 0 ? node : { ...node, cutFrom: cutFrom(node.id) }));
@@ -224,19 +225,22 @@ function intactNodes<Node extends DataState>(nodes: readonly Node[]): readonly N
  * followers that are cut off from it count.
  */
 export function canElect(cluster: SeenCluster): boolean {
-  return electorates(cluster).length > 0;
+  return safeElectorates(cluster).length > 0;
 }
 
-/** Returns the voters of each node that could become the leader without force. */
-function electorates(cluster: SeenCluster): (readonly SeenNode[])[] {
+/** Returns the electorates that have every acknowledged write among them, so that their candidate could lead without force. */
+function safeElectorates(cluster: SeenCluster): (readonly SeenNode[])[] {
   const { nodes, lastLeader, quorum, kMin = quorum } = cluster;
   const hasAllWrites = (voters: readonly SeenNode[]): boolean =>
     voters.some(({ id }) => id === lastLeader) || keepsAllWrites(losslessQuorum(nodes.length - voters.length, false), kMin);
-  return majorities(cluster).filter(hasAllWrites);
+  return electorates(cluster).filter(hasAllWrites);
 }
 
-/** Returns the voters of each node that reaches enough of them, including itself. Some databases need no majority. */
-function majorities({ nodes, leader, store }: SeenCluster): (readonly SeenNode[])[] {
+/**
+ * The *electorate* of a candidate is the list of voters that it reaches, including itself. Returns the electorates that are large enough:
+ * a majority of all nodes, or a single node if the store promotes without votes.
+ */
+function electorates({ nodes, leader, store }: SeenCluster): (readonly SeenNode[])[] {
   const canVote = (node: SeenNode): boolean => (isAvailable(node) || node.condition === 'cut off') && !node.isBlank && !node.isOutdated;
   const voters = nodes.filter((node) => canVote(node) && (leader === null || node.cutFrom?.includes(leader)));
   const needed = traitsOf(store).successor === 'any' ? 1 : majorityOf(nodes.length);
@@ -249,7 +253,7 @@ export function whyNoFailover(cluster: SeenCluster): string | null {
   if (cluster.leader !== null || !cluster.failoverMs || canElect(cluster)) return null;
   // The other nodes may reach a node that kvctl does not.
   if (cluster.nodes.some(({ condition }) => condition === 'unreachable')) return null;
-  return majorities(cluster).length === 0 ? 'a failover needs a majority of the nodes' : 'a failover could lose acknowledged writes';
+  return electorates(cluster).length === 0 ? 'a failover needs a majority of the nodes' : 'a failover could lose acknowledged writes';
 }
 
 /** Returns null if the cluster needs no repair to take writes. */
@@ -257,7 +261,7 @@ export function diagnose(cluster: SeenCluster): Diagnosis | null {
   const { leader, lastLeader, isStarting } = cluster;
   let diagnosis: Diagnosis | null;
   if (leader === null) {
-    const leaderless = ignoringStuck(cluster);
+    const leaderless = withStuckAsAvailable(cluster);
     const cautious = withoutPrematurePromotion(diagnoseNoLeader(leaderless), leaderless);
     diagnosis = markLastLeader(cautious, lastLeader);
   } else {
@@ -275,7 +279,7 @@ export function diagnoseAfterFault(cluster: SeenCluster, undo: Recovery): Diagno
   const isUndone = ({ id, condition }: SeenNode): boolean => (undo.nodes.length === 0 ? condition === 'cut off' : undo.nodes.includes(id));
   const isPartOfUndo = (step: NextStep): boolean =>
     step.kind === undo.kind && (undo.nodes.length === 0 || step.nodes.every((id) => undo.nodes.includes(id)));
-  // A plan brings the nodes back in their order.
+  // A plan brings back the first nodes of the list that it needs, so the nodes of `undo` are moved to the front.
   const undoneFirst = cluster.nodes.toSorted((a, b) => Number(isUndone(b)) - Number(isUndone(a)));
   const preferred = diagnose({ ...cluster, nodes: undoneFirst });
   const [first, ...others] = preferred?.plans ?? [];
@@ -313,7 +317,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
-  // Nodes that come back without their data are filled under the same condition.
+  // A node of the memory store returns blank. If blank nodes cannot be refilled now, the plan must bring back all unavailable nodes.
   const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
   // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
   const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
@@ -347,9 +351,9 @@ function recoverFollowers(needed: readonly SeenNode[], allNodes: readonly SeenNo
   return steps;
 }
 
-/** Tells how the followers that are cut off from the leader can go on without it. Their leader needs enough followers, too. */
+/** Returns whether the followers that are cut off can replace the leader. The new leader must have enough followers for the quorum. */
 function replacementOfLeader(cluster: SeenCluster): Pick<Diagnosis, 'mayFailOver' | 'mayPromote'> {
-  const canTakeWrites = electorates(cluster).some((voters) => voters.length - 1 >= cluster.quorum);
+  const canTakeWrites = safeElectorates(cluster).some((voters) => voters.length - 1 >= cluster.quorum);
   if (!canTakeWrites) return {};
   return hasFailover(cluster) ? { mayFailOver: true } : { mayPromote: true };
 }
@@ -368,7 +372,7 @@ function needsRepair(node: SeenNode): boolean {
 }
 
 /** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
-function ignoringStuck(cluster: SeenCluster): SeenCluster {
+function withStuckAsAvailable(cluster: SeenCluster): SeenCluster {
   const asAvailable = (node: SeenNode): SeenNode => ({ ...node, condition: 'catching up', repair: node.repair ?? [] });
   return { ...cluster, nodes: cluster.nodes.map((node) => (isStuck(node) ? asAvailable(node) : node)) };
 }
@@ -423,13 +427,15 @@ function plansForNewLeader(cluster: SeenCluster): Plans {
   const returning = unavailable.filter((node) => returnsWithData(node, store));
   // A leader without its data must not lead those that have some.
   const isEmptied = last !== undefined && !returning.includes(last);
+  // The other unavailable nodes, beginning with those that have data.
   const others = [...new Set([...returning, ...unavailable])].filter((node) => node !== last);
   // Unless the store can promote any node by itself, every leader needs the votes of a majority, even the last one.
   const { successor } = traitsOf(store);
   const needsVotes = successor !== 'any';
   const missingVotes = needsVotes ? Math.max(0, majorityOf(nodes.length) - available) : 0;
   // The next leader takes writes only if enough followers can store them.
-  const neededNodes = Math.max(missingVotes, Math.min(quorum + 1 - available, unavailable.length));
+  const missingForQuorum = Math.min(quorum + 1 - available, unavailable.length);
+  const neededNodes = Math.max(missingVotes, missingForQuorum);
   if (successor === 'elected') {
     const steps: readonly NextStep[] = missingVotes === 0 ? [{ kind: 'wait' }] : bringBack(unavailable.slice(0, missingVotes));
     return [steps];
@@ -465,15 +471,15 @@ function plansForNewLeader(cluster: SeenCluster): Plans {
 function plansWithPromotion(cluster: SeenCluster, step: Promotion, lastLeaderPlans: Plans): Plans {
   const { nodes, lastLeader, store } = cluster;
   const unavailable = nodes.filter((node) => !isAvailable(node));
-  const holders = unavailable.filter((node) => returnsWithData(node, store) && node.id !== lastLeader);
+  const nodesWithData = unavailable.filter((node) => returnsWithData(node, store) && node.id !== lastLeader);
   const refilled = unavailable.filter((node) => !returnsWithData(node, store));
-  const byPromotion = promotionPlan(cluster, step, holders, refilled);
+  const byPromotion = promotionPlan(cluster, step, nodesWithData, refilled);
   if (lastLeaderPlans.length > 0) return [...lastLeaderPlans, byPromotion];
-  if (!step.isForced || holders.length === 0) return [byPromotion];
+  if (!step.isForced || nodesWithData.length === 0) return [byPromotion];
   // A replica of a database counts for a safe promotion only after it has caught up, so its return may not make force unnecessary.
   const needsVotes = traitsOf(store).successor !== 'any';
-  const withHolders = needsVotes ? promotionAfterReturn(cluster, holders) : byPromotion;
-  return [withHolders, promotionPlan(cluster, step, [], refilled)];
+  const afterTheirReturn = needsVotes ? promotionAfterReturn(cluster, nodesWithData) : byPromotion;
+  return [afterTheirReturn, promotionPlan(cluster, step, [], refilled)];
 }
 
 function returnsWithData(node: SeenNode, store: StoreName): boolean {
@@ -482,23 +488,31 @@ function returnsWithData(node: SeenNode, store: StoreName): boolean {
 
 /**
  * Adds to a promotion the steps that bring back the followers which its quorum needs, or else lower the quorum. A restart comes afterwards,
- * because it reports a missing leader as an error. But the holders precede a forced promotion: each may have the only copy of a write.
- * @param holders the unavailable nodes with data on which the plan may count
+ * because it reports a missing leader as an error. But before a forced promotion, all nodes with data return, because each may have
+ * the only copy of a write.
+ * @param nodesWithData the unavailable nodes with data on which the plan may count
  * @param refilled those that get their data from the new leader
  */
-function promotionPlan(cluster: SeenCluster, step: Promotion, holders: readonly SeenNode[], refilled: readonly SeenNode[]): NextStep[] {
+function promotionPlan(
+  cluster: SeenCluster,
+  step: Promotion,
+  nodesWithData: readonly SeenNode[],
+  refilled: readonly SeenNode[],
+): NextStep[] {
   const retired = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
   const others = cluster.nodes.filter((node) => isAvailable(node) && !step.nodes.includes(node.id));
   // The old primary of PostgreSQL follows the new one only after a restart, like a replica that is stuck.
   const unableToFollow = others.filter((node) => node.id === retired || needsRepair(node));
   const stuck = unableToFollow.map((node): SeenNode => ({ ...node, condition: 'stuck' }));
   const followers = others.length - stuck.length;
-  const needed = [...holders, ...refilled, ...stuck].slice(0, Math.max(0, cluster.quorum - followers));
-  const isRunning = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
-  const before = holders.filter((node) => step.isForced || (needed.includes(node) && isRunning(node)));
+  const lackingFollowers = Math.max(0, cluster.quorum - followers);
+  const needed = [...nodesWithData, ...refilled, ...stuck].slice(0, lackingFollowers);
+  const returnsWithoutRestart = ({ condition }: SeenNode): boolean => condition === 'paused' || condition === 'cut off';
+  const returnBefore = nodesWithData.filter((node) => step.isForced || (needed.includes(node) && returnsWithoutRestart(node)));
+  const returnAfter = needed.filter((node) => !returnBefore.includes(node));
   const lowering = lowerQuorumSteps(cluster, followers + needed.length);
-  const promotion = becomesSafe(cluster, step, before) ? { ...step, isForced: false } : step;
-  return [...bringBack(before), promotion, ...bringBack(needed.filter((node) => !before.includes(node))), ...lowering];
+  const promotion = becomesSafe(cluster, step, returnBefore) ? { ...step, isForced: false } : step;
+  return [...bringBack(returnBefore), promotion, ...bringBack(returnAfter), ...lowering];
 }
 
 /** A dry run has judged the present state. Returns true if the promotion needs no force once these nodes have returned. */
@@ -515,11 +529,11 @@ function becomesSafe({ nodes, store, quorum, kMin = quorum }: SeenCluster, step:
 
 /** The last leader has lost data, and no dry run is safe yet. All nodes with data return, and one is promoted. */
 function promotionAfterReturn({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
-  const holders = [...intactNodes(nodes), ...returning].filter(({ id }) => id !== lastLeader);
-  const isForced = !keepsAllWrites(losslessQuorum(nodes.length - holders.length, false), kMin);
+  const nodesWithData = [...intactNodes(nodes), ...returning].filter(({ id }) => id !== lastLeader);
+  const isForced = !keepsAllWrites(losslessQuorum(nodes.length - nodesWithData.length, false), kMin);
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const lacking = Math.max(0, quorum + 1 - (nodes.length - emptied.length));
-  const promotion = holders.slice(0, 1).map(({ id }): NextStep => ({ kind: 'promote', nodes: [id], isForced }));
+  const promotion = nodesWithData.slice(0, 1).map(({ id }): NextStep => ({ kind: 'promote', nodes: [id], isForced }));
   return [...bringBack(returning), ...promotion, ...bringBack(emptied.slice(0, lacking))];
 }
 
@@ -552,15 +566,18 @@ function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly Ne
   return [{ kind: 'purge', nodes: nodes.filter(isDamaged).map(({ id }) => id), isForced }];
 }
 
-/** Too few nodes have data to elect a leader. They all return, and one is forced as soon as a majority runs and can be refilled from it. */
+/**
+ * Returns the plan if too few nodes have data for a majority. All nodes with data return, and so do enough empty nodes for a majority and
+ * for the quorum. One node is then promoted by force, and refills the empty ones.
+ */
 function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[]): readonly NextStep[] {
   const { nodes, quorum } = cluster;
   // A blank node reports that it can be forced if it has rows left, and all others are blank, too.
   const hasRows = ({ isBlank, candidacy }: SeenNode): boolean => !isBlank || candidacy?.kind === 'unsafe';
-  const candidates = [...byPreference(cluster).filter((node) => isAvailable(node) && hasRows(node)), ...returning];
+  const candidates = [...candidatesByPreference(cluster).filter((node) => isAvailable(node) && hasRows(node)), ...returning];
   const next = candidates.find(({ candidacy }) => candidacy?.kind === 'unsafe') ?? candidates[0];
-  const unasked = nodes.filter((node) => node.isBlank && !isAvailable(node));
-  if (next === undefined) return unasked.length > 0 ? bringBack(unasked) : [{ kind: 'renew' }];
+  const unavailableBlanks = nodes.filter((node) => node.isBlank && !isAvailable(node));
+  if (next === undefined) return unavailableBlanks.length > 0 ? bringBack(unavailableBlanks) : [{ kind: 'renew' }];
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const missing = Math.max(majorityOf(nodes.length), quorum + 1) - (nodes.length - emptied.length);
   const recoverySteps = bringBack([...returning, ...emptied.slice(0, Math.max(0, missing))]);
@@ -571,7 +588,7 @@ function forcedRefillSteps(cluster: SeenCluster, returning: readonly SeenNode[])
  * The last leader comes first if it is intact, because it has every write. Outdated nodes come next, because their rows are certainly
  * kept only if they are forced to lead. Replicas that are stuck come last, the longest log first. Empty ones are left out.
  */
-function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
+function candidatesByPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
   const rankOf = ({ id, isOutdated, isBlank, hasDiverged, repair }: SeenNode): number => {
     if (hasDiverged || repair !== undefined) return 3;
     if (isOutdated) return 1;
@@ -582,7 +599,7 @@ function byPreference({ nodes, lastLeader }: SeenCluster): readonly SeenNode[] {
 
 /** Recommends a safe promotion if there is one, else a forced one, else a dry run that shows why no node can lead. */
 function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
-  const select = (kind: NodeCandidacy['kind']) => byPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
+  const select = (kind: NodeCandidacy['kind']) => candidatesByPreference(cluster).find(({ candidacy }) => candidacy?.kind === kind);
   const next = select('safe') ?? select('doubtful') ?? select('unsafe');
   if (next !== undefined) return [{ kind: 'promote', nodes: [next.id], isForced: next.candidacy?.kind === 'unsafe' }];
   const filled = cluster.nodes.filter(({ isEmpty }) => !isEmpty);
@@ -590,7 +607,10 @@ function recommendPromotion(cluster: SeenCluster): readonly NextStep[] {
   return first === undefined ? [] : [{ kind: 'ask', nodes: [first.id] }];
 }
 
-/** Where a majority decides who leads, a lower quorum is in force once a majority has stored it. */
+/**
+ * Returns the step that lowers the quorum to the number of available followers, if that is possible. The quorum of etcd is fixed. In
+ * kvctl's store, a majority of the nodes must be available to store a lower quorum.
+ */
 function lowerQuorumSteps({ nodes, store, quorum }: SeenCluster, available: number): readonly NextStep[] {
   const { onlyQuorum, successor } = traitsOf(store);
   const isPossible = onlyQuorum === null && (successor === 'any' || available + 1 >= majorityOf(nodes.length));
@@ -611,8 +631,8 @@ export function bringBack(unavailable: readonly Availability[]): Recovery[] {
 }
 
 /**
- * Corrects the plans of a node, which cannot tell why another one is silent. If it advises a restart, or has only force for a change of
- * the quorum, the first plan becomes to bring the unavailable nodes back.
+ * Corrects the next steps in a node's error. A node cannot tell why another node is silent, so it advises a restart, or forcing a change of
+ * the quorum. kvctl knows whether that node is down, paused or cut off, and puts the matching steps first. They replace a plain restart.
  */
 export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans {
   const recovery = bringBack(nodes.filter((node) => !isAvailable(node) && !isStuck(node)));
@@ -652,7 +672,8 @@ export function formatDiagnosis(cluster: QuorumSetting, diagnosis: Diagnosis, ta
 export function describeDiagnosis({ quorum, store, isUnreplicated }: QuorumSetting, diagnosis: Diagnosis): string {
   const { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, followersAfterFailover } = diagnosis;
   if (kind === 'connecting') {
-    const connected = `${available === 0 ? 'none' : `only ${available}`} ${available > 1 ? 'have' : 'has'} connected so far`;
+    const howMany = available === 0 ? 'none' : `only ${available}`;
+    const connected = `${howMany} ${available > 1 ? 'have' : 'has'} connected so far`;
     return `a write needs ${count(quorum, 'follower')}, and ${connected}`;
   }
   if (unresponsiveLeader !== null) return `the last leader, ${unresponsiveLeader}, does not respond`;

@@ -45,8 +45,8 @@ export interface FollowerContext {
   /** The leader's epoch and newest version in the first reading. */
   readonly checkpoint: { readonly epoch: number; readonly head: DumpedVersion };
   /**
-   * The leader's newest version at the start, if the follower has acknowledged it. The checkpoint may be later, and the follower may get
-   * too little time for the writes in between, so it does not lag by those.
+   * The leader's newest version when the comparison began, if the follower has acknowledged it; otherwise null. If the comparison began at
+   * 1.100 and the checkpoint is 1.105, the follower may have had no time for these five writes, so they do not count as lag.
    */
   readonly acknowledgedStart: DumpedVersion | null;
   /** The leader's newest version after all readings. */
@@ -56,7 +56,7 @@ export interface FollowerContext {
    * down"). Null for a database, where commits become visible in another order than their versions.
    */
   readonly watermark: DumpedVersion | null;
-  /** True if the follower was read again without the checkpoint, because it has stopped to apply the log for good. */
+  /** True if the follower was read again although it has not reached the checkpoint, because it no longer applies the log. */
   readonly isStuckBehind: boolean;
   /** False for etcd, where a deleted key has no row. */
   readonly keepsTombstones: boolean;
@@ -95,10 +95,10 @@ function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
   if (row === undefined && wasAbsent) return 'unverified';
   if (circumstances.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
-  // Versions begin again after FLUSHDB of Redis, so the row must be older than both.
+  // A row that is older than the leader's is wrong. Both readings of the leader count, because versions begin again after FLUSHDB of Redis.
   if (row !== undefined && compareRowVersions(row, first.leader) < 0 && compareRowVersions(row, second.leader) < 0) return 'wrong';
 
-  // Any other row may come from a write that the leader's readings do not show.
+  // If the follower's row has changed between its readings, it may come from a write that the leader's readings do not show.
   if (!isSameRow(row, first.follower)) return 'unverified';
   if (isWrittenSinceCheckpoint(row, circumstances)) return 'unverified';
   if (circumstances.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
@@ -118,7 +118,10 @@ export function isSuspect({ leader, follower }: RowPair, head: DumpedVersion, ke
   return compareRowVersions(follower, leader) >= 0 && !isNewer(follower.version, head);
 }
 
-/** In kvctl's store, one reading can prove a fault, because a version has only one value and a watermark is a promise. */
+/**
+ * Returns true if the first reading alone proves a fault. That is possible only in kvctl's store, in three cases: the follower has another
+ * value for the same version, it lacks a write below its own watermark, or it has a newer row that no write of the leader explains.
+ */
 function contradictsWatermark({ leader, follower }: RowPair, circumstances: FollowerContext): boolean {
   const { watermark, checkpoint } = circumstances;
   if (watermark === null) return false;

@@ -76,7 +76,7 @@ export interface ParityAtVersion extends Parity, Omit<ParityJudgement, 'rows'> {
  * What a follower must have to be in sync: the writes before the comparison began. The checkpoint, whose rows are compared, is later if a
  * client writes before the first reading.
  */
-interface Start {
+interface ComparisonStart {
   readonly version: string;
   /** Whether the replicas of a database have applied the log of that moment; null if that is not asked. */
   readonly logs: Promise<readonly FollowerLog[] | null> | null;
@@ -140,7 +140,7 @@ class ParityCheck {
   readonly #statusClient: KvClient;
   readonly #startMs: Ms;
   /** The leader's status at the start; null if it did not respond as a leader. */
-  #initial: NodeStatus | null = null;
+  #initialStatus: NodeStatus | null = null;
   /** Identifies the cluster, because the address of a remote follower may lead to another one. */
   #lineage: string | null = null;
   /** An election of etcd keeps the epoch, and may choose the same node again. Only the time without a leader shows that. */
@@ -153,11 +153,11 @@ class ParityCheck {
     this.#statusClient = new KvClient(leader.isRunning ? {} : { timeoutMs: STATUS_TIMEOUT_MS });
   }
 
-  /** One comparison is enough, unless a follower is down or has restarted. */
+  /** Compares until the result is final. The first comparison usually is, unless a follower is down or has restarted. */
   async run(): Promise<ParityAtVersion> {
     // The health check throws if the leader's store has failed.
     const [initial] = await Promise.all([this.#leaderStatus(), this.#statusClient.health(this.#cluster.leader.url)]);
-    this.#initial = initial;
+    this.#initialStatus = initial;
     const ended = new AbortController();
     const start = this.#startAt(initial, ended.signal);
     try {
@@ -177,16 +177,16 @@ class ParityCheck {
    * Records what the followers must have. A gateway can only wait for its log as it is at the time of the request, so that wait begins
    * here. Without time to wait there is no such request, and the checkpoint counts as the start.
    */
-  #startAt({ head, store }: NodeStatus, ended: AbortSignal): Start {
+  #startAt({ head, store }: NodeStatus, ended: AbortSignal): ComparisonStart {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
-    const isAsked = waitsForAll && traitsOf(store).hasGateway && this.#leftMs > 0;
+    const waitsForLog = waitsForAll && traitsOf(store).hasGateway && this.#leftMs > 0;
     // A failure leaves the decision to the wait for the checkpoint, which asks the same gateway and reports its errors.
-    const logs = isAsked ? waitForLog(client, leader, this.#leftMs, AbortSignal.any([signal, ended])).catch(() => null) : null;
+    const logs = waitsForLog ? waitForLog(client, leader, this.#leftMs, AbortSignal.any([signal, ended])).catch(() => null) : null;
     return { version: head, logs };
   }
 
-  async #compare(status: NodeStatus, start: Start): Promise<ParityAtVersion> {
+  async #compare(status: NodeStatus, start: ComparisonStart): Promise<ParityAtVersion> {
     const { read = readRowsIfFew, waitsForAll } = this.#query;
     // Reading much data must not use up the time that followers get.
     const waitMs = this.#leftMs;
@@ -195,7 +195,7 @@ class ParityCheck {
 
     const suspects = findSuspectFollowers(first, status);
     const unproven = new Set(first.followers.filter(isUnproven).map(({ node }) => node));
-    const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#isAwaited(replica, waitMs, suspects));
+    const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#getsSecondReading(replica, waitMs, suspects));
     // An in-place write changes a row without giving it a new version, as a native client does.
     const endWatch = await watchInPlaceWrites(this.#cluster, status.store, selectReadings(first, awaited));
     // Only a native client's write or a fault explains a suspect row, and only the log tells them apart.
@@ -204,15 +204,16 @@ class ParityCheck {
 
     const secondReadAtMs = this.#elapsedMs;
     const hasFailed = (node: string): boolean => logs?.some((log) => log.node === node && log.state === 'failed') === true;
-    const arrived = awaited.filter(({ node }) => reached.has(node) || hasFailed(node));
-    const second = await readAgain(this.#cluster, selectReadings(first, arrived));
+    const toReadAgain = awaited.filter(({ node }) => reached.has(node) || hasFailed(node));
+    const second = await readAgain(this.#cluster, selectReadings(first, toReadAgain));
     const inPlaceWrites = await endWatch();
     const last = await this.#leaderStatus();
 
     const { version } = start;
     const isRemote = this.#cluster.isRemote === true;
     const judgement = judgeReadings({ startVersion: version, first, reached, second, inPlaceWrites, last, isRemote });
-    const rows = addLogStates(judgement.rows, waitsForAll ? await orAppliedEarlier(logs, start.logs) : null);
+    const reportedLogs = waitsForAll ? await orAppliedEarlier(logs, start.logs) : null;
+    const rows = addLogStates(judgement.rows, reportedLogs);
     const comparedAtMs = unproven.size === 0 ? firstReadAtMs : secondReadAtMs;
     return {
       ...judgement,
@@ -252,7 +253,8 @@ class ParityCheck {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
-      // The gateway waits for every follower, also for those that an experiment has given up.
+      // The gateway waits for every follower. If one cannot catch up, an experiment would wait for its whole timeout, so the wait is cut
+      // short.
       const isLimited = !waitsForAll && !status.replicas.every((replica) => this.#mayCatchUp(replica));
       const limitMs = isLimited ? Math.min(waitMs, LOG_GRACE_MS) : waitMs;
       const logs = await waitForLog(client, leader, Math.max(graceMs, limitMs), signal);
@@ -262,15 +264,16 @@ class ParityCheck {
       }
     }
     if (awaited.length === 0) return { reached: new Set(), logs: null };
-    const isComing = (replica: ReplicaStatus): boolean => this.#mayCatchUp(replica) && awaited.some(({ node }) => node === replica.node);
+    const isExpected = (replica: ReplicaStatus): boolean => this.#mayCatchUp(replica) && awaited.some(({ node }) => node === replica.node);
     const { replicas } = await this.#pollLeader(waitMs, (now) =>
-      now.replicas.filter(isComing).every((replica) => hasAcknowledged(replica, head)),
+      now.replicas.filter(isExpected).every((replica) => hasAcknowledged(replica, head)),
     );
-    return { reached: new Set(replicas.filter((replica) => hasAcknowledged(replica, head)).map(({ node }) => node)), logs: null };
+    const acknowledging = replicas.filter((replica) => hasAcknowledged(replica, head));
+    return { reached: new Set(acknowledging.map(({ node }) => node)), logs: null };
   }
 
   /** Returns true if a follower gets a second reading, once it has reached the checkpoint or has failed to apply the log. */
-  #isAwaited(replica: ReplicaStatus, waitMs: Ms, suspects: ReadonlySet<string>): boolean {
+  #getsSecondReading(replica: ReplicaStatus, waitMs: Ms, suspects: ReadonlySet<string>): boolean {
     if (this.#query.waitsForAll || replica.stuck) return true;
     // An experiment without time to wait asks for the lag of this moment, which a second reading would hide.
     return this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0 || suspects.has(replica.node));
@@ -309,7 +312,8 @@ class ParityCheck {
     const withinMs = Math.max(LEADER_CHANGE_TIMEOUT_MS, waitsForAll ? this.#leftMs : 0);
     const { leader: found } = await waitForOpenLeader(() => this.#findLeader(), { withinMs, everyMs: SLOW_POLL_MS }, keepsWaiting);
     if (found?.phase !== 'open') return null;
-    if (!this.#wasLeaderless && found.node === last.id && found.epoch === this.#initial?.epoch) return null;
+    const isSameLeadership = !this.#wasLeaderless && found.node === last.id && found.epoch === this.#initialStatus?.epoch;
+    if (isSameLeadership) return null;
     const nodes = [last, ...followers].sort((a, b) => compareNodeIds(a.id, b.id));
     const leader = nodes.find(({ id }) => id === found.node) ?? last;
     return { ...this.#cluster, leader, followers: nodes.filter((node) => node !== leader) };
@@ -325,11 +329,11 @@ class ParityCheck {
       this.#wasLeaderless = true;
       throw noLeaderError(id, `waits: ${status.waiting_for}`);
     }
-    if (status.role !== 'leader' || status.epoch !== (this.#initial ?? status).epoch) throw noLeaderError(id, 'no longer leads');
+    if (status.role !== 'leader' || status.epoch !== (this.#initialStatus ?? status).epoch) throw noLeaderError(id, 'no longer leads');
     return status;
   }
 
-  /** A leader that is cut off does not detect its successor. */
+  /** Throws `node_failed` if another node leads a newer epoch. It asks all nodes, because a leader that is cut off does not detect that. */
   async #requireNotReplaced({ node, epoch }: NodeStatus): Promise<void> {
     const { leader } = await this.#findLeader();
     if (leader !== null && leader.epoch > epoch) throw noLeaderError(node, 'no longer leads');

@@ -56,22 +56,23 @@ const FEW_KEYS = 10_000;
  */
 const HEALTH_TIMEOUT_MS = 3_000;
 
-/** Reads the rows of only those followers whose digest proves nothing. */
+/** Compares the digests, and reads the rows of only those followers whose digest does not show that they are in sync. */
 export async function readDigestsFirst(replicas: ComparedNodes): Promise<FirstReading> {
   const { client, leader, followers } = replicas;
   const leaderHeader = client.dumpHeader(leader.url);
-  const rows = new Map<string, FollowerReading>();
-  const compare = async (follower: ComparedNode): Promise<void> => {
+  const readingById = new Map<string, FollowerReading>();
+  const compareDigest = async (follower: ComparedNode): Promise<void> => {
     const read = await readFollower(follower, leaderHeader, () => client.dumpHeader(follower.url));
     const header = await leaderHeader;
-    if (isParityRow(read)) rows.set(follower.id, read);
-    else if (haveSameContent(header, read)) rows.set(follower.id, sameRow(follower.id, follower.url, header));
+    if (isParityRow(read)) readingById.set(follower.id, read);
+    else if (haveSameContent(header, read)) readingById.set(follower.id, sameRow(follower.id, follower.url, header));
   };
-  const [header] = await Promise.all([leaderHeader, ...followers.map(compare)]);
-  const unproven = followers.filter(({ id }) => !rows.has(id));
+  const [header] = await Promise.all([leaderHeader, ...followers.map(compareDigest)]);
+
+  const unproven = followers.filter(({ id }) => !readingById.has(id));
   const byRows = unproven.length === 0 ? null : await readAllRows({ ...replicas, followers: unproven });
-  for (const read of byRows?.followers ?? []) rows.set(read.node, read);
-  const readings = followers.map(({ id }) => rows.get(id)).filter((reading) => reading !== undefined);
+  for (const read of byRows?.followers ?? []) readingById.set(read.node, read);
+  const readings = followers.map(({ id }) => readingById.get(id)).filter((reading) => reading !== undefined);
   return { checkpoint: byRows?.checkpoint ?? header, followers: readings };
 }
 

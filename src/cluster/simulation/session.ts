@@ -16,15 +16,15 @@ export interface SessionAction {
 }
 
 /**
- * How many clusters follow the present one. Each step back uses one, and its replacement has to catch up from the beginning of
+ * How many clusters trail the present one. Each step back uses one, and its replacement has to catch up from the beginning of
  * the run.
  */
-const FOLLOWING = 3;
+const TRAILING_CLUSTERS = 3;
 
 /** The distance between two clusters. A page lets its reader go back by a minute. */
 const BEHIND_MS: Ms = 70_000;
 
-/** The following clusters advance by at most this much at once. */
+/** The trailing clusters advance by at most this much at once. */
 const PIECE_MS: Ms = 50;
 
 /** A step is never longer, also if nothing happens. */
@@ -33,7 +33,7 @@ const STEP_MS: Ms = 1_000;
 /** A cluster, and how many of the actions it has seen. */
 interface Track {
   readonly cluster: TimedCluster;
-  done: number;
+  performedActions: number;
 }
 
 export class PlaygroundSession {
@@ -43,14 +43,14 @@ export class PlaygroundSession {
   /** The oldest first. Those later than `now` are done when their time comes. */
   actions: readonly SessionAction[];
   #present: Track;
-  /** The foremost one comes first. */
-  #following: readonly Track[] = [];
+  /** The clusters that replay the actions behind the present, the nearest first. */
+  #trailing: readonly Track[] = [];
 
   constructor(settings: Simulation, actions: readonly SessionAction[] = []) {
     this.settings = settings;
     this.actions = actions;
     this.#present = this.#newTrack();
-    this.#addFollowingTracks();
+    this.#addTrailingTracks();
   }
 
   get cluster(): TimedCluster {
@@ -67,15 +67,17 @@ export class PlaygroundSession {
 
   /** Lets time go by until a node has received a message, or something is done. */
   step(): void {
-    const until = Math.min(this.now + STEP_MS, this.actions[this.#present.done]?.atMs ?? Number.POSITIVE_INFINITY);
-    for (let event = this.cluster.next(until); event?.message !== true; event = this.cluster.next(until)) {
+    const until = Math.min(this.now + STEP_MS, this.actions[this.#present.performedActions]?.atMs ?? Number.POSITIVE_INFINITY);
+    for (;;) {
+      const event = this.cluster.next(until);
       if (event === null) return this.advanceTo(until);
+      if (event.message) return;
     }
   }
 
-  /** Advances the following clusters. It must be called regularly, and returns when `hasTime` returns false or nothing is left to do. */
+  /** Advances the trailing clusters. It must be called regularly, and returns when `hasTime` returns false or nothing is left to do. */
   follow(hasTime: () => boolean): void {
-    for (const [index, track] of this.#following.entries()) {
+    for (const [index, track] of this.#trailing.entries()) {
       const until = this.now - (index + 1) * BEHIND_MS;
       while (track.cluster.now < until) {
         if (!hasTime()) return;
@@ -87,8 +89,8 @@ export class PlaygroundSession {
   /** Performs the action now, and discards the actions that were planned for later. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
     this.onAction();
-    this.actions = [...this.actions.slice(0, this.#present.done), { atMs: this.now, action }];
-    this.#present.done = this.actions.length;
+    this.actions = [...this.actions.slice(0, this.#present.performedActions), { atMs: this.now, action }];
+    this.#present.performedActions = this.actions.length;
     this.cluster.act(action, done);
   }
 
@@ -96,33 +98,36 @@ export class PlaygroundSession {
   plan(actions: readonly SessionAction[]): void {
     const { now } = this;
     this.actions = [
-      ...this.actions.slice(0, this.#present.done),
+      ...this.actions.slice(0, this.#present.performedActions),
       ...actions.map(({ atMs, action }) => ({ atMs: Math.ceil(now) + atMs, action })),
     ];
   }
 
-  /** Goes to a moment at or before `atMs`, from where `advanceTo` leads there. */
+  /** Goes back to a moment at or before `atMs`. The caller then reaches `atMs` with `advanceTo`. */
   rewind(atMs: Ms): void {
-    const [nearest, ...others] = this.#following.filter(({ cluster }) => cluster.now <= atMs);
+    const [nearest, ...others] = this.#trailing.filter(({ cluster }) => cluster.now <= atMs);
     this.#present = nearest ?? this.#newTrack();
-    this.#following = others;
-    this.#addFollowingTracks();
+    this.#trailing = others;
+    this.#addTrailingTracks();
   }
 
-  #addFollowingTracks(): void {
-    const missing = FOLLOWING - this.#following.length;
-    this.#following = [...this.#following, ...Array.from({ length: missing }, () => this.#newTrack())];
+  #addTrailingTracks(): void {
+    const missing = TRAILING_CLUSTERS - this.#trailing.length;
+    this.#trailing = [...this.#trailing, ...Array.from({ length: missing }, () => this.#newTrack())];
   }
 
   #newTrack(): Track {
-    return { cluster: new TimedCluster(this.settings), done: 0 };
+    return { cluster: new TimedCluster(this.settings), performedActions: 0 };
   }
 
   #advance(track: Track, until: Ms): void {
-    for (let next = this.actions[track.done]; next !== undefined && next.atMs <= until; next = this.actions[track.done]) {
+    for (;;) {
+      const next = this.actions[track.performedActions];
+      const isDue = next !== undefined && next.atMs <= until;
+      if (!isDue) break;
       track.cluster.advanceTo(next.atMs);
       if (track === this.#present) this.onAction();
-      track.done += 1;
+      track.performedActions += 1;
       track.cluster.act(next.action, () => undefined);
     }
     track.cluster.advanceTo(until);

@@ -129,7 +129,11 @@ export class TimedCluster {
   /** The node that takes writes, as clients know it; null if none does. */
   get leader(): CoreNode | null {
     const open = this.core.nodes.filter((node) => node.isRunning && node.paused === null && node.replica.leader?.isOpen);
-    return open.reduce<CoreNode | null>((best, node) => (best !== null && best.replica.epoch > node.replica.epoch ? best : node), null);
+    let newest: CoreNode | null = null;
+    for (const node of open) {
+      if (newest === null || node.replica.epoch >= newest.replica.epoch) newest = node;
+    }
+    return newest;
   }
 
   /** The 99.9th percentile counts as the maximum, because a delay may have no upper limit. */
@@ -259,7 +263,7 @@ export class TimedCluster {
     if (!node.isRunning) return;
     this.core.crash(node);
     for (const [id, write] of this.#writes)
-      if (write.at === node) this.#refuse(id, 'unreachable', `${node.id} ended before it responded: ${UNKNOWN_OUTCOME}`);
+      if (write.at === node) this.#failWrite(id, 'unreachable', `${node.id} ended before it responded: ${UNKNOWN_OUTCOME}`);
   }
 
   isCut(id: NodeId): boolean {
@@ -328,14 +332,14 @@ export class TimedCluster {
     const value = ++this.#lastValue;
     const key = KEYS[value % KEYS.length] as string;
     this.#writes.set(id, { atMs: this.now, at, key, value: `${value}`, done });
-    if (!at.isRunning) return this.#refuse(id, 'unreachable', `${at.id} is down, so nothing was written`);
+    if (!at.isRunning) return this.#failWrite(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
     this.#labels.set(formatVersion(at.replica.head), `${key} = ${value}`);
     if (this.#labels.size > RECENT_WRITES) this.#labels.delete(this.#labels.keys().next().value as string);
-    this.#after(CLIENT_TIMEOUT_MS, () => this.#refuse(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
+    this.#after(CLIENT_TIMEOUT_MS, () => this.#failWrite(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
   }
 
-  #refuse(id: number, error: string, message: string): void {
+  #failWrite(id: number, error: string, message: string): void {
     const write = this.#writes.get(id);
     if (write === undefined) return;
     this.#writes.delete(id);
@@ -381,7 +385,7 @@ export class TimedCluster {
     const write = this.#writes.get(id);
     if (write === undefined) return;
     // A write that missed its quorum does not count as refused: the leader accepted it, and has it in its trace.
-    if (!result.ok && result.code !== 'quorum_not_met') return this.#refuse(id, result.code, this.#describeFailure(result));
+    if (!result.ok && result.code !== 'quorum_not_met') return this.#failWrite(id, result.code, this.#describeFailure(result));
     this.#writes.delete(id);
     if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#describeFailure(result) });
     const acknowledged = { key: write.key, version: result.version };

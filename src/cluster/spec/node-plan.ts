@@ -48,10 +48,10 @@ export function planCluster(
   const { name, target, store } = spec;
   const isLocal = target === 'local';
   const addresses = nodeIds(spec.followers).map((id, index) => ({ id, port: basePort + index, url: `http://${HOST}:${basePort + index}` }));
-  const published = addresses.map(({ id, url }) => `${id}=${url}`).join(',');
+  const publishedNodes = addresses.map(({ id, url }) => `${id}=${url}`).join(',');
   // The names by which containers know each other mean nothing outside, so clients get the published ports. The image sets the
   // remaining variables.
-  const named = addresses.map(({ id }) => `${id}=http://${id}:${CONTAINER_PORT}`).join(',');
+  const containerNodes = addresses.map(({ id }) => `${id}=http://${id}:${CONTAINER_PORT}`).join(',');
   const nodes = addresses.map(({ id, port, url }, index): NodePlan => {
     const role = index === 0 ? 'leader' : 'follower';
     const place = isLocal ? fileIn(dataRoot, id) : `${project}_${id}`;
@@ -67,8 +67,8 @@ export function planCluster(
       return { ...node, environment: { ENGINE: store, ...ports, CLUSTER_TOKEN: token } };
     }
     const addressVariables: Record<string, string> = isLocal
-      ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: published }
-      : { PORT: `${CONTAINER_PORT}`, NODES: named, PUBLIC_URLS: published };
+      ? { HOST, PORT: `${port}`, PUBLIC_URL: url, NODES: publishedNodes }
+      : { PORT: `${CONTAINER_PORT}`, NODES: containerNodes, PUBLIC_URLS: publishedNodes };
     const storageVariables: Record<string, string> = { STORE: store };
     if (spec.fsync === false) storageVariables['UNSAFE_NO_FSYNC'] = 'on';
     if (isLocal && node.data_dir !== null) storageVariables['DATA_DIR'] = node.data_dir;

@@ -43,7 +43,8 @@ export function findOriginal({ nodes, token, project, inode, machine }: ClusterS
     const hasExternalResources = project !== undefined || nodes.some(({ pid }) => pid !== null);
     if (hasExternalResources && inode !== undefined && inode !== inodeOf(directory) && isThisMachine(machine)) return recorded;
     const otherState = JSON.parse(readFileSync(join(recorded, 'state.json'), 'utf8')) as Partial<ClusterState>;
-    return otherState.token === token || (project !== undefined && otherState.project === project) ? recorded : null;
+    const isSameCluster = otherState.token === token || (project !== undefined && otherState.project === project);
+    return isSameCluster ? recorded : null;
   } catch {
     return null;
   }

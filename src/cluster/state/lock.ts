@@ -35,7 +35,7 @@ export async function withLock<T>(path: string, options: LockOptions, work: () =
   try {
     return await work();
   } finally {
-    behindGate(path, () => {
+    withGateLock(path, () => {
       // Windows cannot remove an open file.
       lock.close();
       for (const file of [path, holderFile(path)]) removePath(file);
@@ -53,7 +53,7 @@ export function findDataHolder(dataDir: string): number | null {
 }
 
 async function acquire(path: string, { doing, timeoutMs = DEFAULT_TIMEOUT_MS, signal, onStep }: LockOptions): Promise<FileLock> {
-  const tryNow = () => behindGate(path, () => tryLock(path));
+  const tryNow = () => withGateLock(path, () => tryLock(path));
   const tryAgain = () => {
     if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted while waiting for another kvctl command');
     return tryNow();
@@ -74,7 +74,7 @@ function tryLock(path: string, waitMs = 0): FileLock | null {
   return attempt(`expected to lock ${path}`, () => takeLock(path, { waitMs, isPidNoted: false }), ANOTHER_HOME);
 }
 
-function behindGate<T>(path: string, work: () => T): T {
+function withGateLock<T>(path: string, work: () => T): T {
   const gatePath = join(dirname(path), '.gate');
   const gate = tryLock(gatePath, GATE_MS);
   if (gate === null)

@@ -33,7 +33,8 @@ export interface CommandOptions {
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /**
    * Which variables of this process the command inherits, by default all. A Compose file can copy each of them into its
-   * containers, so Compose gets `none` while it resolves the file of another author. `docker` are those that name the engine.
+   * containers, so Compose gets `none` while it resolves the file of another author. With `docker`, the command gets only the variables
+   * that Docker needs to reach its engine.
    */
   readonly inherits?: 'all' | 'docker' | 'none';
   /** Called with each line of stdout and stderr as it comes. */
@@ -152,7 +153,7 @@ async function searchCompose(): Promise<ComposeFound> {
 /** Returns true if Compose is podman-compose, which `podman compose` and `docker compose` may run, too. */
 export async function isPodmanCompose(): Promise<boolean> {
   const { command, version } = await findCompose();
-  // Only docker-compose 1 has such a version, too.
+  // podman-compose and the old docker-compose both have versions 1.x, so only their full output tells them apart.
   if (!version.startsWith('1.')) return false;
   return (await run([...command, 'version'], { timeoutMs: QUERY_TIMEOUT_MS })).includes('podman-compose');
 }
@@ -182,7 +183,7 @@ export interface EngineResources {
   /** In bytes. */
   readonly memory: number;
   readonly processors: number;
-  /** Often false without root. Such an engine refuses to start a container that has the limit. */
+  /** Often false for a rootless engine, which then refuses to start a container that has a CPU limit. */
   readonly canLimitProcessors: boolean;
 }
 
@@ -209,13 +210,10 @@ async function run(command: readonly string[], options: CommandOptions): Promise
       { is_timed_out: true },
     );
   }
-  throw (
-    dockerError(output) ??
-    new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${lastLines(output)}`, {
-      exit_code: exitCode,
-      output: lastLines(output),
-    })
-  );
+  const engineError = dockerError(output);
+  if (engineError !== null) throw engineError;
+  const endOfOutput = lastLines(output);
+  throw new KvctlError('node_failed', `expected \`${shown}\` to work, got:\n${endOfOutput}`, { exit_code: exitCode, output: endOfOutput });
 }
 
 interface DockerOutcome {
@@ -317,18 +315,18 @@ function noDocker(): KvctlError {
 /** Returns the error if the output says that Docker cannot be reached or used, and null if it is about something else. */
 export function dockerError(output: string): KvctlError | null {
   const expected = 'expected the Docker engine to answer, but';
-  const refusal = (text: string) => new KvctlError('no_engine', text, {}, output);
+  const noEngineError = (text: string) => new KvctlError('no_engine', text, {}, output);
   const [refused] = VERSION_MISMATCH.exec(output) ?? [];
   if (refused !== undefined)
-    return refusal(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
+    return noEngineError(`${expected} it says "${refused.trim()}": install versions of Docker and Compose that fit each other`);
   if (PERMISSION_DENIED.test(output))
-    return refusal(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`);
+    return noEngineError(`${expected} its socket is closed to this user: add the user to the group docker (and log in again)`);
   if (DESKTOP_STOPPED.test(output))
-    return refusal(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`);
+    return noEngineError(`${expected} Docker Desktop is stopped: start it, with its WSL integration enabled for this distribution`);
   if (PODMAN_UNREACHABLE.test(output))
-    return refusal(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`);
+    return noEngineError(`expected Podman to answer on its socket: run \`${START_PODMAN_SOCKET}\` (macOS: \`podman machine start\`)`);
   if (DAEMON_UNREACHABLE.test(output))
-    return refusal(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`);
+    return noEngineError(`${expected} it does not run: start it (Docker Desktop, or \`sudo systemctl start docker\`)`);
   return null;
 }
 

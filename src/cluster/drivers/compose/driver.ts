@@ -39,9 +39,9 @@ import { viewLogs } from './logs.ts';
 import { hasRespondingNode } from './other-engine.ts';
 
 /** Time limit of creating or removing all containers, in ms, enough for 32 on a slow machine. */
-const UP_MS = 5 * 60_000;
+const UP_TIMEOUT_MS = 5 * 60_000;
 /** How long a killed node may take to end, in ms. */
-const GRACE_MS = 10_000;
+const KILL_TIMEOUT_MS = 10_000;
 /** How often to check whether a started node has ended, in ms. Each check starts a process. */
 const EXIT_POLL_MS = 1_000;
 
@@ -63,7 +63,8 @@ export const composeDriver: Driver = {
   },
   kill,
   setPaused: async (alive, isPaused) => {
-    const ids = containerIds(alive.filter(({ state }) => (state === 'paused') !== isPaused));
+    const needsChange = ({ state }: ObservedNode): boolean => (isPaused ? state !== 'paused' : state === 'paused');
+    const ids = containerIds(alive.filter(needsChange));
     if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_MS });
   },
   setConnected,
@@ -100,7 +101,7 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   await setConnected(state, (await observeContainers(state)).filter(isWanted), true);
   onStep?.(`starting the containers ${wanted.join(', ')}`);
   await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
-    timeoutMs: UP_MS,
+    timeoutMs: UP_TIMEOUT_MS,
     environment: secretsOf(state),
   });
   const started = (await observeContainers(state)).filter(isWanted);
@@ -124,7 +125,7 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
   if (ids.length === 0) return;
   try {
     await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_MS });
-    await docker(['wait', ...ids], { timeoutMs: GRACE_MS });
+    await docker(['wait', ...ids], { timeoutMs: KILL_TIMEOUT_MS });
   } catch (error) {
     // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
     const ends = await Promise.all(ids.map(fetchExit));
@@ -161,7 +162,7 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
       });
       const mounts = [`--volume=${source}:/from:ro`, `--volume=${target}:/to`];
       await docker(['run', '--rm', '--network=none', '--user=0', ...mounts, '--entrypoint=cp', image, '-a', '/from/.', '/to'], {
-        timeoutMs: UP_MS,
+        timeoutMs: UP_TIMEOUT_MS,
       });
     }
   } catch (error) {
@@ -186,7 +187,7 @@ async function release(state: ClusterState, paths: ClusterPaths, purge: boolean)
   const file = composeFilePath(paths);
   const text = existsSync(file) ? readFileSync(file, 'utf8') : await writeComposeFile(state, paths, imageName());
   await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
-    timeoutMs: UP_MS,
+    timeoutMs: UP_TIMEOUT_MS,
     environment: secretsOf(state),
   });
   if (purge) removePath(file);

@@ -36,7 +36,7 @@ const SOURCE_FILES = [
 ];
 /** The further files in an installed package, which has bundles instead of the sources. */
 const BUNDLE_FILES = ['node-main.js', 'sqlite-worker.js', 'LICENSES.txt'];
-const ASK_MS = 15_000;
+const QUERY_TIMEOUT_MS = 15_000;
 /** Time limit of a build, in ms, enough to download the base image and some 80 packages over a slow line. */
 const BUILD_MS = 15 * 60_000;
 const NPM_MS = 10_000;
@@ -58,10 +58,10 @@ export function imageName(root: string = packageRoot): string {
  */
 export async function ensureImage({ signal, onStep }: DriverOptions, root: string = packageRoot): Promise<string> {
   const name = imageName(root);
-  if ((await docker(['images', '--quiet', name], { timeoutMs: ASK_MS, signal })) !== '') return name;
+  if ((await docker(['images', '--quiet', name], { timeoutMs: QUERY_TIMEOUT_MS, signal })) !== '') return name;
   onStep?.(`building the image ${name}`);
-  // With the short name, the user's own Compose files find the newest image. The name with only the version belongs to the image for
-  // deploy/, which also has the command line.
+  // The image also gets the name without a tag, by which the user's own Compose files find the newest image. It does not get the tag
+  // with only the version, which belongs to the image for deploy/.
   const args = ['build', '--target', 'node-only', '--tag', name, '--tag', IMAGE, ...(await registryArgument()), '-'];
   const input = await createArchive(root);
   await docker(args, { timeoutMs: BUILD_MS, signal, input, onLine: (line) => onStep?.(`building the image: ${line.trim()}`) });
@@ -82,7 +82,7 @@ async function createArchive(root: string): Promise<Uint8Array> {
 
 /** Downloads an image from its registry if this machine does not have it. Returns its name. */
 export async function pullImage(name: string, { signal, onStep }: DriverOptions): Promise<string> {
-  if ((await docker(['images', '--quiet', name], { timeoutMs: ASK_MS, signal })) !== '') return name;
+  if ((await docker(['images', '--quiet', name], { timeoutMs: QUERY_TIMEOUT_MS, signal })) !== '') return name;
   onStep?.(`downloading the image ${name}`);
   await docker(['pull', name], {
     timeoutMs: BUILD_MS,

@@ -73,8 +73,9 @@ export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQ
     const text = await docker(['ps', '--all', '--quiet', ...filters], { timeoutMs });
     return text.split('\n').filter(Boolean);
   };
-  // Docker can list a broken container for months, and refuse to inspect it. That of another project must not hide the others.
+  // Docker may list a broken container but refuse to inspect it. When all projects are listed, the other containers are still returned.
   const acceptsPartial = project === undefined ? (stdout: string): boolean => Array.isArray(parseJson(stdout)) : undefined;
+  // `inspect` fails if a container is removed after the listing. It is then repeated with the remaining containers.
   let ids = await listIds();
   while (ids.length > 0) {
     try {
@@ -91,7 +92,9 @@ export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQ
   return [];
 }
 
-/** podman-compose marks such a container only by its default name. */
+/**
+ * Returns true for a container of `compose run`. podman-compose sets no label for that, but ends its default name with `tmp` and a number.
+ */
 function isOfComposeRun({ Name, Config: { Labels } }: InspectedContainer): boolean {
   if (Labels[ONE_OFF_LABEL] === 'True') return true;
   return PODMAN_COMPOSE_LABEL in Labels && /[_-]tmp\d{1,5}$/.test(Name);

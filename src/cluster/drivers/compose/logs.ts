@@ -24,7 +24,7 @@ interface DatedLine {
 
 interface ContainerLog {
   readonly node: string;
-  /** The last lines of the node's removed containers. */
+  /** The last lines of the node's earlier containers, which kvctl has saved before it removed them. */
   readonly kept: readonly LogLine[];
   /** Undefined if the node has no container now. */
   readonly containerId: string | undefined;

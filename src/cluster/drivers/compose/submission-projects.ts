@@ -55,7 +55,9 @@ export async function abandonedProjects(home = stateHome()): Promise<readonly st
   const projects = [...containers.map(({ project }) => project), ...lists.flatMap((text) => text.split('\n'))];
   return [...new Set(projects)].filter((name) => {
     const [, owner, pid, start] = NAME.exec(name) ?? [];
-    return owner === ownerDigest(secret) && startDigest(Number(pid)) !== start;
+    if (owner !== ownerDigest(secret)) return false;
+    const hasProcessEnded = startDigest(Number(pid)) !== start;
+    return hasProcessEnded;
   });
 }
 
@@ -89,10 +91,11 @@ function secretFile(home: string): string {
   return join(home, 'check-secret');
 }
 
-/** Identifies the state directory and the machine. A Mac has another name in another network, and a number that stays. */
+/** Identifies the state directory and the machine. The host name of a Mac changes with its network, so only its id is used there. */
 function ownerDigest(secret: string): string {
   const { host: name, id } = thisMachine();
-  return digest(secret, host.isRenamedByNetwork && id !== '' ? '' : name, id);
+  const ignoresName = host.isRenamedByNetwork && id !== '';
+  return digest(secret, ignoresName ? '' : name, id);
 }
 
 /** Pids are reused, so the start time belongs to the name. Returns an empty text if there is no such process. */

@@ -71,8 +71,8 @@ export function containerDriver(engine: EngineName): Driver {
 }
 
 /**
- * Throws `no_engine` for a rootless Docker before version 29.5. What it gives to containers as the network of this machine is
- * another one, so the gateway and the database would wait for each other.
+ * Throws `no_engine` for a rootless Docker before version 29.5. With `network_mode: host`, its containers still get a separate network,
+ * so the gateway and the database could not reach each other.
  */
 async function requireHostNetwork(): Promise<void> {
   const info = await dockerInfo({ docker: '{{.ServerVersion}} {{.SecurityOptions}}', podman: '{{.Version.Version}}' });
@@ -133,9 +133,13 @@ async function startContainers(options: NodeStartOptions): Promise<readonly Star
   return [startedPrimary, ...startedStandbys];
 }
 
-/** Returns when the primary takes writes, or has ended, or is late. */
+/** Returns when the primary takes writes or has ended, and at the latest after a timeout. */
 async function untilOpen(url: string, { exit }: StartedNode): Promise<void> {
   const client = new KvClient({ timeoutMs: 1_000 });
-  const isOver = async () => (await exit()) !== null || (await client.status(url).catch(() => null))?.phase === 'open';
-  await until(isOver, { withinMs: PRIMARY_MS, everyMs: POLL_MS });
+  const isOpenOrEnded = async (): Promise<boolean> => {
+    if ((await exit()) !== null) return true;
+    const status = await client.status(url).catch(() => null);
+    return status?.phase === 'open';
+  };
+  await until(isOpenOrEnded, { withinMs: PRIMARY_MS, everyMs: POLL_MS });
 }

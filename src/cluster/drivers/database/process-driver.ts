@@ -92,7 +92,9 @@ async function shutDown({ node, identity }: ObservedNode, shutdown: NonNullable<
   signalProcess(identity, 'SIGCONT');
   const isOver = async (): Promise<boolean> => {
     signalProcess(identity, shutdown.signal);
-    return (await untilGone([identity], SIGNAL_MS)).length === 0 || shutdown.isComplete?.(node.data_dir as string) === true;
+    const survivors = await untilGone([identity], SIGNAL_MS);
+    if (survivors.length === 0) return true;
+    return shutdown.isComplete?.(node.data_dir as string) === true;
   };
   await until(isOver, { withinMs: graceMs, everyMs: POLL_MS });
 }

@@ -50,15 +50,15 @@ export function requireTerm(state: ClusterState, paths: ClusterPaths): Term {
 
 /** Returns what shows a promotion in the state file or the servers' data, as a clause; null if nothing does. */
 function findPromotion({ spec, nodes, target }: ClusterState): string | null {
-  // Such a database changes its leader without a promotion.
+  // etcd changes its leader without a promotion.
   if (traitsOf(spec.store).successor === 'elected') return null;
   const promoted = nodes.slice(1).find(({ role }) => role === 'leader');
   if (promoted !== undefined) return `kvctl last saw ${promoted.id} as the primary`;
   // The files of containers are not seen from here.
   if (target === 'compose') return null;
   const { server } = DATABASES[spec.store as EngineName];
-  const witness = nodes.find(({ data_dir: dataDir }) => dataDir !== null && server.showsPromotion?.(dataDir));
-  return witness === undefined ? null : `the data of ${witness.id} show a promotion`;
+  const nodeWithEvidence = nodes.find(({ data_dir: dataDir }) => dataDir !== null && server.showsPromotion?.(dataDir));
+  return nodeWithEvidence === undefined ? null : `the data of ${nodeWithEvidence.id} show a promotion`;
 }
 
 /** Returns the node that takes the writes; n1 does as long as no other one was promoted. */
@@ -160,23 +160,24 @@ function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions 
 /**
  * Starts nodes of which some may have lost their data, by the `start` of a driver. Throws `node_failed` if no other node can send
  * them their data.
- * @param filled ids of the nodes of the cluster that have data
+ * @param idsWithData the nodes of the cluster that have data
  */
 export async function startRefilled(
   options: NodeStartOptions,
-  filled: readonly string[],
+  idsWithData: readonly string[],
   start: (options: NodeStartOptions) => Promise<readonly StartedNode[]>,
 ): Promise<readonly StartedNode[]> {
   const { state, paths, nodes, timeoutMs = ELECTION_MS } = options;
   // `born_at` is null until the cluster has been ready once. Such a first start needs all nodes at once, and refills none. A cluster in
   // which no node has data begins with a first start again.
-  if (state.born_at === null || filled.length === 0) return start({ ...options, state: { ...state, born_at: null } });
-  const emptied = nodes.filter(({ id }) => !filled.includes(id));
+  if (state.born_at === null || idsWithData.length === 0) return start({ ...options, state: { ...state, born_at: null } });
+  const emptied = nodes.filter(({ id }) => !idsWithData.includes(id));
   const ids = emptied.map(({ id }) => id);
   if (traitsOf(state.spec.store).successor !== 'elected' || emptied.length === 0) {
     requireOtherPrimary(state, paths, ids);
     return start(options);
   }
+  // In etcd, the members with data start first, because a majority of them must add the empty members again before these can start.
   const others = nodes.filter((node) => !emptied.includes(node));
   const started = others.length === 0 ? [] : await start({ ...options, nodes: others });
   const { etcd, memberIndex } = await findMajority(state, paths, ids, timeoutMs);
@@ -230,13 +231,13 @@ async function findMajority(
   const emptied = indexesOf(state, ids);
   const others = [...state.nodes.keys()].filter((index) => !emptied.includes(index));
   let silent: readonly number[] = others;
-  const findOne = async () => {
+  const findMemberWithMajority = async () => {
     const answers = await Promise.all(others.map((node) => etcd.hasMajority(node, ANSWER_MS)));
     silent = others.filter((_, index) => !answers[index]);
     const responding = others.filter((_, index) => answers[index]);
     return responding.length >= majority ? (responding[0] ?? null) : null;
   };
-  const memberIndex = await until(findOne, { withinMs: timeoutMs, everyMs: POLL_MS });
+  const memberIndex = await until(findMemberWithMajority, { withinMs: timeoutMs, everyMs: POLL_MS });
   if (memberIndex === null) throw tooFewMembersError(state, ids, majority, silent);
   return { etcd, memberIndex };
 }

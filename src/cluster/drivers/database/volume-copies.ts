@@ -57,7 +57,7 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
         await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
         return temporary;
       }).finally(() => removeReaders(state));
-      // After the rename, an interrupted removal leaves nothing that counts as a copy.
+      // The copy is renamed before it is removed, so that the remains of an interrupted removal are not exported as a copy.
       await run('--entrypoint=sh', `--workdir=/volumes/${id}`, image, '-c', `rm -rf exported && mv ${name} exported && rm -r exported`);
     }
   }

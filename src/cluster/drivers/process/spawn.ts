@@ -78,7 +78,12 @@ export async function spawnNode(command: NodeCommand, record: (identity: Process
     pipe.on('error', () => {});
     try {
       // On Windows, the process is found only after the launcher has registered it.
-      const startTime = () => findProcess(pid)?.start_time ?? (end === null ? null : 'ended at once');
+      const startTime = (): string | null => {
+        const found = findProcess(pid);
+        if (found !== null) return found.start_time;
+        // A process that has already ended gets a placeholder, which matches no running process.
+        return end === null ? null : 'ended at once';
+      };
       const start_time = await until(startTime, { withinMs: REGISTER_MS, everyMs: POLL_MS });
       if (start_time === null)
         throw new KvctlError('node_failed', `${command.id} did not start within ${REGISTER_MS / 1000} s: see ${command.log}`);
@@ -107,9 +112,9 @@ export async function endProcesses(
     signalProcess(identity, signal);
     signalProcess(identity, 'SIGCONT');
   }
-  const stubborn = await untilGone(identities, graceMs);
-  for (const identity of stubborn) signalProcess(identity, 'SIGKILL');
-  const [left] = await untilGone(stubborn, KILL_MS);
+  const survivors = await untilGone(identities, graceMs);
+  for (const identity of survivors) signalProcess(identity, 'SIGKILL');
+  const [left] = await untilGone(survivors, KILL_MS);
   if (left === undefined) return;
   throw new KvctlError(
     'node_failed',
