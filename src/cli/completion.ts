@@ -138,8 +138,8 @@ async function nodes(before: readonly string[]): Promise<readonly { readonly id:
   const leader = valueAfter(before, ['--leader']) ?? (name === null ? process.env['KVCTL_LEADER'] || null : null);
   try {
     if (leader === null) return loadState(name ?? (process.env['KVCTL_NAME'] || 'default')).nodes;
-    const { discover } = await import('../cluster/inspect/cluster-ref.ts');
-    return (await discover({ url: leader, token: null, nodeUrls: new Map() })).nodes;
+    const { discoverCluster } = await import('../cluster/inspect/cluster-ref.ts');
+    return (await discoverCluster({ url: leader, token: null, nodeUrls: new Map() })).nodes;
   } catch {
     return [];
   }

@@ -50,7 +50,7 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
   // A name that no running cluster has is the documented way to get a temporary cluster, so no other cluster was meant.
   if (worksOn.temporary && context.isNameTyped) return withoutRunning(state);
   const { findRunningProjects } = await import('./compose-target.ts');
-  const { fitting, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
+  const { filterProjects: fitting, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
   const { noteRunningClusters } = await import('./other-clusters.ts');
   const projects = await findRunningProjects(context);
   const candidates = context.isClusterNamed ? [] : projects;

@@ -8,11 +8,11 @@ import {
   accessTo,
   type Cluster,
   commandsFor,
-  discover,
+  discoverCluster,
   failoverMsOf,
+  fetchVerifiedStatus,
   memberWarnings,
   type RemoteCluster,
-  reach,
   responseTimeoutOf,
 } from '../cluster/inspect/cluster-ref.ts';
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
@@ -77,7 +77,7 @@ export async function openRunning(
 ): Promise<Cluster | null> {
   if (selection.kind === 'running') return selection.state;
   let cluster: RemoteCluster | null = null;
-  if (selection.kind === 'remote') cluster = await discover(selection.address, timeoutMs);
+  if (selection.kind === 'remote') cluster = await discoverCluster(selection.address, timeoutMs);
   if (selection.kind === 'containers') {
     const { connectToContainers } = await import('./compose-target.ts');
     cluster = await connectToContainers(context, selection.projects, { timeoutMs, needs });
@@ -147,7 +147,7 @@ function onlyNode({ nodes }: Cluster, ids: readonly string[], selector: string, 
 
 async function requireReachable(cluster: Cluster, id: string): Promise<void> {
   if (cluster.target === 'remote') {
-    if (id !== cluster.entry) await reach(cluster, id);
+    if (id !== cluster.entry) await fetchVerifiedStatus(cluster, id);
     return;
   }
   const { requireRunning } = await import('../cluster/inspect/liveness.ts');

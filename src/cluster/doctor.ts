@@ -56,7 +56,7 @@ const TIMER_ROUNDS = 40;
 /** A timer may always be up to 1 ms late. If it is later than this, in ms, the processor is busy with something else. */
 const LATE_TIMER_MS = 2;
 
-export async function examine(home = stateHome()): Promise<DoctorCheck[]> {
+export async function runDoctorChecks(home = stateHome()): Promise<DoctorCheck[]> {
   // The checks run one after the other, because each would disturb the times that the next one measures.
   const timers = await checkTimers();
   const directory = checkDirectory(home);

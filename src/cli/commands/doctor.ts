@@ -1,6 +1,6 @@
 /** `kvctl doctor`: checks whether this machine can run and measure a cluster. The exit code is 1 if `up` cannot work. */
 import type { Command } from 'commander';
-import { type DoctorCheck, examine } from '../../cluster/doctor.ts';
+import { type DoctorCheck, runDoctorChecks } from '../../cluster/doctor.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { examples } from '../options/parsers.ts';
@@ -14,7 +14,7 @@ export function describe(command: Command): void {
 
 export async function run(context: Context): Promise<number> {
   const { out } = context;
-  const checks = await out.step('looking at this machine', () => examine());
+  const checks = await out.step('looking at this machine', () => runDoctorChecks());
   const lines = checks.flatMap(({ id, verdict, found, advice }) => [
     `${out.paint(STYLES[verdict], verdict.padEnd(4))}  ${id}: ${found}`,
     ...(advice === null ? [] : [`      ${advice}`]),

@@ -48,12 +48,12 @@ export interface NodeFailure {
 }
 
 /** Returns why a node could not start, from the last line of its log; null if it was stopped, or its log is not here. */
-export function refusalIn(source: NodeLogFile): NodeFailure | null {
-  return refusalInLines(tailLog(source, 2).lines);
+export function startFailureInLog(source: NodeLogFile): NodeFailure | null {
+  return startFailureInLines(tailLog(source, 2).lines);
 }
 
-/** Like `refusalIn`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damaged data, as JSON. */
-export function refusalInLines(lines: readonly LogLine[]): NodeFailure | null {
+/** Like `startFailureInLog`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damaged data, as JSON. */
+export function startFailureInLines(lines: readonly LogLine[]): NodeFailure | null {
   const [last = '', before = ''] = lines.map(({ text }) => text).toReversed();
   const message = /^kvctl node: (.+)$/.exec(last)?.[1];
   if (message === undefined) return null;

@@ -230,8 +230,8 @@ export class FaultInjector {
     }
     let outcomes: readonly FaultOutcome[];
     if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
-    else if (kind === 'pause') outcomes = await pause(name, ids, { signal, leavesStopped: true });
-    else outcomes = await resume(name, ids, { signal, leavesStopped: true });
+    else if (kind === 'pause') outcomes = await pause(name, ids, { signal, skipsStopped: true });
+    else outcomes = await resume(name, ids, { signal, skipsStopped: true });
     // A node that was already stopped, although no action has killed it, has ended by itself.
     const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unresponsive.get(node) !== 'killed');
     if (crashed !== undefined) throw crashError(crashed.node);

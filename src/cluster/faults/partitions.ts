@@ -14,7 +14,14 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { recordedSettings } from '../admin/change-settings.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { accessTo, type Cluster, nodeUrlAdvice, REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster, reach } from '../inspect/cluster-ref.ts';
+import {
+  accessTo,
+  type Cluster,
+  fetchVerifiedStatus,
+  nodeUrlAdvice,
+  REMOTE_RESPONSE_TIMEOUT_MS,
+  type RemoteCluster,
+} from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
@@ -23,7 +30,7 @@ import type { ClusterState } from '../state/cluster-state.ts';
 import { lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import { writeState } from '../state/state-file.ts';
-import { type FaultOutcome, onNodes, stoppedOf } from './process-faults.ts';
+import { type FaultOutcome, stoppedOf, withNodesLocked } from './process-faults.ts';
 
 export type NetworkConnection = 'connected' | 'disconnected';
 
@@ -50,7 +57,7 @@ export function disconnect(
   ids: readonly string[],
   options: LifecycleOptions = {},
 ): Promise<FaultOutcome<NetworkConnection>[]> {
-  return onNodes(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed, all }) => {
+  return withNodesLocked(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed, all }) => {
     requireRunning(name, stoppedOf(observed), all);
     await driver.setConnected(state, observed, false);
     return observed.map((item) => ({ node: item.node.id, before: connectionOf(item), after: 'disconnected' }));
@@ -110,7 +117,7 @@ export async function readCuts(cluster: Cluster): Promise<ReadonlySet<string>> {
 
 /** Puts nodes back on their network. Returns those that were off it. */
 function reconnect(name: string, ids: readonly string[], options: LifecycleOptions): Promise<string[]> {
-  return onNodes(name, ids, { ...options, doing: 'kvctl heal' }, async ({ driver, state, observed }) => {
+  return withNodesLocked(name, ids, { ...options, doing: 'kvctl heal' }, async ({ driver, state, observed }) => {
     const disconnected = observed.filter((item) => item.state !== 'stopped' && connectionOf(item) === 'disconnected');
     if (disconnected.length > 0) await driver.setConnected(state, disconnected, true);
     return disconnected.map(({ node }) => node.id);
@@ -142,7 +149,7 @@ async function setLinks(
     return { pairs, unreached, reconnected: [] };
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
-  return onNodes(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
+  return withNodesLocked(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
     const absent = findAwayNodes(state, observed, groups.flat());
     // The gateway of a database has the links of all nodes, also of those that are down.
     const hasRunningGateway = state.gateway !== undefined && !lacksGateway(state);
@@ -209,7 +216,7 @@ async function findUnreachedNodes(
 /** Returns whether the node responds. Throws other errors, for example if another node responds at its address. */
 async function isReached(cluster: RemoteCluster, id: string): Promise<boolean> {
   try {
-    await reach(cluster, id);
+    await fetchVerifiedStatus(cluster, id);
     return true;
   } catch (error) {
     if (error instanceof KvctlError && error.code === 'unreachable') return false;

@@ -22,7 +22,7 @@ export interface FaultOutcome<State extends string = ProcessState> {
 
 export interface PauseOptions extends LifecycleOptions {
   /** True to skip the selected nodes that are stopped, instead of throwing. It is still an error if all of them are stopped. */
-  readonly leavesStopped?: boolean;
+  readonly skipsStopped?: boolean;
 }
 
 /** The signals that `kill -s` accepts. Each is meant to end a process. */
@@ -36,7 +36,7 @@ export function kill(
   signal: KillSignal = 'SIGKILL',
   options: LifecycleOptions = {},
 ): Promise<FaultOutcome[]> {
-  return onNodes(name, ids, { ...options, doing: 'kvctl kill' }, async ({ driver, observed }) => {
+  return withNodesLocked(name, ids, { ...options, doing: 'kvctl kill' }, async ({ driver, observed }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     await driver.kill(living, signal);
     return observed.map(({ node, state }) => ({ node: node.id, before: state, after: 'stopped' }));
@@ -58,9 +58,9 @@ export function resume(name: string, ids: readonly string[], options: PauseOptio
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
   const command = isPaused ? 'pause' : 'resume';
   if (isPaused) requireFeature('pause', command);
-  return onNodes(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed, all }) => {
+  return withNodesLocked(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed, all }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
-    if (!options.leavesStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);
+    if (!options.skipsStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);
     await driver.setPaused(living, isPaused);
     if (!isPaused) {
       const resumed = living.filter(({ state }) => state === 'paused').map(({ node }) => node.id);
@@ -84,7 +84,7 @@ interface AffectedNodes {
  * Runs the work on the selected nodes while holding the cluster's lock, because a `restart` at the same time would undo half of it.
  * `doing` names this command for other commands that wait for the lock.
  */
-export function onNodes<T>(
+export function withNodesLocked<T>(
   name: string,
   ids: readonly string[],
   options: LifecycleOptions & { readonly doing: string },

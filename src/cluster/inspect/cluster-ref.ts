@@ -94,7 +94,7 @@ export function responseTimeoutOf(cluster: Cluster): number {
 }
 
 /** Asks the node at the URL for the other nodes. Throws `unreachable`, and `usage` if `nodeUrls` names an unknown node. */
-export async function discover(
+export async function discoverCluster(
   { url, token, nodeUrls, option = ` --leader ${url}` }: RemoteAddress,
   timeoutMs?: number,
 ): Promise<RemoteCluster> {
@@ -145,7 +145,7 @@ async function respondsAt(url: string, { lineage, node }: NodeStatus): Promise<b
 }
 
 /** Returns the status of that node. Throws `unreachable`, and `usage` if another node answers at its address. */
-export async function reach(cluster: RemoteCluster, id: string, timeoutMs = responseTimeoutOf(cluster)): Promise<NodeStatus> {
+export async function fetchVerifiedStatus(cluster: RemoteCluster, id: string, timeoutMs = responseTimeoutOf(cluster)): Promise<NodeStatus> {
   const condition = remoteProcessOf(cluster, id);
   if (condition === 'stopped' || condition === 'paused') {
     const error = new KvctlError('unreachable', `${id} is ${stateName(condition)}`, { node: id });

@@ -91,7 +91,7 @@ function shapeOf({ containers }: UserProject): ComposeShape {
 }
 
 /** Returns the projects that pass the test; all for true, and none for false. */
-export function fitting(projects: readonly UserProject[], fits: boolean | ((shape: ComposeShape) => boolean)): UserProject[] {
+export function filterProjects(projects: readonly UserProject[], fits: boolean | ((shape: ComposeShape) => boolean)): UserProject[] {
   return projects.filter((project) => (typeof fits === 'boolean' ? fits : fits(shapeOf(project))));
 }
 

@@ -22,7 +22,7 @@ import type { ObservedNode } from '../state/observe.ts';
 import { plansForLeader } from './advice.ts';
 import { commandsFor, responseTimeoutOf } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
-import { openLeader } from './preconditions.ts';
+import { findOpenLeader } from './preconditions.ts';
 
 interface OtherNodes {
   /** The nodes that keep their data. */
@@ -45,7 +45,7 @@ export async function dataLossRisk(
   timeoutMs = responseTimeoutOf(state),
 ): Promise<Risk | null> {
   const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
-  const leader = await openLeader(state, timeoutMs);
+  const leader = await findOpenLeader(state, timeoutMs);
   if (leader === null) {
     const advice = formatPlans(await plansForLeader(state), commandsFor(state));
     return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${advice}`);

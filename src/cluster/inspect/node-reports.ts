@@ -78,8 +78,8 @@ async function readStartFailure({ id, log, failedContainer }: InspectedNode): Pr
     return message === null ? null : { message, damage: null };
   }
   if (log === null) return null;
-  const { refusalIn } = await import('../drivers/log-files.ts');
-  return refusalIn({ id, log });
+  const { startFailureInLog } = await import('../drivers/log-files.ts');
+  return startFailureInLog({ id, log });
 }
 
 function failureFromHealthError(error: unknown): string | null {

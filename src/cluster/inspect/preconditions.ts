@@ -67,7 +67,7 @@ function mayStillRunError({ name, machine }: ClusterState, { id, log }: NodeStat
  * Returns the status of the leader that now accepts writes, or null if there is none. Throws
  * `node_failed` if the nodes run on another machine.
  */
-export async function openLeader(state: ClusterState, timeoutMs?: number): Promise<NodeStatus | null> {
+export async function findOpenLeader(state: ClusterState, timeoutMs?: number): Promise<NodeStatus | null> {
   await observeForChange(state);
   const { leader } = await findLeader(state, { timeoutMs });
   return leader?.phase === 'open' ? leader : null;

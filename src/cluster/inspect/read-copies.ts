@@ -1,7 +1,7 @@
 /** Reads one key from several nodes at once. A node that cannot be read is a result, and not an error. */
 import { KvctlError } from '../../lib/errors.ts';
 import type { ReadFreshness, ReadResponse } from '../../store/api/api.ts';
-import { type Cluster, reach } from './cluster-ref.ts';
+import { type Cluster, fetchVerifiedStatus } from './cluster-ref.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
 /** What one node has of the key. */
@@ -29,9 +29,9 @@ async function readCopy(cluster: Cluster, { id: node, url, process }: InspectedN
   if (process === 'stopped') return { node, status: 'down' };
   if (process === 'paused') return { node, status: 'paused' };
   try {
-    // Another node may listen at the address that a remote cluster reports, so `reach` checks the identity. The node at the URL that the
+    // Another node may listen at the address that a remote cluster reports, so the identity is checked first. The node at the URL that the
     // user gave (`entry`) has identified itself already.
-    if (cluster.target === 'remote' && node !== cluster.entry) await reach(cluster, node, timeoutMs);
+    if (cluster.target === 'remote' && node !== cluster.entry) await fetchVerifiedStatus(cluster, node, timeoutMs);
     const response = await read(url);
     return { node, status: 'found', response };
   } catch (error) {

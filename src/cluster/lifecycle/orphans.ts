@@ -75,11 +75,11 @@ function describeProcesses(pids: readonly number[], home: string): OrphanWarning
 async function findContainers(home: string): Promise<OrphanWarning[] | null> {
   if (!hasFeature('compose') || containerProgram() === null) return [];
   const { isEngineDown } = await import('../drivers/compose/docker.ts');
-  const { STATES } = await import('../drivers/compose/containers.ts');
+  const { PROCESS_STATES } = await import('../drivers/compose/containers.ts');
   const { listContainers } = await import('../drivers/compose/list-containers.ts');
   const listed = await listContainers({ timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? [] : null));
   if (listed === null) return null;
-  const alive = listed.filter(({ state }) => state in STATES);
+  const alive = listed.filter(({ state }) => state in PROCESS_STATES);
   const warnings: OrphanWarning[] = [];
   for (const [project, containers] of Map.groupBy(alive, (container) => container.project)) {
     // A project of kvctl is named kvctl-NAME-HASH, with a hash of the state directory.

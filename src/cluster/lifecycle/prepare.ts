@@ -26,7 +26,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { describeTooFewFollowers } from '../model/quorum-limit.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
-import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, differences, parseSpec, portCount } from '../spec/spec.ts';
+import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, describeDifferences, parseSpec, portCount } from '../spec/spec.ts';
 import { type ClusterState, withLeader } from '../state/cluster-state.ts';
 import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
@@ -54,7 +54,7 @@ export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<Clu
   const paths = clusterPaths(spec.name, home);
   const running = readState(paths);
   if (running !== null && hasRunningNodes(await observeForChange(running))) {
-    requireSame(running, spec);
+    requireSameSpec(running, spec);
     return withLastLeader(planOf(running, paths), running);
   }
   const kept = await reusableState(spec, paths);
@@ -79,13 +79,13 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
 }
 
 /** Throws `cluster_differs`, naming each difference, unless the running cluster is the one that was asked for. */
-export function requireSame(running: ClusterState, spec: ClusterSpec): void {
+export function requireSameSpec(running: ClusterState, spec: ClusterSpec): void {
   // `asked` has the delay and the seed of the original `kvctl up`, if `kvctl network` has changed them since.
   const { asked } = running;
   // A repetition of that original command still asks for the same cluster.
   const repeatsOriginalUp = asked !== undefined && asked.delay === spec.delay && asked.seed === spec.seed;
   const runningSpec = repeatsOriginalUp ? { ...running.spec, ...asked } : running.spec;
-  const found = differences(runningSpec, running.nodes[0]?.port ?? null, spec);
+  const found = describeDifferences(runningSpec, running.nodes[0]?.port ?? null, spec);
   if (found.length === 0) return;
   const what = `cluster "${spec.name}" is already running with other options`;
   const option = nameOption(spec.name);
@@ -108,7 +108,7 @@ function fixedDifferences(existing: ClusterState, spec: ClusterSpec): string[] {
   // `storesPorts` is true for etcd, whose data name the ports of the other members.
   const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
   const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
-  return differences(existing.spec, existing.nodes[0]?.port ?? null, asked);
+  return describeDifferences(existing.spec, existing.nodes[0]?.port ?? null, asked);
 }
 
 /**
@@ -141,7 +141,7 @@ type PortChoice = Pick<PortOptions, 'firstPort' | 'skip'>;
  * Chooses the ports and writes the new state file while holding the lock on ports, so that no other cluster can choose the same ones.
  * @param kept the state of the stopped cluster whose data are used again; null for a new cluster
  */
-export async function reserve(
+export async function reservePortsAndWriteState(
   spec: ClusterSpec,
   kept: ClusterState | null,
   paths: ClusterPaths,
@@ -204,7 +204,7 @@ export function stoppedNodes({ nodes }: ClusterPlan): ClusterState['nodes'] {
 }
 
 /** Removes the data and the state file of a cluster that never became ready. Its logs stay, because they say why. */
-export function discard(paths: ClusterPaths): void {
+export function discardDataAndState(paths: ClusterPaths): void {
   removePath(paths.dataRoot);
   removeState(paths);
 }

@@ -21,7 +21,7 @@ import { idsIn, isOwnerAlive, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import { loadState, readState, writeState } from '../state/state-file.ts';
 import type { LaunchOptions } from './options.ts';
-import { discard, requireSame, reserve, reusableState } from './prepare.ts';
+import { discardDataAndState, requireSameSpec, reservePortsAndWriteState, reusableState } from './prepare.ts';
 import {
   deadlineOf,
   exportNewCopies,
@@ -69,7 +69,7 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
       const running = await withQuorumInForce(existing, options);
-      requireSame(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
+      requireSameSpec(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
     }
     const reused = await reusableState(spec, paths);
@@ -82,7 +82,7 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
       const previousDriver = await driverOf(existing);
       await previousDriver.release(existing, paths, shouldPurge);
     }
-    if (shouldPurge) discard(paths);
+    if (shouldPurge) discardDataAndState(paths);
     // A temporary cluster stays with the command that made it, if that command owns it exclusively and still runs.
     const owner = existing?.owner?.is_exclusive && isOwnerAlive(existing) ? existing.owner : options.owner;
     const updated = reused === null ? null : updateSettingsBackup(reused, spec, isQuorumExplicit);
@@ -120,7 +120,7 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
   for (let attempt = 1; ; attempt += 1) {
     // The first attempt takes the first free block of ports. Later attempts skip a random number of free blocks.
     const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
-    const planned = await reserve(spec, reused, paths, { ...options, skip });
+    const planned = await reservePortsAndWriteState(spec, reused, paths, { ...options, skip });
     try {
       return await startAndConfigure(planned, request, options);
     } catch (error) {
@@ -197,6 +197,6 @@ async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<vo
   const alive = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
   await driver.stop(alive, ABORT_GRACE_MS);
   await driver.release(state, paths, isNew);
-  if (isNew) discard(paths);
+  if (isNew) discardDataAndState(paths);
   else writeState(paths, withoutProcesses(state));
 }

@@ -36,7 +36,7 @@ import {
   rowForReadFailure,
 } from './first-reading.ts';
 import { hasAcknowledged, judgeReadings, type ParityJudgement } from './judge-readings.ts';
-import { addLogStates, LOG_GRACE_MS, type LogParityRow, orAppliedEarlier, waitForLog } from './log-parity.ts';
+import { addLogStates, LOG_GRACE_MS, type LogParityRow, mergeEarlierLogStates, waitForLog } from './log-parity.ts';
 import { readAgain, watchInPlaceWrites } from './second-reading.ts';
 
 export interface ComparedCluster extends ComparedNodes {
@@ -212,7 +212,7 @@ class ParityCheck {
     const { version } = start;
     const isRemote = this.#cluster.isRemote === true;
     const judgement = judgeReadings({ startVersion: version, first, reached, second, inPlaceWrites, last, isRemote });
-    const reportedLogs = waitsForAll ? await orAppliedEarlier(logs, start.logs) : null;
+    const reportedLogs = waitsForAll ? await mergeEarlierLogStates(logs, start.logs) : null;
     const rows = addLogStates(judgement.rows, reportedLogs);
     const comparedAtMs = unproven.size === 0 ? firstReadAtMs : secondReadAtMs;
     return {

@@ -46,7 +46,7 @@ export function waitForLog(
  * clients may keep writing. So this returns `logs`, in which a follower that is `behind` counts as `applied` if the earlier wait found it
  * so.
  */
-export async function orAppliedEarlier(
+export async function mergeEarlierLogStates(
   logs: readonly FollowerLog[] | null,
   earlierWait: Promise<readonly FollowerLog[] | null> | null,
 ): Promise<readonly FollowerLog[] | null> {

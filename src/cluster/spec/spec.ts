@@ -123,7 +123,7 @@ export function explainRefusedSettings({ title, settingStatement }: StoreTraits)
  * Returns one sentence per difference between an existing cluster and the requested one; empty if there is none. The port only counts if
  * one was asked for, because without `--port` any port will do.
  */
-export function differences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
+export function describeDifferences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
   const current = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
   // A cluster keeps its quorum and its delay only with the same number of followers. After `kvctl up --followers 5 --quorum 4`, the command

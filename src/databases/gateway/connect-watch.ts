@@ -19,7 +19,7 @@ export class ConnectWatch {
   readonly #waits = new Map<number, Situation & { readonly since: Ms }>();
 
   /** Records that the replica is still not connected. */
-  waits(node: number, seen: Situation, now: Ms): void {
+  recordWaiting(node: number, seen: Situation, now: Ms): void {
     const known = this.#waits.get(node);
     const isSame = known?.phase === seen.phase && known.incarnation === seen.incarnation && known.position === seen.position;
     if (!isSame) this.#waits.set(node, { ...seen, since: now });

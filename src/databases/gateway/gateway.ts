@@ -205,12 +205,12 @@ export class Gateway {
 
   /** Decides whether a replica that has just connected to its link may reach the primary. */
   async #admitsReplica(node: number): Promise<boolean> {
-    await this.#opening.asksForLog(node).catch(() => undefined);
+    await this.#opening.compareIfStillStarting(node).catch(() => undefined);
     await this.#backoff.wait(node);
     const isAdmitted = await admitsReplica(this.#context, this.#opening, node).catch(() => false);
     if (!isAdmitted) return false;
     const isPartitioned = this.#context.network.isCut(node, this.roles.source);
-    if (!isPartitioned) this.#context.replicas.connects(node);
+    if (!isPartitioned) this.#context.replicas.recordConnecting(node);
     this.#monitor.wake([node]);
     return true;
   }

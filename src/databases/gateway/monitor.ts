@@ -153,16 +153,16 @@ export class Monitor {
   async #checkConnection(node: number, watch: Watch): Promise<boolean> {
     const { servers, replicas, leadership, engine, time } = this.#context;
     const incarnation = await servers.incarnationOf(node).catch((error: Error) => error);
-    this.#replicaLog.contacted(node, incarnation);
+    this.#replicaLog.recordContact(node, incarnation);
     watch.rejectsSince = engine.isServerError(incarnation) ? (watch.rejectsSince ?? time.now()) : null;
     if (typeof incarnation !== 'string') {
-      this.#opening.failed(node, incarnation);
+      this.#opening.recordFailure(node, incarnation);
       return false;
     }
     if (incarnation === watch.incarnation) return true;
     if (watch.incarnation !== null) {
-      replicas.needsComparison(node);
-      replicas.connects(node);
+      replicas.invalidateComparison(node);
+      replicas.recordConnecting(node);
     }
     watch.incarnation = incarnation;
     watch.emptyCommitPhase = null;
@@ -214,7 +214,7 @@ export class Monitor {
     if (seen?.electedIn !== undefined) leadership.elected(phase, node, seen.electedIn);
     else if (node === roles.primary) this.wake(servers.except(node));
     if (!seen?.isStreaming) return replicas.hasStreamed(node, linkGeneration);
-    replicas.streams(node, linkGeneration);
+    replicas.recordStreaming(node, linkGeneration);
     reconciler.reconcileLinks();
     return true;
   }
@@ -232,8 +232,8 @@ export class Monitor {
     // anyway, so nothing is recorded, and the hold stays.
     const primaryIncarnation = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
     if (phase !== leadership.phase || primaryIncarnation !== phase.incarnation) return false;
-    if (isStreaming) replicas.streams(node, linkGeneration);
-    else if (!network.isCut(node, roles.primary)) replicas.connects(node);
+    if (isStreaming) replicas.recordStreaming(node, linkGeneration);
+    else if (!network.isCut(node, roles.primary)) replicas.recordConnecting(node);
     reconciler.reconcileLinks();
     await reconciler.reconcile(node);
     if (isReceiving && seen.mayHideCommits) await this.#revealCommits(node, phase);

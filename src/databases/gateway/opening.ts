@@ -69,13 +69,13 @@ export class Opening {
       await this.#install(leadership.phase);
       this.#obstacle = obstacle;
     } catch (error) {
-      this.failed(primary, error as Error);
+      this.recordFailure(primary, error as Error);
       throw error;
     }
   }
 
   /** Records the error of the primary as the obstacle. If its last response before the error showed a rewind, that is recorded, too. */
-  failed(node: number, { message }: Error): void {
+  recordFailure(node: number, { message }: Error): void {
     const { phase, roles } = this.#context.leadership;
     if (node !== roles.primary) return;
     this.#obstacle = message;
@@ -96,7 +96,7 @@ export class Opening {
     if (phase === leadership.phase) this.#recordRewind();
     const hasStarted = leadership.primaryStarted(phase, incarnation, time.now());
     if (!hasStarted) return;
-    for (const node of servers.all) replicas.needsComparison(node);
+    for (const node of servers.all) replicas.invalidateComparison(node);
   }
 
   #recordRewind(): void {
@@ -104,8 +104,8 @@ export class Opening {
     // A rewind is unrecorded from its detection until this method has withdrawn the comparisons with the old log.
     if (!rewinds.isUnrecorded) return;
     const { primary } = leadership.roles;
-    replicas.primaryRewound(primary);
-    rewinds.recorded();
+    replicas.recordRewind(primary);
+    rewinds.markRecorded();
     leadership.disconnectReplicas();
     log.warn({ from: rewinds.rewoundFrom }, `the position of ${servers.idOf(primary)} went backwards, so it has a new log`);
   }
@@ -114,7 +114,7 @@ export class Opening {
    * Call it as soon as a replica connects to its link, which shows that it has read its own log. If it still accepts no queries then, as
    * a new copy of a running PostgreSQL does, only its files can be compared.
    */
-  async asksForLog(node: number): Promise<void> {
+  async compareIfStillStarting(node: number): Promise<void> {
     const { engine, leadership, replicas, processes, time } = this.#context;
     if (replicas.mayFollow(node)) return;
     const startupCheck = engine.control?.isStarting?.(node);
@@ -125,8 +125,8 @@ export class Opening {
     const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
     const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
     // A stranded replica never finishes its start, because it waits for a part of the log that the primary lacks.
-    if (isAhead) return replicas.stranded(node, processes.pidOf(node));
-    replicas.compared(node, null, relation, false);
+    if (isAhead) return replicas.recordStranded(node, processes.pidOf(node));
+    replicas.recordComparison(node, null, relation, false);
   }
 
   /** Ends the divergence of a replica that was emptied. Unlike a comparison, this needs no primary. */
@@ -134,7 +134,7 @@ export class Opening {
     const { replicas, servers } = this.#context;
     if (!replicas.mayHaveDiverged(node)) return;
     const seen = await servers.tryObserve(node, COMPARE_MS);
-    if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.emptied(node);
+    if (seen?.isEmpty && replicas.mayHaveDiverged(node)) replicas.recordEmptied(node);
   }
 
   /** Compares a replica's log with the primary's, unless the replica may follow already. An excluded replica may have new data by now. */
@@ -168,7 +168,7 @@ export class Opening {
     }
     // If the primary has restarted meanwhile, the result is about a log that may no longer exist.
     if (incarnation !== phase.incarnation) return;
-    replicas.compared(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), phase.name === 'open');
+    replicas.recordComparison(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), phase.name === 'open');
   }
 
   /** If clients have written directly to a replica, its log is longer although the primary has lost nothing. */
@@ -181,7 +181,7 @@ export class Opening {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
     if (await this.#hasPromotedLog(phase)) {
-      replicas.promoted(leadership.roles.primary);
+      replicas.recordPromotion(leadership.roles.primary);
       leadership.foundCurrent(phase);
       return null;
     }

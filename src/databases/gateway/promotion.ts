@@ -19,7 +19,7 @@ import { requireQuorumInRange } from './refusals.ts';
 import { whileReleased } from './release.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 import { Takeover, type TakeoverOrder } from './takeover.ts';
-import { judge, type PromotionVerdict, whyCannotCatchUp } from './verdict.ts';
+import { judgePromotion, type PromotionVerdict, whyCannotCatchUp } from './verdict.ts';
 
 /** How long a promotion may take by default. */
 const PROMOTE_MS: Ms = 30_000;
@@ -66,7 +66,7 @@ export async function promote(
       next: [[{ kind: 'status' }]],
     });
   try {
-    const verdict = await judge(context, { candidate, force, gather, timeoutMs });
+    const verdict = await judgePromotion(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
     // Promoting the present primary only sets the quorum.
     const isAlreadyPrimary = candidate === leadership.roles.primary && !verdict.incomplete.includes(candidate);

@@ -76,7 +76,7 @@ export async function recordQuorumInForce(context: GatewayContext): Promise<void
   const isEndOfLog = isComplete && position !== UNKNOWN_POSITION;
   // A lower quorum that was used during the waits above may have a write after this position.
   const wasUsedMeanwhile = quorums.uses !== usesBefore;
-  if (isEndOfLog && !wasUsedMeanwhile) quorums.raisedAt(position, quorum);
+  if (isEndOfLog && !wasUsedMeanwhile) quorums.recordRaise(position, quorum);
 }
 
 /** Returns true if a write after the primary's present position could still get a lower quorum. */
@@ -101,10 +101,10 @@ export async function forgetReplicatedQuorums({ leadership, quorums, servers, re
   });
   // After a restart or a promotion during the wait, the positions may be those of different logs.
   const isSameLog = phase === leadership.phase;
-  if (isSameLog) quorums.replicatedThrough(Math.min(...positions));
+  if (isSameLog) quorums.forgetThrough(Math.min(...positions));
   return false;
 }
 
 function hasWritesBelow({ quorums }: GatewayContext, quorum: number): boolean {
-  return [...quorums.pending].some(({ lowest }) => lowest < quorum);
+  return [...quorums.writesInFlight].some(({ lowest }) => lowest < quorum);
 }

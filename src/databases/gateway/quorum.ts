@@ -13,7 +13,7 @@ export interface WriteInFlight {
 
 export class EarlierQuorums {
   /** The writes of the gateway that are under way. */
-  readonly pending = new Set<WriteInFlight>();
+  readonly writesInFlight = new Set<WriteInFlight>();
   readonly #file: Records['quorums'];
   readonly #history: QuorumHistory<number>;
   #recent: number;
@@ -48,13 +48,13 @@ export class EarlierQuorums {
   /** Records a quorum durably. Call it before a write can use that quorum. */
   willUse(quorum: number): void {
     this.#uses += 1;
-    for (const write of this.pending) write.lowest = Math.min(write.lowest, quorum);
+    for (const write of this.writesInFlight) write.lowest = Math.min(write.lowest, quorum);
     this.#recent = Math.min(this.#recent, quorum);
     this.#save();
   }
 
   /** Records that all writes after this position have at least this quorum. */
-  raisedAt(position: number, quorum: number): void {
+  recordRaise(position: number, quorum: number): void {
     if (this.#recent >= quorum) return;
     this.#history.add(this.#recent, position);
     this.#recent = quorum;
@@ -62,7 +62,7 @@ export class EarlierQuorums {
   }
 
   /** Records that every node has the log up to this position. */
-  replicatedThrough(position: number): void {
+  forgetThrough(position: number): void {
     const before = this.#history.smallest;
     this.#history.forget(position);
     if (this.#history.smallest !== before) this.#save();

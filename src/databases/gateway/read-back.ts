@@ -16,7 +16,7 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
   if (role === null || phase.name !== 'open' || !isUnchanged()) return false;
   const quorum = role.name === 'primary' ? role.quorum : null;
   const reading = await servers.awaitResponse(node, NODE_STATUS_TIMEOUT_MS, engine.readSettings(node, quorum));
-  tracker.contacted(node, time.now());
+  tracker.recordContact(node, time.now());
   // The incarnation identifies one start of the server. A reading counts only for that start.
   const incarnation = await servers.incarnationOf(node);
   if (!isUnchanged() || (quorum !== null && incarnation !== phase.incarnation)) return false;

@@ -50,7 +50,7 @@ export class SettingsReadings {
   }
 
   /** Records that the node replicates from the beginning, without its old data, so that its earlier data settings no longer count. */
-  emptied(node: number): void {
+  recordEmptied(node: number): void {
     this.#lastWithDataSetting.delete(node);
   }
 
@@ -62,13 +62,13 @@ export class SettingsReadings {
   }
 
   /** The drifts of the primary because of which a write may have fewer copies than it has waited for. */
-  get weakening(): SettingDrift[] {
+  get weakeningDrifts(): SettingDrift[] {
     return this.of(this.#leadership.roles.primary).drifts.filter(({ missingCopies }) => missingCopies > 0);
   }
 
   /** Returns how many followers certainly have a write that the primary has acknowledged with this quorum. */
   effectiveQuorum(quorum: number): number {
-    const missingCopies = this.weakening.reduce((sum, drift) => sum + drift.missingCopies, 0);
+    const missingCopies = this.weakeningDrifts.reduce((sum, drift) => sum + drift.missingCopies, 0);
     return Math.max(0, quorum - missingCopies);
   }
 }

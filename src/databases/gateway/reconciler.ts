@@ -115,7 +115,7 @@ export class Reconciler {
       // have acknowledged, and this one no longer does.
       const onDiscard = (): void => this.#state.refills.forget(node);
       // The engine calls this when the replica begins again without data. Settings that may have falsified its old data no longer count.
-      const onEmpty = (): void => this.#state.readings.emptied(node);
+      const onEmpty = (): void => this.#state.readings.recordEmptied(node);
       await this.#engine.control?.maintain(node, this.#state.leadership.roles, { throwIfSuperseded, onDiscard, onEmpty });
     }
     const needsSetting = isNewRole || server.isSettingUncertain || settingOf(server.role) !== settingOf(role);

@@ -46,7 +46,7 @@ export class ReplicaLog {
     this.#isStopped = true;
   }
 
-  contacted(node: number, contact: string | Error): void {
+  recordContact(node: number, contact: string | Error): void {
     const entry = this.#entries[node] as LoggedReplica;
     if (contact !== entry.contact) Object.assign(entry, { contact, fault: null });
   }
@@ -102,7 +102,7 @@ export class ReplicaLog {
     const entry = this.#entries[node] as LoggedReplica;
     const { contact } = entry;
     if (typeof contact !== 'string') return;
-    // `contacted` reports a server that has ended.
+    // `recordContact` reports a server that has ended.
     const fault = await this.#findFault(node).catch(() => entry.fault);
     if (contact !== entry.contact) return;
     entry.fault = fault;

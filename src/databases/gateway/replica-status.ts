@@ -43,7 +43,7 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
   const seen = await servers.tryObserve(node);
   // A stranded replica runs, but accepts no queries, because it waits for a log that the primary lacks.
   const stranded = servers.whyNeverOpens(node);
-  if (stranded !== null) tracker.contacted(node, time.now());
+  if (stranded !== null) tracker.recordContact(node, time.now());
   const record = tracker.of(node);
   const now = time.now();
   const sharesLog = seen === null ? !replicas.mayHaveDiverged(node) : await servers.sharesLog(node, seen, primary);

@@ -115,7 +115,7 @@ export class Replicas {
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
-  compared(node: number, incarnation: string | null, found: LogRelation, hasPrimaryOpened: boolean): void {
+  recordComparison(node: number, incarnation: string | null, found: LogRelation, hasPrimaryOpened: boolean): void {
     // A known divergence stays, even if the primary has since removed the part of its log that showed it.
     const relation = found === 'unknown' && this.mayHaveDiverged(node) ? 'ahead' : found;
     this.#stranded.delete(node);
@@ -125,18 +125,18 @@ export class Replicas {
     else if (hasPrimaryOpened && !this.mayHaveDiverged(node)) this.#diverged.save([...this.#diverged.value, node]);
   }
 
-  emptied(node: number): void {
+  recordEmptied(node: number): void {
     this.#relations.delete(node);
     this.#endDivergence(node);
   }
 
-  stranded(node: number, pid: number | null): void {
+  recordStranded(node: number, pid: number | null): void {
     this.#relations.delete(node);
     this.#stranded.set(node, pid);
   }
 
   /** The primary may have taken writes in its new log, so each replica has diverged until a comparison shows otherwise. */
-  primaryRewound(primary: number): void {
+  recordRewind(primary: number): void {
     this.#relations.clear();
     this.#diverged.save([...this.#ids.keys()].filter((node) => node !== primary));
   }
@@ -146,13 +146,13 @@ export class Replicas {
   }
 
   /** Records that the replica or the primary has started, perhaps with other data. */
-  needsComparison(node: number): void {
+  invalidateComparison(node: number): void {
     this.#stranded.delete(node);
     if (this.#relations.get(node) !== 'ahead') this.#relations.delete(node);
   }
 
   /** Records a promotion. It discards all comparisons and divergences, because they were relative to the old primary. */
-  promoted(primary: number): void {
+  recordPromotion(primary: number): void {
     this.#stranded.clear();
     this.#relations.clear();
     this.#missedPromotion.clear();
@@ -165,7 +165,7 @@ export class Replicas {
   }
 
   /** A replaced primary needs a new copy, and so does a replica that was last seen beyond the position of the promotion. */
-  replaced(oldPrimary: number, position: number): void {
+  recordNodesNeedingCopy(oldPrimary: number, position: number): void {
     for (const node of this.#missedPromotion)
       if (node === oldPrimary || (this.#tracker.of(node).stored ?? UNKNOWN_POSITION) > position) this.#needingCopy.add(node);
   }
@@ -182,11 +182,11 @@ export class Replicas {
     return this.hasStreamed(node, linkGeneration) && !this.isConnecting(node);
   }
 
-  connects(node: number): void {
+  recordConnecting(node: number): void {
     this.#connecting.add(node);
   }
 
-  streams(node: number, linkGeneration: number): void {
+  recordStreaming(node: number, linkGeneration: number): void {
     this.#connecting.delete(node);
     this.#missedPromotion.delete(node);
     this.#needingCopy.delete(node);

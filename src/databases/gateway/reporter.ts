@@ -78,7 +78,7 @@ export class Reporter {
       write_quorum: quorum,
       k_min: quorums.kMin,
       forced_epoch: null,
-      waiting_writes: quorums.pending.size,
+      waiting_writes: quorums.writesInFlight.size,
       keys: 0,
       store: config.engine,
       ...this.#settings(),
@@ -122,9 +122,9 @@ export class Reporter {
       readings.of(node).drifts.map(({ missingCopies: _, ...drift }) => ({ node: servers.idOf(node), ...drift })),
     );
     const effective = readings.effectiveQuorum(quorum);
-    // `weakening` has the drifts that lower the quorum. One that is only an external replica does not count here, because the gateway then
+    // A drift that is only an external replica does not count here, because the gateway then
     // counts the copies of each write itself.
-    const hasWeakSetting = !readings.weakening.every(isExternalReplica);
+    const hasWeakSetting = !readings.weakeningDrifts.every(isExternalReplica);
     const isUnreplicated = quorum > 0 && (hasWeakSetting || ofPrimary.hasStoppedWaiting === true);
     return {
       engine: { version: this.#opening.version, settings: { ...engine.settings(quorum, roles.primary), ...changed } },

@@ -38,7 +38,7 @@ export class RewindWatch {
     return this.#ifCurrent(this.#logBeforeRewind)?.highest;
   }
 
-  /** True from the detection of a rewind until opening.ts has discarded the comparisons with the earlier log, and has called `recorded`. */
+  /** True from the detection of a rewind until opening.ts has discarded the comparisons with the earlier log (`markRecorded`). */
   get isUnrecorded(): boolean {
     return this.rewoundFrom !== undefined && !this.#isRecorded;
   }
@@ -53,7 +53,7 @@ export class RewindWatch {
 
   /** Begins to watch a log, or updates its highest position. A new log is ignored while a rewind is unrecorded. */
   watch(log: WatchedLog): void {
-    if (this.#isWatched(log)) this.reached(log, log.highest);
+    if (this.#isWatched(log)) this.recordPosition(log, log.highest);
     else if (!this.isUnrecorded) this.#log = log;
   }
 
@@ -68,7 +68,7 @@ export class RewindWatch {
    */
   sawPrimary(before: WatchedLog, position: number): void {
     if (!this.#isWatched(before) || position === UNKNOWN_POSITION) return;
-    this.reached(before, position);
+    this.recordPosition(before, position);
     if (position >= before.highest) return;
     const { primary } = this.#leadership.roles;
     this.#rewindCounts.set(primary, (this.#rewindCounts.get(primary) ?? 0) + 1);
@@ -78,11 +78,11 @@ export class RewindWatch {
   }
 
   /** Records that the primary or a replica has reached a position in this log. */
-  reached(log: WatchedLog, position: number): void {
+  recordPosition(log: WatchedLog, position: number): void {
     if (this.#isWatched(log) && position > (this.#log as WatchedLog).highest) this.#log = { ...log, highest: position };
   }
 
-  recorded(): void {
+  markRecorded(): void {
     this.#isRecorded = true;
   }
 

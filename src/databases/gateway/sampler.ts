@@ -31,7 +31,7 @@ export class Sampler {
     const { phase, roles } = leadership;
     const dueAt = this.#dueAt.get(node) ?? 0;
     // Notes that a connected replica is still in contact with the primary.
-    if (node !== roles.primary && !network.isCut(node, roles.primary)) tracker.linked(node, roles.primary);
+    if (node !== roles.primary && !network.isCut(node, roles.primary)) tracker.recordContactWithPrimary(node, roles.primary);
     // Only a primary in the phase `open` takes writes.
     if (phase.name !== 'open' || dueAt === Number.POSITIVE_INFINITY) return;
     if (node === roles.primary) {

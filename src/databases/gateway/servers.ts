@@ -108,7 +108,7 @@ export class Servers {
     // The primary's log has reached at least the position of a replica that follows it, which helps to detect a later rewind.
     const isFollowing =
       node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
-    if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.reached(log, status.position);
+    if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.recordPosition(log, status.position);
     this.#recordProgress(node, incarnation, status);
     // etcd protects the logs of its members itself. Any other node must have been complete before and after the call.
     const hasAllWrites = engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites);
@@ -123,11 +123,11 @@ export class Servers {
     const { phase, roles } = state.leadership;
     const isPrimary = node === roles.primary;
     const isCutOff = state.network.isCut(node, roles.primary);
-    state.tracker.observed(node, status, time.now());
+    state.tracker.recordObservation(node, status, time.now());
     if (isPrimary && engine.sampleLog === undefined) state.tracker.history.record(`${node} ${incarnation}`, status, time.now());
-    if (!isPrimary && !isCutOff) state.tracker.linked(node, roles.primary);
+    if (!isPrimary && !isCutOff) state.tracker.recordContactWithPrimary(node, roles.primary);
     if (status.isStreaming || isCutOff) this.#connects.forget(node);
-    else this.#connects.waits(node, { phase, incarnation, position: status.position }, time.now());
+    else this.#connects.recordWaiting(node, { phase, incarnation, position: status.position }, time.now());
   }
 
   /** Returns the last observation of a node. Use it only for advice, because the node may have changed since. */
@@ -142,7 +142,7 @@ export class Servers {
     const sample = await engine.sampleLog?.(roles.primary);
     if (sample === undefined || phase !== state.leadership.phase) return;
     state.tracker.history.record(`${roles.primary} ${phase.incarnation}`, sample, time.now());
-    state.tracker.contacted(roles.primary, time.now());
+    state.tracker.recordContact(roles.primary, time.now());
   }
 
   /** Returns how long a replica has been observed without a connection, a partition or progress. */

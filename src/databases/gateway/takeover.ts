@@ -69,8 +69,8 @@ export class Takeover {
     leadership.commitPromotion(candidate, { incarnation: seen.incarnation, position }, quorum);
     // A primary that is promoted again still has its clients, which could write before the snapshot begins.
     if (candidate !== this.#oldPrimary) snapshots.prepare(candidate, leadership.roles.epoch);
-    replicas.promoted(candidate);
-    replicas.replaced(this.#oldPrimary, seen.received);
+    replicas.recordPromotion(candidate);
+    replicas.recordNodesNeedingCopy(this.#oldPrimary, seen.received);
     return { assessment, candidate: seen };
   }
 
@@ -82,7 +82,7 @@ export class Takeover {
     const isPlanned = before.source === primary && candidate !== primary;
     if (isPlanned) {
       leadership.advancePromotion({ name: 'draining' });
-      await until(() => quorums.pending.size === 0, this.#pollOptions(Math.min(deadline, time.now() + DRAIN_MS)));
+      await until(() => quorums.writesInFlight.size === 0, this.#pollOptions(Math.min(deadline, time.now() + DRAIN_MS)));
     }
     if (engine.control === null) return before;
     // `fencing` makes the old primary refuse writes. `detaching` disconnects its replicas, so that no write gets its quorum.

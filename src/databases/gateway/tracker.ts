@@ -31,17 +31,17 @@ export class Tracker {
     return applied !== null && this.history.firstWriteAfter(applied) !== null;
   }
 
-  observed(node: number, { received, position, head, isStreaming }: EngineStatus, at: Ms): void {
+  recordObservation(node: number, { received, position, head, isStreaming }: EngineStatus, at: Ms): void {
     this.#update(node, { stored: received, applied: position, head, contactAt: at, isConnected: isStreaming });
   }
 
   /** The node has responded to a call that does not report its positions. */
-  contacted(node: number, at: Ms): void {
+  recordContact(node: number, at: Ms): void {
     this.#update(node, { contactAt: at });
   }
 
   /** Records that a connected replica was in contact with the primary at the primary's last response. Do not call it during a partition. */
-  linked(replica: number, primary: number): void {
+  recordContactWithPrimary(replica: number, primary: number): void {
     if (this.of(replica).isConnected) this.#update(replica, { linkedAt: this.of(primary).contactAt });
   }
 

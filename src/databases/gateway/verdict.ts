@@ -27,7 +27,7 @@ export interface PromotionVerdict extends Assessment {
 }
 
 /** Throws if the promotion is refused. Otherwise `isLossless` says whether the logs make it safe. */
-export async function judge(context: GatewayContext, order: SurveyOrder): Promise<PromotionVerdict> {
+export async function judgePromotion(context: GatewayContext, order: SurveyOrder): Promise<PromotionVerdict> {
   const { leadership, servers, engine } = context;
   const { candidate, gather } = order;
   const assessment = await survey(context, order, servers.all);

@@ -91,11 +91,11 @@ export class Writer {
     const pending = { lowest: this.#lowestQuorumInForce(node) };
     const traceEnd = this.trace.begin(write.quorum, () => this.#tracedFollowers(node));
     let outcome: WriteOutcome | undefined;
-    quorums.pending.add(pending);
+    quorums.writesInFlight.add(pending);
     try {
       outcome = await this.#writeAndVerify(node, write);
     } finally {
-      quorums.pending.delete(pending);
+      quorums.writesInFlight.delete(pending);
       traceEnd(outcome?.seq ?? null, outcome?.failureReason === null && isSameEpoch());
     }
     network.countWrite();
@@ -121,10 +121,10 @@ export class Writer {
     const deadline = time.now() + write.timeoutMs;
     // Throws `overloaded` if too many writes already wait for their copies to be counted.
     this.#copies.requireRoom();
-    // `weakening` has the drifts that weaken the quorum. One that is known before or after the write may have affected it.
-    const driftsBefore = readings.weakening;
+    // A drift that is known before or after the write may have affected it.
+    const driftsBefore = readings.weakeningDrifts;
     const outcome = await engine.write(node, write);
-    const drifts = [...driftsBefore, ...readings.weakening];
+    const drifts = [...driftsBefore, ...readings.weakeningDrifts];
     if (drifts.length === 0 || write.quorum === 0) return outcome;
     const setting = drifts.find((drift) => !isExternalReplica(drift));
     if (setting !== undefined) return this.#asUnreplicated(outcome, setting);

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
-import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
+import { discoverCluster } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { writeStateOfServers } from '../../cli/cluster-state.ts';
@@ -27,7 +27,7 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     const urls = nodes.cluster.nodes.map((node) => node.url);
     const { url } = nodes.cluster.leader;
     if (way !== '--leader') writeStateOfServers(home.path, urls, { quorum: 2 });
-    const cluster = way === 'a state file' ? loadState('default') : await discover({ url, token: TOKEN, nodeUrls: new Map() });
+    const cluster = way === 'a state file' ? loadState('default') : await discoverCluster({ url, token: TOKEN, nodeUrls: new Map() });
     const benchmark = await openRunningCluster(cluster, new AbortController().signal, () => undefined);
     const lease = benchmark.lease!;
     lease.recordNetwork(await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } }));

@@ -3,12 +3,12 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { type NodeFailure, refusalIn } from '../../../src/cluster/drivers/log-files.ts';
+import { type NodeFailure, startFailureInLog } from '../../../src/cluster/drivers/log-files.ts';
 
 function refusalOf(...lines: readonly string[]): NodeFailure | null {
   const log = join(mkdtempSync(join(tmpdir(), 'refusal-')), 'n2.log');
   writeFileSync(log, `${lines.join('\n')}\n`);
-  return refusalIn({ id: 'n2', log });
+  return startFailureInLog({ id: 'n2', log });
 }
 
 const damage = { finding: 'the data of n2 are damaged: a row was changed (data.sqlite)', is_acceptable: true };

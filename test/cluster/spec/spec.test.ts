@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type ClusterSpecInput, differences, graceSeconds, parseSpec } from '../../../src/cluster/spec/spec.ts';
+import { type ClusterSpecInput, describeDifferences, graceSeconds, parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { refusalOf } from '../../support/failure-of.ts';
 
 function resolved(input: ClusterSpecInput): object {
@@ -9,7 +9,7 @@ function resolved(input: ClusterSpecInput): object {
 
 function differencesOf(first: ClusterSpecInput, second: ClusterSpecInput): readonly string[] {
   const spec = parseSpec(first);
-  return differences(spec, spec.port ?? 8006, parseSpec(second));
+  return describeDifferences(spec, spec.port ?? 8006, parseSpec(second));
 }
 
 test('options have defaults, and delays that name every follower say how many there are', () => {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { discover } from '../../../src/cluster/inspect/cluster-ref.ts';
+import { discoverCluster } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
 import type { ClusterLine } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { Observer } from '../../../src/pages/dashboard/observer.ts';
@@ -10,7 +10,7 @@ test('the dashboard names an unreachable leader that a follower reports', async 
   const closed = await freePorts(2);
   const environment = { PUBLIC_URLS: `n1=http://127.0.0.1:${closed},n2=http://127.0.0.1:${closed + 1}` };
   await using cluster = await RealCluster.start({ followers: 1, environment });
-  const remote = await discover({ url: cluster.follower().url, token: TOKEN, nodeUrls: new Map() });
+  const remote = await discoverCluster({ url: cluster.follower().url, token: TOKEN, nodeUrls: new Map() });
   let shown: ClusterLine['cluster'] = null;
   const observer = new Observer({
     find: () => remote,

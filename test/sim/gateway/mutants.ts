@@ -36,7 +36,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
   { seed: 515, ...mutant('a replica counts as soon as it has restarted', RefillWatch.prototype, 'isComplete', () => true) },
   {
     seed: 127,
-    ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'raisedAt', (right, _, quorum) => right(0, quorum)),
+    ...mutant('a raised quorum protects earlier writes', EarlierQuorums.prototype, 'recordRaise', (right, _, quorum) => right(0, quorum)),
   },
   { seed: 32, ...mutant('a lower quorum is not recorded', EarlierQuorums.prototype, 'willUse', () => undefined) },
   {
@@ -44,7 +44,7 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
     ...mutant('a promotion may miss one node more', EarlierQuorums.prototype, 'kMinAfter', (right, position) => right(position) + 1),
   },
   { seed: 14, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
-  { seed: 23, ...mutant('comparisons outlast a restart', Replicas.prototype, 'needsComparison', () => undefined) },
+  { seed: 23, ...mutant('comparisons outlast a restart', Replicas.prototype, 'invalidateComparison', () => undefined) },
   { seed: 168, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
   { seed: 6, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {

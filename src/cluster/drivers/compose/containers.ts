@@ -7,16 +7,16 @@ import { openForAppending } from '../../../io/private-files.ts';
 import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
 import type { ObservedNode, ProcessState } from '../../state/observe.ts';
 import { docker } from './docker.ts';
-import { ASK_MS, listContainers, PROJECT_LABEL } from './list-containers.ts';
+import { listContainers, PROJECT_LABEL, QUERY_TIMEOUT_MS } from './list-containers.ts';
 
 /** Time limit of a call that changes a group of containers, in ms. */
-export const CHANGE_MS = 60_000;
+export const CHANGE_TIMEOUT_MS = 60_000;
 const LOGS_MS = 60_000;
 
 export const VOLUME_LABEL = 'com.docker.compose.volume';
 
 /** Maps Docker's states to ours. All others mean that the container has ended or not begun. */
-export const STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
+export const PROCESS_STATES: Readonly<Record<string, ProcessState>> = { running: 'running', restarting: 'running', paused: 'paused' };
 
 export async function observeContainers(state: ClusterState): Promise<ObservedNode[]> {
   const containers = await listContainers({ project: projectOf(state) });
@@ -26,7 +26,7 @@ export async function observeContainers(state: ClusterState): Promise<ObservedNo
     const { id, isConnected, hasFailed, exceededMemoryBytes } = found;
     return {
       node,
-      state: STATES[found.state] ?? 'stopped',
+      state: PROCESS_STATES[found.state] ?? 'stopped',
       identity: null,
       container: { id, isConnected, hasFailed, exceededMemoryBytes },
     };
@@ -47,13 +47,13 @@ export async function isProjectKnown(project: string): Promise<boolean> {
 }
 
 async function listVolumes(project: string): Promise<string[]> {
-  const names = await docker(['volume', 'ls', '--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`], { timeoutMs: ASK_MS });
+  const names = await docker(['volume', 'ls', '--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`], { timeoutMs: QUERY_TIMEOUT_MS });
   return names.split('\n').filter(Boolean);
 }
 
 /** Returns how a container ended, or null while it runs. */
 export async function fetchExit(id: string): Promise<{ exitCode: number } | null> {
-  const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: ASK_MS });
+  const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: QUERY_TIMEOUT_MS });
   const [status, exitCode] = text.split(' ');
   return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;
 }
@@ -64,12 +64,12 @@ export async function setConnected(state: ClusterState, observed: readonly Obser
   for (const { node, container } of observed) {
     if (container === null || container.isConnected === isConnected) continue;
     const args = isConnected ? ['connect', '--alias', node.id] : ['disconnect'];
-    await docker(['network', ...args, network, container.id], { timeoutMs: CHANGE_MS });
+    await docker(['network', ...args, network, container.id], { timeoutMs: CHANGE_TIMEOUT_MS });
   }
 }
 
 /** Appends a container's log to the node's log file, because Docker deletes it with the container. */
-export async function keepLog(node: NodeState, id: string): Promise<void> {
+export async function saveLog(node: NodeState, id: string): Promise<void> {
   const file = openForAppending(node.log);
   try {
     await docker(['logs', id], { timeoutMs: LOGS_MS, into: file });

@@ -22,13 +22,13 @@ import { renderEngineFile } from '../database/compose-file.ts';
 import type { Driver, DriverOptions, NodeExit, NodeStartOptions, StartedNode } from '../driver.ts';
 import { renderClusterFile } from './compose-file.ts';
 import {
-  CHANGE_MS,
+  CHANGE_TIMEOUT_MS,
   fetchExit,
   hasVolumes,
-  keepLog,
   listClusterVolumes,
   observeContainers,
   projectOf,
+  saveLog,
   setConnected,
   VOLUME_LABEL,
 } from './containers.ts';
@@ -59,13 +59,13 @@ export const composeDriver: Driver = {
     // Podman refuses to stop a paused container.
     await composeDriver.setPaused(alive, false);
     const seconds = Math.ceil(graceMs / 1000);
-    await docker(['stop', '-t', `${seconds}`, ...containerIds(alive)], { timeoutMs: graceMs + CHANGE_MS });
+    await docker(['stop', '-t', `${seconds}`, ...containerIds(alive)], { timeoutMs: graceMs + CHANGE_TIMEOUT_MS });
   },
   kill,
   setPaused: async (alive, isPaused) => {
     const needsChange = ({ state }: ObservedNode): boolean => (isPaused ? state !== 'paused' : state === 'paused');
     const ids = containerIds(alive.filter(needsChange));
-    if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_MS });
+    if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_TIMEOUT_MS });
   },
   setConnected,
   adopt: copyVolumes,
@@ -124,7 +124,7 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
   const ids = containerIds(alive);
   if (ids.length === 0) return;
   try {
-    await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_MS });
+    await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_TIMEOUT_MS });
     await docker(['wait', ...ids], { timeoutMs: KILL_TIMEOUT_MS });
   } catch (error) {
     // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
@@ -158,7 +158,7 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
   try {
     for (const { id, source, target } of copies) {
       await docker(['volume', 'create', '--label', `${PROJECT_LABEL}=${project}`, '--label', `${VOLUME_LABEL}=${id}`, target], {
-        timeoutMs: CHANGE_MS,
+        timeoutMs: CHANGE_TIMEOUT_MS,
       });
       const mounts = [`--volume=${source}:/from:ro`, `--volume=${target}:/to`];
       await docker(['run', '--rm', '--network=none', '--user=0', ...mounts, '--entrypoint=cp', image, '-a', '/from/.', '/to'], {
@@ -166,7 +166,7 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
       });
     }
   } catch (error) {
-    await docker(['volume', 'rm', '--force', ...copies.map(({ target }) => target)], { timeoutMs: CHANGE_MS });
+    await docker(['volume', 'rm', '--force', ...copies.map(({ target }) => target)], { timeoutMs: CHANGE_TIMEOUT_MS });
     throw error;
   }
 }
@@ -176,9 +176,9 @@ async function removeData(state: ClusterState, ids: readonly string[]): Promise<
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
   await saveLogs(observed);
   const containers = containerIds(observed);
-  if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_MS });
+  if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_TIMEOUT_MS });
   const volumes = observed.map(({ node }) => node.data_dir).filter((volume) => volume !== null);
-  if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_MS });
+  if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_TIMEOUT_MS });
 }
 
 /** Copies the logs, unless the disk is full, then removes the containers and the network, and with `purge` the volumes. */
@@ -198,7 +198,7 @@ function secretsOf({ token }: ClusterState): Record<string, string> {
 }
 
 async function saveLogs(observed: readonly ObservedNode[]): Promise<void> {
-  await Promise.all(observed.map(({ node, container }) => (container === null ? null : keepLog(node, container.id))));
+  await Promise.all(observed.map(({ node, container }) => (container === null ? null : saveLog(node, container.id))));
 }
 
 /** Builds or pulls the image of the nodes if it is missing, and returns its name. */

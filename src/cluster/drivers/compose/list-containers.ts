@@ -8,7 +8,7 @@ import { parseJson } from '../../../lib/text.ts';
 import { docker } from './docker.ts';
 
 /** Time limit of listing and inspecting, in ms, which is slow while Docker is busy. */
-export const ASK_MS = 15_000;
+export const QUERY_TIMEOUT_MS = 15_000;
 
 export const PROJECT_LABEL = 'com.docker.compose.project';
 export const PODMAN_COMPOSE_LABEL = 'io.podman.compose.version';
@@ -66,7 +66,7 @@ interface ContainerQuery {
 }
 
 /** Returns the containers, running or not, except those of `compose run`. Throws what `docker` throws. */
-export async function listContainers({ project, timeoutMs = ASK_MS }: ContainerQuery = {}): Promise<ServiceContainer[]> {
+export async function listContainers({ project, timeoutMs = QUERY_TIMEOUT_MS }: ContainerQuery = {}): Promise<ServiceContainer[]> {
   const ofProject = project === undefined ? PROJECT_LABEL : `${PROJECT_LABEL}=${project}`;
   const filters = [ofProject, NUMBER_LABEL].flatMap((label) => ['--filter', `label=${label}`]);
   const listIds = async (): Promise<string[]> => {

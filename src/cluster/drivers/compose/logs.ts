@@ -10,7 +10,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { visible } from '../../../lib/text.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { LogView } from '../driver.ts';
-import { refusalInLines, tailLog } from '../log-files.ts';
+import { startFailureInLines, tailLog } from '../log-files.ts';
 import { type LogLine, parseLogLine } from '../log-lines.ts';
 import { observeContainers } from './containers.ts';
 import { docker } from './docker.ts';
@@ -72,7 +72,7 @@ export async function readLastError(node: string, { containerId, exceededMemoryB
   // Docker cannot read the logs of every logging driver.
   const tail = await readTail({ node, kept: [], containerId }, 2).catch(() => null);
   // A refusal is the error with which a node ends its log when it gives up.
-  const refusal = refusalInLines(tail?.lines ?? []);
+  const refusal = startFailureInLines(tail?.lines ?? []);
   // The node advises deleting damaged data without knowing whether other nodes have them.
   return refusal === null ? null : visible(refusal.damage?.finding ?? refusal.message);
 }

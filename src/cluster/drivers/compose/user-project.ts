@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path';
 import { host } from '../../../io/host/host.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import type { ProcessState } from '../../state/observe.ts';
-import { STATES } from './containers.ts';
+import { PROCESS_STATES } from './containers.ts';
 import { type Labels, listContainers, PODMAN_COMPOSE_LABEL, PROJECT_LABEL, type ServiceContainer } from './list-containers.ts';
 import { containerProgram } from './program.ts';
 
@@ -82,7 +82,7 @@ function toNodeContainer(container: ServiceContainer): NodeContainer {
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
   const hasRefusedSetting = hasFailed && exitCode === INVALID_SETTING;
-  const process = STATES[state] ?? 'stopped';
+  const process = PROCESS_STATES[state] ?? 'stopped';
   return {
     id: service,
     containerId: id,

@@ -11,10 +11,10 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import { CHANGE_MS, listClusterVolumes, observeContainers, projectOf } from '../compose/containers.ts';
+import { CHANGE_TIMEOUT_MS, listClusterVolumes, observeContainers, projectOf } from '../compose/containers.ts';
 import { docker } from '../compose/docker.ts';
 import { composeDriver } from '../compose/driver.ts';
-import { ASK_MS } from '../compose/list-containers.ts';
+import { QUERY_TIMEOUT_MS } from '../compose/list-containers.ts';
 
 const COPY_MS = 10 * 60_000;
 
@@ -23,7 +23,7 @@ export async function setDataAside(state: ClusterState, { dataRoot }: ClusterPat
   for (const { node, container } of await observeContainers(state)) {
     if (!ids.includes(node.id) || container === null) continue;
     const format = `{{range .Mounts}}{{if eq .Name "${node.data_dir}"}}{{.Destination}}{{end}}{{end}}`;
-    const volume = (await docker(['inspect', '--format', format, container.id], { timeoutMs: ASK_MS })).trim();
+    const volume = (await docker(['inspect', '--format', format, container.id], { timeoutMs: QUERY_TIMEOUT_MS })).trim();
     if (volume === '') throw new KvctlError('node_failed', `the container of ${node.id} lacks the volume ${node.data_dir}`);
     await addCopy(join(dataRoot, node.id), async (temporary) => {
       await docker(['cp', `${container.id}:${volume}/.`, temporary], { timeoutMs: COPY_MS });
@@ -51,7 +51,9 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
   const names = (await run('--entrypoint=ls', image, ...nodes.map(({ id }) => `/volumes/${id}`))).split('\n');
   for (const { id } of nodes) {
     for (const name of selectCopies(id, names)) {
-      const created = await docker(['create', ...options, `--label=${readerLabel(state)}`, image, 'true'], { timeoutMs: CHANGE_MS });
+      const created = await docker(['create', ...options, `--label=${readerLabel(state)}`, image, 'true'], {
+        timeoutMs: CHANGE_TIMEOUT_MS,
+      });
       const reader = created.trim();
       await addCopy(join(dataRoot, id), async (temporary) => {
         await docker(['cp', `${reader}:/volumes/${id}/${name}/.`, temporary], { timeoutMs: COPY_MS });
@@ -65,8 +67,8 @@ export async function exportCopies(state: ClusterState, { dataRoot }: ClusterPat
 
 /** Removes the containers from which `exportCopies` reads. A killed kvctl leaves one behind, and Docker removes no volume that it mounts. */
 export async function removeReaders(state: ClusterState): Promise<void> {
-  const ids = await docker(['ps', '--all', '--quiet', `--filter=label=${readerLabel(state)}`], { timeoutMs: ASK_MS });
-  if (ids !== '') await docker(['rm', '--volumes', ...ids.split('\n')], { timeoutMs: CHANGE_MS });
+  const ids = await docker(['ps', '--all', '--quiet', `--filter=label=${readerLabel(state)}`], { timeoutMs: QUERY_TIMEOUT_MS });
+  if (ids !== '') await docker(['rm', '--volumes', ...ids.split('\n')], { timeoutMs: CHANGE_TIMEOUT_MS });
 }
 
 function readerLabel(state: ClusterState): string {
