@@ -17,10 +17,10 @@ interface Condition {
   /** A caption leaves out this value. */
   readonly default?: string;
   /**
-   * Returns the words for its value in a caption, such as `on 10 keys`. `beside` has the other conditions of that caption. Returns null if
+   * Returns the words for the value in a caption, such as `on 10 keys`. `others` has the other conditions of that caption. Returns null if
    * the phrase of another condition already says it, or if captions never show it.
    */
-  readonly phrase: (value: string, beside: Readonly<Record<string, string | null | undefined>>) => string | null;
+  readonly phrase: (value: string, others: Readonly<Record<string, string | null | undefined>>) => string | null;
 }
 
 /** The value of `rate` or `concurrency` if a load changes it in stages. */
@@ -40,6 +40,7 @@ const ENTRIES = {
     noun: 'duration',
     unit: 's',
     isNumber: true,
+    // A load with a number of writes can end before its duration.
     phrase: (value, { writes, writes_per_client: perClient }) => ((writes ?? perClient) ? `at most ${value} s` : `${value} s`),
   },
   concurrency: {

@@ -44,8 +44,8 @@ export type DurabilityTrial = Document<z.infer<typeof trialSchema>>;
 /** How a follower is promoted: alone, by force and with its own data only; safe, by gathering what the other nodes hold. */
 export const PROMOTION_MODES = ['alone', 'safe'] as const satisfies readonly DurabilityTrial['way'][];
 
-/** An expected fraction outside the interval of this width is significant: by chance, that happens once in 2,000 rows. */
-const Z_BEYOND = normalQuantile(1 - 0.0005 / 2);
+/** The number of standard errors from which a measured fraction is far from the expected one. By chance, 1 row in 2,000 is that far. */
+const Z_FAR_FROM_EXPECTED = normalQuantile(1 - 0.0005 / 2);
 /** How many followers more than the quorum may hold a write on average. With more, the row in effect measures a higher quorum. */
 const MAX_EXTRA_HOLDERS = 0.25;
 
@@ -54,7 +54,7 @@ export function expectedLoss(quorum: number, followers: number): number {
   return (followers - quorum) / followers;
 }
 
-/** Returns a row for each quorum, in the order in which the quorums were tried. `trials` were planned for each quorum and way. */
+/** Returns a row for each quorum, in the order in which the quorums were tried. `trials` is the planned number for each quorum and way. */
 export function durabilityOf(
   completed: readonly DurabilityTrial[],
   trials: number,
@@ -76,12 +76,12 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
   // A promotion that was refused lost nothing and proves nothing.
   const promoted = safeTrials.filter(({ fate }) => fate !== 'refused');
   const safe = { ...countLosses(promoted, 0), refused: safeTrials.length - promoted.length };
-  const held = trials.length === 0 ? null : mean(trials.map((trial) => trial.held_by.length));
+  const meanHolders = trials.length === 0 ? null : mean(trials.map((trial) => trial.held_by.length));
   const violations = describeViolations(quorum, followers, trials);
   const caveats: string[] = [];
-  if (held !== null && held - quorum > MAX_EXTRA_HOLDERS)
+  if (meanHolders !== null && meanHolders - quorum > MAX_EXTRA_HOLDERS)
     caveats.push(
-      `${held.toFixed(1)} followers held a write on average, not ${quorum}: ` +
+      `${meanHolders.toFixed(1)} followers held a write on average, not ${quorum}: ` +
         'further followers got it before the leader crashed, as happens if the delays differ little',
     );
   if (isFarFromExpected(alone)) caveats.push(`${alone.lost} of ${alone.trials} lost is far from the expected ${percent(alone.expected)}`);
@@ -91,7 +91,7 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
     avg_latency_ms: latencies.length === 0 ? null : mean(latencies),
     ci95_ms: notBelowZero(meanInterval95(latencies)),
     model_ms: expectedKth(delays, quorum),
-    held_by: held,
+    held_by: meanHolders,
     alone,
     safe,
     verdict: verdictOf(violations, caveats),
@@ -107,20 +107,21 @@ function verdictOf(violations: readonly string[], caveats: readonly string[]): D
 /** Describes each loss that must never happen. */
 function describeViolations(quorum: number, followers: number, trials: readonly DurabilityTrial[]): string[] {
   const lost = trials.filter(({ fate }) => fate === 'lost');
+  const violations: string[] = [];
+  for (const { key, version, promoted } of lost.filter(({ way }) => way === 'safe')) {
+    violations.push(`${promoted} was promoted safely and lost the acknowledged write ${version} of ${JSON.stringify(key)}`);
+  }
+  // If the quorum is all followers, each of them has the write, so even an unsafe promotion must keep it.
+  if (quorum === followers) {
+    for (const { key, version, promoted } of lost.filter(({ way }) => way === 'alone')) {
+      violations.push(`${promoted} lost the write ${version} of ${JSON.stringify(key)}, which it had acknowledged`);
+    }
+  }
   // After a refused promotion, the old leader is restarted. `is_back` says whether it still had the write.
-  const gone = trials.filter((trial) => trial.is_back === false);
-  return [
-    ...lost
-      .filter(({ way }) => way === 'safe')
-      .map(
-        ({ key, version, promoted }) =>
-          `${promoted} was promoted safely and lost the acknowledged write ${version} of ${JSON.stringify(key)}`,
-      ),
-    ...lost
-      .filter(({ way }) => way === 'alone' && quorum === followers)
-      .map(({ key, version, promoted }) => `${promoted} lost the write ${version} of ${JSON.stringify(key)}, which it had acknowledged`),
-    ...gone.map(({ key, version }) => `the leader lost its own acknowledged write ${version} of ${JSON.stringify(key)} by a restart`),
-  ];
+  for (const { key, version } of trials.filter((trial) => trial.is_back === false)) {
+    violations.push(`the leader lost its own acknowledged write ${version} of ${JSON.stringify(key)} by a restart`);
+  }
+  return violations;
 }
 
 function countLosses(trials: readonly DurabilityTrial[], expected: number): LossRow {
@@ -132,7 +133,7 @@ function countLosses(trials: readonly DurabilityTrial[], expected: number): Loss
 }
 
 function isFarFromExpected({ lost, trials, expected }: LossRow): boolean {
-  return trials > 0 && !contains(wilson({ hits: lost, trials }, Z_BEYOND), expected);
+  return trials > 0 && !contains(wilson({ hits: lost, trials }, Z_FAR_FROM_EXPECTED), expected);
 }
 
 function contains([low, high]: Interval, value: number): boolean {

@@ -74,8 +74,8 @@ export function totalOf(rows: readonly Row[], field: Counted): number {
 }
 
 /**
- * Returns the writes that a load has lost itself, from its last row; undefined if they were not counted. Without `lost_writes`, `lost`
- * is all that is known, and a later write of a key may have hidden a loss from it.
+ * Returns how many of a load's own writes were lost, from its last row; undefined if they were not counted. A row without `lost_writes`
+ * has only the number `lost`. If that is above 0, it is a lower bound, because a later write of a key may have hidden further losses.
  */
 export function lostIn({ lost, lost_writes: losses }: RowValues): LossCount | undefined {
   if (losses !== undefined) return losses.own;

@@ -118,7 +118,8 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
 function poolRows(rows: readonly Row[]): Row {
   const { batch_ci95_ms: _, ...first } = rows[0] as Row;
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
-  // Without simulated delays, as on an existing database, a model follows from the measurement itself.
+  // The predicted latency is kept only if it comes from simulated delays, and is equal in all runs. On an existing database, each run
+  // derives it from its own measurement.
   const hasOneModel = rows.every((row) => row.model_ms === first.model_ms && row.conditions.delay !== undefined);
   const lockWaits = rows.flatMap((row) => row.row_locks_ms ?? []);
   return {
@@ -160,10 +161,17 @@ function fractionInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResul
   const total = { hits: sum(runs, hitsIn), trials: sum(runs, ({ successes }) => successes) };
   const fraction = total.hits / total.trials;
   const trialsPerRun = total.trials / runs.length;
-  const ofRuns = meanInterval95(runs.map((reads) => fraction + (hitsIn(reads) - fraction * reads.successes) / trialsPerRun));
+  // Each run contributes the overall fraction, shifted by how many more hits it has than that fraction predicts for its reads.
+  const fractionPerRun = runs.map((reads) => {
+    const excessHits = hitsIn(reads) - fraction * reads.successes;
+    return fraction + excessHits / trialsPerRun;
+  });
+  const ofRuns = meanInterval95(fractionPerRun);
   if (ofRuns === null) return null;
   const ofReads = wilson(total);
-  return [Math.max(0, Math.min(ofRuns[0], ofReads[0])), Math.min(1, Math.max(ofRuns[1], ofReads[1]))];
+  const low = Math.min(ofRuns[0], ofReads[0]);
+  const high = Math.max(ofRuns[1], ofReads[1]);
+  return [Math.max(0, low), Math.min(1, high)];
 }
 
 type Requests = Pick<ReadResult, 'requests' | 'successes' | 'fails' | 'avg_latency_ms'>;

@@ -13,7 +13,8 @@ import type { BenchCluster } from './schemas/result-schema.ts';
 export function portableDelay(plan: DelayPlan, followers: readonly string[]): string | null {
   const delays = delaysByNode(plan, followers);
   const text = formatDelayMap(delays);
-  if (!text.includes('=')) return text;
+  const areAllEqual = !text.includes('=');
+  if (areAllEqual) return text;
   const newIds = ['n1', ...followers.map((_, index) => `n${index + 2}`)];
   if (followers.some((id) => !newIds.includes(id))) return null;
   return formatDelays({ all: delays.get('n1') ?? null, perNode: new Map([...delays].filter(([id]) => id !== 'n1')) });

@@ -37,7 +37,11 @@ interface Boundary {
 /** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
 export function addTimelines(result: RunResult, samples: RequestsByRow, lag: LagSamples = new Map()): RunResult {
   if (result.kind !== 'run') return result;
-  const timelines = withLoads(result).loads.flatMap((load) => buildTimeline(load, result.marks, samples, lag) ?? load.timeline ?? []);
+  const timelines: Timeline[] = [];
+  for (const load of withLoads(result).loads) {
+    const timeline = buildTimeline(load, result.marks, samples, lag) ?? load.timeline;
+    if (timeline !== undefined) timelines.push(timeline);
+  }
   return { ...result, timelines };
 }
 
@@ -54,7 +58,7 @@ export function cutLoad<Cut extends { readonly fromMs: Ms }>(
   return boundaries.map((boundary, index) => ({ ...boundary, requests: byIndex.get(index) ?? [] }));
 }
 
-/** A run folder counts the times of a request from the beginning of its row, which can be later than that of its load. */
+/** Adds `byMs` to the times of a request. Stored times count from the beginning of a row, which can be later than that of its load. */
 export function shifted(sample: Sample, byMs: Ms): Sample {
   if (byMs === 0) return sample;
   return { ...sample, intendedMs: sample.intendedMs + byMs, startMs: sample.startMs + byMs, endMs: sample.endMs + byMs };
@@ -67,8 +71,7 @@ export function faultsAt(marks: readonly Mark[], atMs: Ms): Mark[] {
 
 /** Returns the nodes that these faults have killed or paused, in the order of their numbers. */
 export function downNodes(faults: readonly Mark[]): string[] {
-  // Runs of other versions may have other kinds.
-  // `isSilent` is true for the kinds that keep a node from responding to anybody.
+  // `isSilent` is true for the kinds of faults that keep a node from responding. A run of another version may have unknown kinds.
   const ids = faults.flatMap(({ kind, nodes }) => (TRAITS[kind as MarkKind]?.isSilent ? nodes : []));
   return [...new Set(ids)].sort(compareNodeIds);
 }
@@ -82,16 +85,23 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   if (boundaries.length === 1 || requests.length === 0) return null;
   const writes = requests.filter(({ op }) => op === 'put');
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
-  const undisturbed = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
+  const writesBeforeFirstEvent = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
   // Under a fault, a write may wait for a slower follower than its floor assumes, so its overhead is unknown.
-  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(undisturbed) : 0;
+  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent) : 0;
   const phases = cutLoad(requests, boundaries).map((cut, index) => {
-    const past = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
+    const pastMarks = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
     const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
-    const state = { quorum: quorumAfter(past, load), leader: leaderAfter(past, load), down: downAfter(past, marks, originMs) };
-    const greatest = greatestLag(peakLags(lagInPart(lag.get(load.name) ?? [], startsMs, index)));
+    const state = {
+      quorum: quorumAfter(pastMarks, load),
+      leader: leaderAfter(pastMarks, load),
+      down: downAfter(pastMarks, marks, originMs),
+    };
+    const lagSamples = lagInPart(lag.get(load.name) ?? [], startsMs, index);
+    const greatest = greatestLag(peakLags(lagSamples));
     const untilMs = startsMs[index + 1] ?? Number.POSITIVE_INFINITY;
-    const period = { fromMs: originMs + cut.fromMs, toMs: Math.min(originMs + untilMs, load.lastRow.ended_ms), leader: state.leader };
+    // Marks are on the clock of the run, so the period of the phase is converted to it.
+    const phaseEndMs = Math.min(originMs + untilMs, load.lastRow.ended_ms);
+    const period = { fromMs: originMs + cut.fromMs, toMs: phaseEndMs, leader: state.leader };
     const values = { ...phase, ...state, ...summarizePhase(cut.requests, untilMs) };
     if (greatest === undefined) return judgePhase(values, overheadMs);
     return judgePhase({ ...values, lag: withAway(greatest, marks, period) }, overheadMs);
@@ -109,24 +119,25 @@ function changesLeader({ kind }: Mark): boolean {
   return kind === 'promote' || kind === 'takeover';
 }
 
-function quorumAfter(past: readonly Mark[], { rows: [first] }: Load): number {
-  const lastChange = past.findLast(({ quorum }) => quorum !== undefined);
+function quorumAfter(pastMarks: readonly Mark[], { rows: [first] }: Load): number {
+  const lastChange = pastMarks.findLast(({ quorum }) => quorum !== undefined);
   return lastChange?.quorum ?? first.quorum;
 }
 
-function leaderAfter(past: readonly Mark[], { firstLeader }: Load): string {
-  const changes = past.filter(changesLeader);
+function leaderAfter(pastMarks: readonly Mark[], { firstLeader }: Load): string {
+  const changes = pastMarks.filter(changesLeader);
   const lastChange = changes.sort((a, b) => a.at_ms - b.at_ms).at(-1);
   return lastChange?.nodes[0] ?? firstLeader;
 }
 
-/** Returns the nodes that were down once the `past` events of a load had taken effect. The load began at `originMs`. */
-function downAfter(past: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
+/** Returns the nodes that were down once the events `pastMarks` of a load had taken effect. The load began at `originMs`. */
+function downAfter(pastMarks: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
   const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
-  // A fault ends at the time of the mark that undoes it. A later event does not count, even if it was done before a slow one of `past`.
-  const endings = new Set(past.map((mark) => mark.at_ms));
+  // The `until_ms` of a fault equals the `at_ms` of the mark that undoes it. Times are matched, and not compared: if a slow restart of this
+  // phase is done only after a later `resume`, the paused node must still count as down in this phase.
+  const endings = new Set(pastMarks.map((mark) => mark.at_ms));
   const isInForce = ({ until_ms: untilMs }: Mark): boolean => untilMs !== null && untilMs > originMs && !endings.has(untilMs);
-  return downNodes([...beforeLoad, ...past].filter(isInForce));
+  return downNodes([...beforeLoad, ...pastMarks].filter(isInForce));
 }
 
 function meanOverhead(writes: readonly Sample[]): Ms {
@@ -145,7 +156,7 @@ function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[]
   return samples.filter(({ phase }) => phase === 'load').map((sample) => shifted(sample, offsetMs));
 }
 
-/** A failover has only the time at which kvctl detected it. */
+/** Returns when an event began. For a failover, that is the time at which kvctl detected it. */
 export function beginningOf({ began_ms: beganMs, at_ms: atMs }: Mark): Ms {
   return beganMs ?? atMs;
 }

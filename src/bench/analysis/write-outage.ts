@@ -1,8 +1,8 @@
 /**
  * Finds the times without a successful write, in which clients were kept from writing, for example because the leader had died.
  *
- * Only time in which a write was wanted counts, from the moment when it was due. So an open loop of one write per second has no gap of a
- * second while all is well, and in a closed loop, where a client always waits, it is the longest time between two successes.
+ * A time counts only while a write is due or waiting. An open loop of one write per second is idle between its writes, and that second
+ * does not count. In a closed loop, a client always waits, so all the time between two successes counts.
  *
  * Such a time is a *gap*. Every load has short gaps between its successes. An *outage* is a gap in which writes failed or stalled. The
  * *phases* of a load are its parts between two events, such as a kill and a restart.
@@ -28,14 +28,14 @@ interface Gap {
    */
   readonly isFailing: boolean;
   /** Of the writes that succeeded before the gap, the latest time at which one was due. The cluster still worked at that time. */
-  readonly servedUntilMs: Ms;
+  readonly lastServedDueMs: Ms;
 }
 
 /** Writes have stalled once an acknowledgement is overdue by this time. */
 export const STALL_MS: Ms = 500;
 
 /**
- * Returns null if no write succeeded: then all that is known is that the load was too short.
+ * Returns the longest gap; null if no write succeeded, because the gap is then only as long as the load happened to be.
  * @param writes the measured writes, in any order
  * @param actionsMs when the planned actions were due
  */
@@ -54,9 +54,9 @@ export function longestGap(writes: readonly Sample[], actionsMs: readonly Ms[] =
  * Returns true for a gap at the end of a load that is no outage: a write that was due after all failed writes and all actions has
  * succeeded, so the cluster has recovered. The load then only waits for earlier writes to time out.
  */
-function isAfterRecovery({ fromMs, ms, servedUntilMs }: Gap, writes: readonly Sample[], actionsMs: readonly Ms[]): boolean {
-  const hasLaterAction = actionsMs.some((atMs) => atMs >= servedUntilMs && atMs <= fromMs + ms);
-  return !hasLaterAction && writes.every(({ ok, intendedMs }) => ok || intendedMs < servedUntilMs);
+function isAfterRecovery({ fromMs, ms, lastServedDueMs }: Gap, writes: readonly Sample[], actionsMs: readonly Ms[]): boolean {
+  const hasLaterAction = actionsMs.some((atMs) => atMs >= lastServedDueMs && atMs <= fromMs + ms);
+  return !hasLaterAction && writes.every(({ ok, intendedMs }) => ok || intendedMs < lastServedDueMs);
 }
 
 /** Returns the gaps in which writes failed, and the gaps with an event in which writes stalled, as when they wait for a paused node. */
@@ -89,8 +89,8 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
  *
  * `from_ms` and `done_ms` are when the events of the phase began, and when they had taken effect.
  */
-function isEventOf({ fromMs, ms, servedUntilMs }: Gap, phase: Phase): boolean {
-  return phase.done_ms >= servedUntilMs && phase.from_ms <= fromMs + ms;
+function isEventOf({ fromMs, ms, lastServedDueMs }: Gap, phase: Phase): boolean {
+  return phase.done_ms >= lastServedDueMs && phase.from_ms <= fromMs + ms;
 }
 
 /** Returns when writes stalled, or null. A write is expected to take its simulated delay, or `medianMs` if that delay is unknown. */
@@ -119,7 +119,7 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
   let oldestWaiting = 0;
   let fromMs = byDue[0]?.intendedMs ?? 0;
   let hasFailure = false;
-  let servedUntilMs = 0;
+  let lastServedDueMs = 0;
   for (const write of byResponse) {
     if (!write.ok) {
       // A write that was due before the gap says nothing about this time.
@@ -127,14 +127,14 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
       continue;
     }
     const wasDueBeforeGap = write.intendedMs < fromMs;
-    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasDueBeforeGap, servedUntilMs };
+    yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasDueBeforeGap, lastServedDueMs };
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const nextWaiting = byDue[oldestWaiting];
     if (nextWaiting === undefined) return;
     fromMs = Math.max(write.endMs, nextWaiting.intendedMs);
     hasFailure = false;
-    servedUntilMs = Math.max(servedUntilMs, write.intendedMs);
+    lastServedDueMs = Math.max(lastServedDueMs, write.intendedMs);
   }
   const last = byResponse.at(-1);
-  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: hasFailure, servedUntilMs };
+  if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: hasFailure, lastServedDueMs };
 }

@@ -23,13 +23,13 @@ import { Recorder } from './recorder.ts';
 
 /** What the steps run on: a cluster of kvctl, an existing database or a user's program. testbeds/ has a directory for each. */
 export interface Testbed {
-  /** True if it may be closed while a step still uses it. */
+  /** True if the testbed may be closed while a step still uses it, as a temporary cluster may. */
   readonly isDisposable: boolean;
   /** Does everything that is not measured, before the first step. */
   prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
   execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
-  /** Looks at what the steps have left, except after Ctrl-C. `hasFailed` is true if an error ended the steps. */
+  /** Makes the final checks after the last step, except after Ctrl-C. `hasFailed` is true if an error ended the steps. */
   finish?(run: PlanRun, hasFailed: boolean): Promise<void>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
   isComputed?(step: Step): boolean;
@@ -119,9 +119,10 @@ const STEP_GRACE_MS = 3_000;
 export async function executePlan(plan: ExperimentPlan, testbed: Testbed, options: ExecuteOptions): Promise<PlanOutcome> {
   const { signal } = options;
   const execution = new Execution(plan, testbed, options);
+  // Resolves to the error that ended the steps, or to null.
   const steps: Promise<KvctlError | null> = execution.runSteps().then(() => null, toError);
-  // A borrowed cluster can be restored only when no step uses it any more. A temporary cluster is removed even while a step hangs after
-  // Ctrl-C, for example in a request to a paused node.
+  // A cluster that was already running can be restored only when no step uses it any more. A temporary cluster is removed even while a
+  // step hangs after Ctrl-C, for example in a request to a paused node.
   const stepsOrOverdue = testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps;
   const hasFailed = (await stepsOrOverdue) !== null && !signal.aborted;
   const remarks = [...(await testbed.close(hasFailed))];

@@ -54,7 +54,8 @@ export class Marks {
   /** Records when an action took effect. */
   add(action: MarkedAction, atMs: Ms): void {
     const { kind, text, nodes, pairs = [] } = action;
-    const operands = { ...operandsOf(action.action), ...(action.beganMs !== undefined && { began_ms: action.beganMs }) };
+    let operands = operandsOf(action.action);
+    if (action.beganMs !== undefined) operands = { ...operands, began_ms: action.beganMs };
     for (const fault of this.#faults) {
       if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
     }

@@ -97,7 +97,7 @@ export interface SegmentEvidence extends RowEvidence {
   /** When it begins, like `3s`. */
   readonly value: string;
   readonly cluster: ClusterFacts;
-  /** The same without the requests that were sent before the change had taken effect. */
+  /** The evidence of the segment without the requests that were sent before the change had taken effect. */
   readonly afterChange?: RowEvidence;
 }
 
@@ -197,7 +197,7 @@ export class Recorder {
         return foundConditions(testbed.view.settings);
       case 'program':
         return { program: testbed.name };
-      // The delays of an existing database are a result.
+      // The delays of an existing database are measured, and not a condition that kvctl sets.
       case 'database':
         return { delay: undefined };
     }
@@ -227,7 +227,7 @@ export class Recorder {
     }
   }
 
-  /** Judges a load that is in no table. */
+  /** Judges the expectations about a load that gets no row in a sweep, and records its failed writes. */
   judgeLoad(step: string, evidence: RowEvidence): void {
     for (const expectation of this.#expectationsOf(step)) this.#judgeRow(expectation, evidence);
     this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
@@ -364,10 +364,10 @@ export class Recorder {
     const step = rowsOf(this.#plan).find((each) => each.step === row.row);
     const isInterrupted = this.#steps.some((each) => each.step === row.row && each.detail === INTERRUPTED);
     if (step === undefined || !isInterrupted) return row;
-    const isComplete =
-      row.requests >= (totalWrites(step.load) ?? Number.POSITIVE_INFINITY) ||
-      row.ended_ms - row.began_ms >= (durationOf(step.load) ?? Number.POSITIVE_INFINITY);
-    return isComplete ? row : { ...row, ...reliabilityOf([{ code: 'interrupted' }, ...row.caveats]) };
+    const hasAllWrites = row.requests >= (totalWrites(step.load) ?? Number.POSITIVE_INFINITY);
+    const hasFullDuration = row.ended_ms - row.began_ms >= (durationOf(step.load) ?? Number.POSITIVE_INFINITY);
+    if (hasAllWrites || hasFullDuration) return row;
+    return { ...row, ...reliabilityOf([{ code: 'interrupted' }, ...row.caveats]) };
   }
 
   #expectationsOf(subject: string): Expectation[] {
@@ -379,17 +379,17 @@ export class Recorder {
   }
 
   #judgeRow(expectation: Expectation, evidence: RowEvidence, name = expectation.subject): void {
-    const awake = withoutSuspension(evidence);
-    const isMetAwake = awake !== null && judge(expectation.threshold, lookupOf(ROW_METRICS, awake)).isMet;
-    this.#judgeExpectation(expectation, ROW_METRICS, evidence, { name, isMetAwake });
+    const unsuspended = withoutSuspension(evidence);
+    const isMetWithoutSuspension = unsuspended !== null && judge(expectation.threshold, lookupOf(ROW_METRICS, unsuspended)).isMet;
+    this.#judgeExpectation(expectation, ROW_METRICS, evidence, { name, isMetWithoutSuspension });
   }
 
-  /** The result is reported under `name`. `isMetAwake` is true if the threshold is met without the failures during a suspension. */
+  /** The result is reported under `name`. */
   #judgeExpectation<Data>(
     expectation: Expectation,
     metrics: readonly Metric<Data>[],
     data: Data,
-    { name = expectation.subject, isMetAwake = false } = {},
+    { name = expectation.subject, isMetWithoutSuspension = false } = {},
   ): void {
     const { threshold } = expectation;
     const lookup = lookupOf(metrics, data);
@@ -397,14 +397,13 @@ export class Recorder {
     this.#judged.add(expectation);
     const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
     const bound = got === null ? undefined : boundSideOfMetric(threshold, metrics, data);
-    const wasSuspended = !isMet && isMetAwake;
-    const remarks = {
-      ...(bound && { bound }),
-      ...(isUndecided(threshold, lookup) && { is_undecided: true as const }),
-      ...((isTooSlow || wasSuspended) && { is_inconclusive: true as const }),
-      ...(wasSuspended && { was_suspended: true as const }),
-    };
-    this.#expectations.push({ step: name, threshold: threshold.text, got, is_met: isMet, ...remarks });
+    const wasSuspended = !isMet && isMetWithoutSuspension;
+    let result: ExpectationResult = { step: name, threshold: threshold.text, got, is_met: isMet };
+    if (bound !== undefined) result = { ...result, bound };
+    if (isUndecided(threshold, lookup)) result = { ...result, is_undecided: true };
+    if (isTooSlow || wasSuspended) result = { ...result, is_inconclusive: true };
+    if (wasSuspended) result = { ...result, was_suspended: true };
+    this.#expectations.push(result);
     const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
     this.recordFindings(doubts.map((doubt) => uncheckedFinding(wholeStep(name), doubt)));
   }
@@ -443,7 +442,9 @@ function tableRow(
 function exceededTimeout({ timeout, during }: MeasureStep, row: RowValues, { store }: ClusterFacts): Pick<RowValues, 'quorum_timeout'> {
   const isCause = timeout !== undefined && timeout.share >= MIN_TIMEOUT_SHARE && during.length === 0;
   if (!isCause || row.errors?.['quorum_not_met'] === undefined) return {};
-  return { quorum_timeout: { ms: timeout.afterMs, ...(!traitsOf(store).hasGateway && { setting: QUORUM_TIMEOUT_SETTING }) } };
+  // The setting is named only for kvctl's own nodes, and not for a database.
+  if (traitsOf(store).hasGateway) return { quorum_timeout: { ms: timeout.afterMs } };
+  return { quorum_timeout: { ms: timeout.afterMs, setting: QUORUM_TIMEOUT_SETTING } };
 }
 
 /** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */

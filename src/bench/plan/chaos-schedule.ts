@@ -241,7 +241,8 @@ class SchedulePlanner {
   #unavailableAt(atMs: Ms): Set<string> {
     const { returnMs } = this.#options;
     const faulty = this.#planned.filter((each) => endOf(each) + returnMs > atMs).flatMap(({ fault }) => fault.victims);
-    return new Set([...faulty, ...this.#stoppedLeaders.filter((each) => each.atMs + returnMs > atMs).map(({ id }) => id)]);
+    const rejoining = this.#stoppedLeaders.filter((each) => each.atMs + returnMs > atMs).map(({ id }) => id);
+    return new Set([...faulty, ...rejoining]);
   }
 
   #pickVictims(atMs: Ms): string[] {
@@ -255,7 +256,7 @@ class SchedulePlanner {
     return followers.filter((id) => picked.includes(id));
   }
 
-  /** Returns the two sides of a partition. A single follower is separated from the leader alone as often as from all nodes. */
+  /** Returns the two sides of a partition. If the victim is a single follower, half of the partitions cut only its link to the leader. */
   #drawPartition(atMs: Ms): { nodes: string[]; others: string[] } {
     const nodes = this.#pickVictims(atMs);
     const isFromLeaderOnly = this.#victimPrng.int(2) === 0 && nodes.length === 1 && nodes[0] !== this.#leader;
@@ -281,8 +282,11 @@ class SchedulePlanner {
 
   /** The longest delay is 50 to 200 ms. Half of the networks lose no messages, the others 5 to 30 %. */
   #drawNetwork(): { delay: DelayPlan; loss: number } {
-    const delay: DelayPlan = { all: { kind: 'uniform', min: 0, max: 50 + 10 * this.#settingPrng.int(16) }, perNode: new Map() };
-    return { delay, loss: this.#settingPrng.int(2) === 0 ? 0 : (1 + this.#settingPrng.int(6)) / 20 };
+    const maxDelayMs = 50 + 10 * this.#settingPrng.int(16);
+    const delay: DelayPlan = { all: { kind: 'uniform', min: 0, max: maxDelayMs }, perNode: new Map() };
+    const isLossless = this.#settingPrng.int(2) === 0;
+    const loss = isLossless ? 0 : (1 + this.#settingPrng.int(6)) / 20;
+    return { delay, loss };
   }
 
   #drawDuration({ min, max }: { readonly min: Ms; readonly max: Ms }): Ms {

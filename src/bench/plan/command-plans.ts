@@ -73,7 +73,8 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
   const possible = planner.checkQuorum(Math.max(...quorums));
   if (!possible.ok) return fail(`--quorums: ${possible.message}`);
   // `null` stands for the store of `cluster`, if no stores are compared.
-  for (const [index, store] of (stores.length === 0 ? [null] : stores).entries()) {
+  const measuredStores = stores.length === 0 ? [null] : stores;
+  for (const [index, store] of measuredStores.entries()) {
     const name = store === null ? 'bench' : traitsOf(store).title;
     // The colon keeps a label like `kvctl: quorum 1` from looking like a command.
     const prefix = store === null ? '' : `${name}: `;
@@ -282,7 +283,8 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   const { followers, seed } = cluster;
   const store = parseStore(cluster.store ?? 'sqlite');
   // By default the quorum can be met even while the largest possible number of nodes is down.
-  const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, Math.max(0, followers - maxNodesDown(followers + 1)));
+  const followersAlwaysUp = Math.max(0, followers - maxNodesDown(followers + 1));
+  const quorum = cluster.quorum ?? Math.min(quorumLimit(store, followers).most, followersAlwaysUp);
   const isDatabase = isEngine(store);
   const spec = parseTemporarySpec({
     ...cluster,

@@ -32,7 +32,9 @@ export const FAULT_STAGES: readonly RestoreStage[] = [partition, pause, kill];
 
 /** Returns the kinds of actions that are needed to get from one condition to the other. */
 export function kindsBetween(now: ClusterCondition, wanted: ClusterCondition): ReadonlySet<Action['kind']> {
-  return new Set([...REPAIR_STAGES, ...LEADER_STAGES, ...FAULT_STAGES].flatMap((stage) => stage(now, wanted)).map(({ kind }) => kind));
+  const stages = [...REPAIR_STAGES, ...LEADER_STAGES, ...FAULT_STAGES];
+  const actions = stages.flatMap((stage) => stage(now, wanted));
+  return new Set(actions.map(({ kind }) => kind));
 }
 
 /** Returns why an action would have no effect, or would fail; null if it applies. `nodes` are the ids that it selects. */
@@ -41,24 +43,24 @@ export function whyInapplicable(
   { kind }: Action,
   nodes: readonly string[],
 ): string | null {
-  const are = (state: string): string => `${nodes.join(', ')} ${nodes.length === 1 ? 'is' : 'are'} ${state}`;
+  const describeState = (state: string): string => `${nodes.join(', ')} ${nodes.length === 1 ? 'is' : 'are'} ${state}`;
   // The state of a node that runs is undefined.
   const states = nodes.map((id) => unavailable.get(id));
   switch (kind) {
     case 'kill':
-      return states.every((state) => state === 'down') ? are('down') : null;
+      return states.every((state) => state === 'down') ? describeState('down') : null;
     case 'pause':
       if (states.includes(undefined)) return null;
-      return are(states.includes('paused') ? 'not running' : 'down');
+      return describeState(states.includes('paused') ? 'not running' : 'down');
     case 'resume':
-      return states.includes('paused') ? null : are('not paused');
+      return states.includes('paused') ? null : describeState('not paused');
     case 'promote':
-      if (states[0] !== undefined) return are(states[0]);
-      return nodes[0] === leader ? are('the leader') : null;
+      if (states[0] !== undefined) return describeState(states[0]);
+      return nodes[0] === leader ? describeState('the leader') : null;
     case 'heal':
       return cutLinks(settings).length === 0 ? 'no link is cut' : null;
     case 'mend-disk':
-      return nodes.some((id) => diskDelayOf(settings, id) !== null) ? null : are('not slowed');
+      return nodes.some((id) => diskDelayOf(settings, id) !== null) ? null : describeState('not slowed');
     case 'quorum':
     case 'network':
       return unavailable.has(leader) ? `the leader ${leader} is ${unavailable.get(leader)}` : null;
@@ -69,8 +71,8 @@ export function whyInapplicable(
 
 /** Heals all links if one is cut that should not be. If the leader must change, no link stays cut, because the promotion needs them. */
 function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
-  const kept = new Set(now.leader === wanted.leader ? cutLinks(wanted.settings) : []);
-  return cutLinks(now.settings).some((link) => !kept.has(link)) ? [{ kind: 'heal', groups: [] }] : [];
+  const mayStayCut = new Set(now.leader === wanted.leader ? cutLinks(wanted.settings) : []);
+  return cutLinks(now.settings).some((link) => !mayStayCut.has(link)) ? [{ kind: 'heal', groups: [] }] : [];
 }
 
 /**

@@ -163,7 +163,8 @@ export function connectionsOf(load: LoadOptions, latencyMs: Ms): number {
   if (!isOpenLoop(load)) return load.concurrency;
   // By Little's law, rate times latency is the number of requests in flight. The runner opens more connections when it needs them.
   const rate = load.rate ?? rampPeak(load);
-  return Math.min(MAX_OPENED_AHEAD, Math.max(load.concurrency, Math.ceil((rate * latencyMs) / 1000)));
+  const inFlight = Math.ceil((rate * latencyMs) / 1000);
+  return Math.min(MAX_OPENED_AHEAD, Math.max(load.concurrency, inFlight));
 }
 
 const MAX_OPENED_AHEAD = 500;
@@ -177,20 +178,27 @@ export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {
   const limit = durationOf(load) ?? Number.POSITIVE_INFINITY;
   const writes = totalWrites(load);
   if (writes === null || load.stages.length > 0) return limit + latencyMs;
-  const writesMs =
-    load.rate === null
-      ? writes * Math.max(latencyMs / load.concurrency, WRITE_COST_MS)
-      : (writes * 1000) / (load.rate * (1 - load.readShare)) + latencyMs;
-  return Math.min(writesMs, limit + latencyMs);
+  const longestMs = limit + latencyMs;
+  if (load.rate === null) {
+    const msPerWrite = Math.max(latencyMs / load.concurrency, WRITE_COST_MS);
+    return Math.min(writes * msPerWrite, longestMs);
+  }
+  const writesPerSecond = load.rate * (1 - load.readShare);
+  const sendingMs = (writes * 1000) / writesPerSecond;
+  return Math.min(sendingMs + latencyMs, longestMs);
 }
 
 /** Returns about how many requests the load sends, if one takes `latencyMs`. A ramp counts with its peak. */
 export function expectedRequests(load: LoadOptions, latencyMs: Ms): number {
-  const perMs = isOpenLoop(load)
-    ? (load.rate ?? rampPeak(load)) / 1000
-    : 1 / Math.max(latencyMs / connectionsOf(load, latencyMs), WRITE_COST_MS);
   const byWrites = (totalWrites(load) ?? Number.POSITIVE_INFINITY) / (1 - load.readShare);
-  return Math.min(byWrites, perMs * (durationOf(load) ?? Number.POSITIVE_INFINITY));
+  const byDuration = requestsPerMs(load, latencyMs) * (durationOf(load) ?? Number.POSITIVE_INFINITY);
+  return Math.min(byWrites, byDuration);
+}
+
+function requestsPerMs(load: LoadOptions, latencyMs: Ms): number {
+  if (isOpenLoop(load)) return (load.rate ?? rampPeak(load)) / 1000;
+  const msPerRequest = Math.max(latencyMs / connectionsOf(load, latencyMs), WRITE_COST_MS);
+  return 1 / msPerRequest;
 }
 
 /** Returns a description for people, without a full stop. */

@@ -174,7 +174,7 @@ export interface MeasureStep extends StepBase {
   readonly isSplit?: boolean;
   /** The write quorum that the plan expects to be in force: `set.quorum`, or what earlier steps have left. */
   readonly quorum: number;
-  /** The earlier step of a scenario that has left that quorum. */
+  /** The name of the earlier step of a scenario that set this quorum. */
   readonly quorumFrom?: string;
   /** The simulated delays, and the highest loss, that the plan expects to be in force. */
   readonly network?: { readonly delay: string; readonly loss: number };
@@ -315,21 +315,23 @@ export interface Expectation {
 export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
   if (cluster.kind === 'temporary') {
     const { followers, delay, target, port } = cluster.spec;
-    const place = `${target === 'local' ? '' : `, in ${target}`}${port === null ? '' : `, from port ${port}`}`;
-    return `temporary, removed after the run: 1 leader, ${count(followers, 'follower')}, ${describeStore(cluster.spec)}, delay ${delay} ms, seed ${seed}${place}`;
+    const targetText = target === 'local' ? '' : `, in ${target}`;
+    const portText = port === null ? '' : `, from port ${port}`;
+    const nodes = `1 leader, ${count(followers, 'follower')}, ${describeStore(cluster.spec)}`;
+    return `temporary, removed after the run: ${nodes}, delay ${delay} ms, seed ${seed}${targetText}${portText}`;
   }
   const { view } = cluster;
-  const what = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
+  const restored = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
   const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
   const settings = [`delay ${delay} ms`, ...describeDeviations(view.settings)].join(', ');
   const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, ${settings}, seed ${seed}`;
-  return `"${view.name}", running: ${facts}. Afterwards its ${what} are restored, and the keys of the run are deleted`;
+  return `"${view.name}", running: ${facts}. Afterwards its ${restored} are restored, and the keys of the run are deleted`;
 }
 
 /** Returns each threshold once, with its rows unless it applies to all. */
 export function describeThresholds(plan: ExperimentPlan): string {
-  const described = [...Map.groupBy(plan.expectations, ({ threshold }) => threshold.text)].map(([text, own]) => {
-    const subjects = new Set(own.map(({ subject }) => subject));
+  const described = [...Map.groupBy(plan.expectations, ({ threshold }) => threshold.text)].map(([text, expectations]) => {
+    const subjects = new Set(expectations.map(({ subject }) => subject));
     const appliesToAll = rowsOf(plan).every(({ step }) => subjects.has(step));
     return appliesToAll ? text : `${text} (${[...subjects].join(', ')})`;
   });

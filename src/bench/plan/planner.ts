@@ -163,9 +163,9 @@ export class Planner {
     const delayMs = this.latencyMs(this.quorum);
     // The latency can be predicted only if enough followers can acknowledge, and if the leader is up. Otherwise an automatic failover may
     // choose another leader, whose delays are unknown.
-    const isPredictable = this.quorum <= this.#delays().length && !this.#unavailable.has(this.#leader);
-    const prediction = { quorum: this.quorum, network: this.#network(), modelMs: isPredictable ? delayMs : null };
-    const timeout = isPredictable ? { timeout: this.#timeout() } : {};
+    const isPredictable = this.quorum <= this.#availableDelays().length && !this.#unavailable.has(this.#leader);
+    const prediction = { quorum: this.quorum, network: this.#predictNetwork(), modelMs: isPredictable ? delayMs : null };
+    const timeout = isPredictable ? { timeout: this.#predictTimeouts() } : {};
     const { loadMs, expectedMs } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
     this.#rowStart = { condition: this.condition, isLeaderKnown: this.#isLeaderKnown };
     for (const { atMs, action } of during) {
@@ -242,6 +242,7 @@ export class Planner {
     }
     const first = this.#cluster;
     const firstFailoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0;
+    // The election timeout is that of the replacement, or else the one that the plan began with.
     const { failoverMs = firstFailoverMs } = { ...this.#plannedFailover, ...replacement };
     this.#resetCluster(followers, quorum, failoverMs);
     this.#store = store;
@@ -344,13 +345,13 @@ export class Planner {
 
   /** Returns the mean latency of a write that the simulated delays alone would cause. */
   latencyMs(quorum: number): Ms {
-    const delays = this.#delays();
+    const delays = this.#availableDelays();
     return expectedKth(delays, Math.min(quorum, delays.length));
   }
 
   /** Returns the time after which the slowest follower has received a write in 95 % of all cases. */
   settlingMs(): Ms {
-    const delays = this.#delays();
+    const delays = this.#availableDelays();
     return quantileKth(delays, delays.length, 0.95);
   }
 
@@ -381,7 +382,7 @@ export class Planner {
     this.#warnings.push(`the run will fail: "${describeAction(action)}"${when} leaves no node on the other side of the cut`);
   }
 
-  /** `kill: [n2, n3]` means both nodes, but the same list separates only n2 from n3. */
+  /** Warns of a common mistake: `partition: [n2, n3]` separates only n2 from n3, although `kill: [n2, n3]` means both nodes. */
   #warnIfLeaderIsLeftOut(action: Extract<Action, { readonly groups: unknown }>, when: string): void {
     const named = action.groups.flatMap((group) => this.#idsOf(group));
     if (named.includes(this.#leader)) return;
@@ -402,20 +403,20 @@ export class Planner {
     return selected.ok ? selected.value : [];
   }
 
-  #timeout(): NonNullable<MeasureStep['timeout']> {
+  #predictTimeouts(): NonNullable<MeasureStep['timeout']> {
     const settings = this.#cluster.kind === 'temporary' ? this.#cluster.spec.settings : this.#cluster.view.settings.changed;
     const afterMs = quorumTimeoutMs(settings);
-    return { afterMs, share: 1 - cdfKth(this.#delays(), this.quorum, afterMs) };
+    return { afterMs, share: 1 - cdfKth(this.#availableDelays(), this.quorum, afterMs) };
   }
 
-  #network(): NonNullable<MeasureStep['network']> {
+  #predictNetwork(): NonNullable<MeasureStep['network']> {
     const links = Object.entries(linksFrom(this.#settings, this.#leader));
     const delay = formatDelaysByNode(new Map(links.map(([id, link]) => [id, link.delay])));
     return { delay, loss: Math.max(0, ...links.map(([, { loss }]) => loss)) };
   }
 
   /** Returns the delays of the followers that can acknowledge a write. */
-  #delays(): readonly Distribution[] {
+  #availableDelays(): readonly Distribution[] {
     const { cut, links } = this.#settings;
     const isCutOff = (id: string): boolean => cut.get(`${this.#leader} ${id}`) === true || cut.get(`${id} ${this.#leader}`) === true;
     return this.followers.filter((id) => !this.#unavailable.has(id) && !isCutOff(id)).flatMap((id) => links.get(id)?.delay ?? []);
@@ -427,17 +428,22 @@ export class Planner {
    */
   #faultOverheadMs(load: LoadOptions, latencyMs: Ms): Ms {
     const { links, faults } = this.#settings;
-    const diskMs = Math.max(0, ...[...faults.values()].map(({ diskDelay }) => (diskDelay ? meanOf(diskDelay) : 0)));
-    const loss = Math.max(0, ...[...links.values()].map((link) => link.loss));
-    const retransmitProbability = 1 - (1 - loss) ** this.quorum;
-    return ((totalWrites(load) ?? 0) / load.concurrency) * (diskMs + retransmitProbability * (RETRANSMIT_MS + latencyMs));
+    const diskDelaysMs = [...faults.values()].map(({ diskDelay }) => (diskDelay ? meanOf(diskDelay) : 0));
+    const slowestDiskMs = Math.max(0, ...diskDelaysMs);
+    const losses = [...links.values()].map((link) => link.loss);
+    const highestLoss = Math.max(0, ...losses);
+    const retransmitProbability = 1 - (1 - highestLoss) ** this.quorum;
+    const extraMsPerWrite = slowestDiskMs + retransmitProbability * (RETRANSMIT_MS + latencyMs);
+    const writesPerClient = (totalWrites(load) ?? 0) / load.concurrency;
+    return writesPerClient * extraMsPerWrite;
   }
 
   /** Records what the action changes, for the checks and the estimates of later steps. */
   #apply(action: Action): void {
     const select = (selector: string): readonly string[] => this.#idsOf(selector);
     this.#settings = applyAction(this.#settings, action, select);
-    for (const id of 'nodes' in action ? select(action.nodes) : []) {
+    const affected = 'nodes' in action ? select(action.nodes) : [];
+    for (const id of affected) {
       const fault = this.#unavailable.get(id);
       if (action.kind === 'kill' || action.kind === 'disk') this.#unavailable.set(id, 'down');
       if (action.kind === 'pause') this.#unavailable.set(id, fault ?? 'paused');
@@ -447,7 +453,7 @@ export class Planner {
     if (this.#hasFailover) this.#predictFailover();
   }
 
-  /** Where the old primary can follow only with a new copy of the data, a promotion stops it. */
+  /** With some databases, a promotion stops the old leader, because it can follow only with a new copy of the data. */
   #promote(candidate: string): void {
     const isSwitchover = candidate !== this.#leader && !this.#unavailable.has(candidate) && !this.#unavailable.has(this.#leader);
     if (isSwitchover && traitsOf(this.#store).copiesOldLeader) this.#unavailable.set(this.#leader, 'down');
@@ -477,5 +483,6 @@ function parseSettings({ quorum, delay, loss }: SweptValues): Result<MeasureStep
   const delays = delay === undefined ? ok(null) : parseDelays(delay);
   if (!delays.ok) return delays;
   const network = { nodes: 'followers', delay: delays.value, loss: loss === undefined ? null : Number(loss) };
-  return ok({ quorum: quorum === undefined ? null : Number(quorum), network: (delay ?? loss) === undefined ? null : network });
+  const changesNetwork = delay !== undefined || loss !== undefined;
+  return ok({ quorum: quorum === undefined ? null : Number(quorum), network: changesNetwork ? network : null });
 }

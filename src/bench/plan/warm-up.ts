@@ -57,10 +57,11 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   // delays, too.
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
   const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
-  const byDefault = measuresTime ? DEFAULT_WARM_UP_WRITES[keepsDelays ? 'withDelays' : 'temporary'] : 0;
+  const usualWrites = keepsDelays ? DEFAULT_WARM_UP_WRITES.withDelays : DEFAULT_WARM_UP_WRITES.temporary;
+  const byDefault = measuresTime ? usualWrites : 0;
   const rows = rowsOfCluster(plan, rebuild);
   // Reads need values of the size of this cluster's first row. Without reads, every cluster warms up as the first one does.
-  const [firstRow] = rows.some(reads) ? rows : rowsOf(plan);
+  const [firstRow] = rows.some(hasReads) ? rows : rowsOf(plan);
   const load = firstRow?.load ?? LAB_LOAD;
   const filledKeys = countFilledKeys(plan, rows, load);
   const warmingWrites = Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
@@ -75,23 +76,23 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
  * Returns how many keys the warm-up fills. In a sweep of 16 bytes and 1 MiB, only 256 keys of 1 MiB fit into the limit. Both rows then get
  * 256 filled keys, so that the order of the sweep does not decide which reads find a value.
  */
-function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], ofWarmUp: LoadOptions): number {
+function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], warmUpLoad: LoadOptions): number {
   const { initialWarmUp } = plan;
-  const readKeys = Math.max(0, ...rows.filter(reads).map(({ load }) => load.keys));
+  const readKeys = Math.max(0, ...rows.filter(hasReads).map(({ load }) => load.keys));
   const refillSizes = rows.filter((row) => needsRefill(plan, row)).map(({ load }) => load.valueBytes);
   // If the user has chosen the number of warm-up writes, only the refills count against the limit on bytes.
-  const sizes = initialWarmUp === undefined ? [ofWarmUp.valueBytes, ...refillSizes] : refillSizes;
+  const sizes = initialWarmUp === undefined ? [warmUpLoad.valueBytes, ...refillSizes] : refillSizes;
   const fittingKeys = Math.floor(MAX_FILL.bytes / Math.max(0, ...sizes));
   return Math.min(readKeys, initialWarmUp ?? MAX_FILL.keys, fittingKeys);
 }
 
-function reads({ load }: MeasureStep): boolean {
+function hasReads({ load }: MeasureStep): boolean {
   return load.readShare > 0;
 }
 
 function needsRefill({ sweeps }: ClusterExperiment, row: MeasureStep): boolean {
   const sweep = row.sweep === null ? undefined : sweeps[row.sweep];
-  return reads(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);
+  return hasReads(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);
 }
 
 /** What the keys need so that the reads of a row find its values. */
@@ -106,7 +107,7 @@ export function fillingOf(plan: ClusterExperiment, row: MeasureStep): Filling {
   const rebuild = earlierSteps.findLast((step) => step.kind === 'cluster') ?? null;
   const { filledKeys } = warmUpOf(plan, rebuild);
   const { keys, valueBytes } = row.load;
-  const isLimited = reads(row) && plan.initialWarmUp === undefined && filledKeys < keys;
+  const isLimited = hasReads(row) && plan.initialWarmUp === undefined && filledKeys < keys;
   const limitedTo = isLimited ? filledKeys : undefined;
   if (!needsRefill(plan, row)) return { refill: null, limitedTo };
   const rows = rowsOfCluster(plan, rebuild);
@@ -131,7 +132,8 @@ function describeLaterRuns(plan: ClusterExperiment, runs: number): string {
  * Returns the rows that run on the cluster that `rebuild` starts, or with null on the first one. A step of the kind `cluster` replaces it.
  */
 function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
-  const later = steps.slice(steps.findIndex(({ step }) => step === rebuild?.step) + 1);
+  const rebuildIndex = rebuild === null ? -1 : steps.findIndex(({ step }) => step === rebuild.step);
+  const later = steps.slice(rebuildIndex + 1);
   const next = later.findIndex(({ kind }) => kind === 'cluster');
   return rowsOf({ steps: next === -1 ? later : later.slice(0, next) });
 }

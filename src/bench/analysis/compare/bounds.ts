@@ -5,7 +5,7 @@
  * 130 ms on a busy machine, it would have taken 100 to 130 ms on an idle one. The *caveats* of a row, which are the reasons why its mean
  * is unreliable, say which kind of doubt applies.
  *
- * The *overhead* of a write is its time above the floor. A report marks a row that has a caveat with `?`.
+ * The *overhead* of a write is its time above the floor.
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
@@ -19,13 +19,20 @@ export interface LatencyDoubt {
   readonly isOpenAbove: boolean;
   /** True if they may be lower by any amount, because the row was measured under other conditions. */
   readonly isOpenBelow: boolean;
-  /** True if the run itself marked the row with `?`. */
+  /** True if the run itself reported the mean of the row as unreliable. */
   readonly isMarked: boolean;
 }
 
 export const NO_DOUBT: LatencyDoubt = { overheadFraction: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
 
-type CaveatEffect = 'disturbed' | 'own overhead' | 'writes missing' | 'other conditions';
+/**
+ * How a caveat affects the measured latencies.
+ * - `disturbed`: something outside of kvctl, such as another program, added time.
+ * - `kvctl overhead`: kvctl's load generator or leader added a large part of the time.
+ * - `writes missing`: some writes have no latency, and they may be the slowest.
+ * - `other conditions`: the quorum, the network or the nodes were not the planned ones.
+ */
+type CaveatEffect = 'disturbed' | 'kvctl overhead' | 'writes missing' | 'other conditions';
 
 const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
   machine_busy: 'disturbed',
@@ -33,9 +40,9 @@ const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
   throttled: 'disturbed',
   above_curve: 'disturbed',
   slow_disk: 'disturbed',
-  short_delays: 'own overhead',
-  generator_busy: 'own overhead',
-  leader_busy: 'own overhead',
+  short_delays: 'kvctl overhead',
+  generator_busy: 'kvctl overhead',
+  leader_busy: 'kvctl overhead',
   no_writes: 'writes missing',
   failed_writes: 'writes missing',
   dropped_requests: 'writes missing',
@@ -53,7 +60,7 @@ const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
 export function latencyDoubtOf(row: Row): LatencyDoubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
   return {
-    overheadFraction: doubtedOverhead(row, effects),
+    overheadFraction: overheadFractionInDoubt(row, effects),
     isOpenAbove: effects.has('writes missing') || effects.has('other conditions'),
     isOpenBelow: effects.has('other conditions'),
     isMarked: row.verdict === 'inconclusive',
@@ -65,10 +72,10 @@ export function hadBusyMachine(row: Row): boolean {
 }
 
 /** Returns the `overheadFraction` of a row. */
-function doubtedOverhead(row: Row, effects: ReadonlySet<CaveatEffect>): number {
+function overheadFractionInDoubt(row: Row, effects: ReadonlySet<CaveatEffect>): number {
   // A row with faults or lost messages has no overhead: its time above the floor is what it measures.
   if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
-  if (!effects.has('own overhead')) return 0;
+  if (!effects.has('kvctl overhead')) return 0;
   // The overhead is that of kvctl itself. On an idle machine, only a part of it varies between runs. `others_busy` is the fraction of the
   // processors that other programs used.
   const wasIdle = row.others_busy != null && !hadBusyMachine(row);

@@ -15,10 +15,10 @@ import type { RunResult } from '../schemas/result-schema.ts';
 export function compareConditions(a: readonly RunResult[], b: readonly RunResult[], rows: readonly string[]): string[] {
   const differences: { row: string; text: string }[] = [];
   for (const row of rows) {
-    const ofA = conditionsOfRuns(a, row);
-    const ofB = conditionsOfRuns(b, row);
+    const conditionsOfA = conditionsOfRuns(a, row);
+    const conditionsOfB = conditionsOfRuns(b, row);
     for (const name of CONDITION_NAMES) {
-      const text = describeDifference(knownValues(ofA, name), knownValues(ofB, name));
+      const text = describeDifference(knownValues(conditionsOfA, name), knownValues(conditionsOfB, name));
       if (text !== null) differences.push({ row, text: `${CONDITIONS[name].noun}: ${text}` });
     }
   }
@@ -31,9 +31,10 @@ export function compareConditions(a: readonly RunResult[], b: readonly RunResult
 /** Returns a text like `delay (50 ms, 200 ms)` for each condition in which the rows of one name differ between the runs of a series. */
 export function differencesWithin(results: readonly RunResult[]): string[] {
   const rows = new Set(results.flatMap(({ sweeps }) => sweeps.flatMap((sweep) => sweep.results.map(({ row }) => row))));
-  const ofRows = [...rows].map((row) => conditionsOfRuns(results, row));
+  const conditionsPerRow = [...rows].map((row) => conditionsOfRuns(results, row));
   return CONDITION_NAMES.flatMap((name) => {
-    const values = ofRows.map((runs) => new Set(knownValues(runs, name))).find(({ size }) => size > 1);
+    const valuesPerRow = conditionsPerRow.map((runs) => new Set(knownValues(runs, name)));
+    const values = valuesPerRow.find(({ size }) => size > 1);
     return values === undefined ? [] : `${CONDITIONS[name].noun} (${[...values].join(', ')})`;
   });
 }

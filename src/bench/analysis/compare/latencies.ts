@@ -22,20 +22,24 @@ export interface TimedRow {
 }
 
 /**
- * The range in which the true change lies. It has three forms: for the table, for the verdict, and for a *limit* of the user, such as
- * `--fail-on "mean>10%"`. An end is infinite if the runs set no bound.
+ * The range in which the true change (b minus a) lies. An end is infinite if the runs set no bound.
  *
  * For example, both sides measure 117 ms on a busy machine, of which 100 ms are simulated delay. On an idle machine either side might have
- * taken 100 ms, so even without chance `ci95` and `bounds` are -17 to +17. A limit refers to the 117 ms that a reported, so `atMost` is 0.
+ * taken 100 ms. So even without chance, `ci95` and `bounds` are -17 to +17 ms. `atMost` is 0 ms, because a limit of the user, such as
+ * `--fail-on "mean>10%"`, refers to the 117 ms that side a reported.
  */
 interface Uncertainty {
-  /** For the table: covers chance and disturbances. Null if there are too few writes or runs. */
+  /** The interval that the table shows. It covers chance and disturbances. Null if there are too few writes or runs. */
   readonly ci95: Interval | null;
   /**
-   * For the verdict, and to show that a limit is broken. It is `ci95`, but an end is infinite if writes are missing or conditions changed.
+   * The interval that decides the verdict, and whether a limit is broken. It equals `ci95`, except that an end is infinite if writes are
+   * missing or conditions changed.
    */
   readonly bounds: Interval;
-  /** A limit is met if this is within it: the upper end of the change as measured, or that of `bounds` if a reported an unreliable mean. */
+  /**
+   * A limit is met if it allows a change of this size. It is the upper end of the interval of the measured latencies. If side a reported
+   * its mean as unreliable, it is the upper end of `bounds` instead.
+   */
   readonly atMost: number;
 }
 

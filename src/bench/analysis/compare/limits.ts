@@ -9,9 +9,9 @@ import { absoluteChange, COMPARED_FRACTIONS, type MetricComparison } from './run
 export interface Limit {
   readonly option: '--fail-on' | '--expect';
   readonly text: string;
-  /** The name of the metric, as in `Change`. */
+  /** The name of the metric, as in `MetricComparison`. */
   readonly figure: string;
-  /** The name of a row or the end of it; null for every row. */
+  /** The name of a row, or its last words: `quorum=3` also matches `sweep quorum=3`. Null for every row. */
   readonly row: string | null;
   readonly size: number;
   readonly unit: '%' | 'ms';
@@ -27,7 +27,9 @@ export function parseLimit(text: string, option: Limit['option'] = '--fail-on'):
   const otherOption = option === '--expect' ? '--fail-on' : '--expect';
   if (operator !== undefined && operator !== expectedOperator)
     return fail(`${option} takes a limit with ${expectedOperator}; use ${otherOption} for one with ${operator}`);
-  const latency = COMPARED_LATENCIES.find((each) => each.figure === name.replace(/^p(\d+)$/, 'p($1)'));
+  // `p95` is accepted for `p(95)`.
+  const latencyName = name.replace(/^p(\d+)$/, 'p($1)');
+  const latency = COMPARED_LATENCIES.find((each) => each.figure === latencyName);
   const fraction = COMPARED_FRACTIONS.find((each) => unit === '%' && (each.name === name || each.figure === name));
   const figure = (latency ?? fraction)?.figure;
   if (figure !== undefined) return ok({ option, text, figure, row, size: Number(size), unit: unit as Limit['unit'] });
@@ -41,7 +43,7 @@ export interface LimitResult {
   readonly change: MetricComparison;
   /** `failed` if the value certainly grew by more than the limit, or b has no value; `ok` if it grew by at most the limit. */
   readonly verdict: 'ok' | 'failed' | 'undecided';
-  /** As in a scenario, an expectation fails unless it is shown to hold. */
+  /** True if the limit fails the command. An `undecided` limit does so with --expect, but not with --fail-on. */
   readonly fails: boolean;
 }
 
@@ -49,7 +51,8 @@ export function judgeLimit({ option, text, figure, row, size, unit }: Limit, cha
   const isInRow = (change: MetricComparison): boolean => row === null || ` ${change.row}`.endsWith(` ${row}`);
   const matching = changes.filter((change) => change.figure === figure && isInRow(change));
   return matching.map((change) => {
-    const verdict = judgeChange(change, unit === 'ms' ? size : absoluteChange(size / 100, change));
+    const maxChange = unit === 'ms' ? size : absoluteChange(size / 100, change);
+    const verdict = judgeChange(change, maxChange);
     const fails = option === '--expect' ? verdict !== 'ok' : verdict === 'failed';
     return { limit: text, change, verdict, fails };
   });

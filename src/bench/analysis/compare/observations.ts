@@ -50,11 +50,19 @@ export function compareObservations(a: readonly Row[], b: readonly Row[]): Obser
 
 /** Returns the lost writes of all steps if either side has any, even if both have the same. A run without a total is unknown. */
 export function compareLossTotals(a: readonly RunResult[], b: readonly RunResult[]): ObservedDifference[] {
-  const [before, after] = [a, b].map((runs) => {
-    const lost = greatestLoss(runs.map((run) => run.lost_writes));
-    return readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }])[0];
-  });
-  return before?.value || after?.value ? [toObservedDifference(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
+  const before = greatestLossTotal(a);
+  const after = greatestLossTotal(b);
+  return isAboveZero(before) || isAboveZero(after) ? [toObservedDifference(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
+}
+
+function greatestLossTotal(runs: readonly RunResult[]): MetricValue | undefined {
+  const lost = greatestLoss(runs.map((run) => run.lost_writes));
+  const [total] = readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }]);
+  return total;
+}
+
+function isAboveZero(measured: MetricValue | undefined): boolean {
+  return measured !== undefined && measured.value > 0;
 }
 
 /** The text of `compare` names a loss that is equal in both runs, but its field `observations` lists only differences. */
@@ -87,7 +95,7 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
  * any. Every other difference must exceed the noise, at a confidence of 95 %.
  */
 function isNotable({ isHarm, isBeyondNoise }: ReportedMetric, a: MetricValue | undefined, b: MetricValue | undefined): boolean {
-  if (isHarm && !(a?.value && b?.value)) return Boolean(a?.value || b?.value);
+  if (isHarm && isAboveZero(a) !== isAboveZero(b)) return true;
   if (a === undefined || b === undefined || a.value === b.value) return false;
   return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);
 }

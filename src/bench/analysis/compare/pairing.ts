@@ -30,8 +30,18 @@ export function haveSameRandomDelays(a: Writes, b: Writes): boolean {
 
 /** Returns Pearson's coefficient; 0 if one of the two does not vary. */
 function correlation(pairs: readonly (readonly [number, number])[]): number {
-  const [meanX, meanY] = [mean(pairs.map(([x]) => x)), mean(pairs.map(([, y]) => y))];
-  const sum = (of: (x: number, y: number) => number) => pairs.reduce((total, [x, y]) => total + of(x - meanX, y - meanY), 0);
-  const spread = Math.sqrt(sum((x) => x * x) * sum((_, y) => y * y));
-  return spread === 0 ? 0 : sum((x, y) => x * y) / spread;
+  const meanX = mean(pairs.map(([x]) => x));
+  const meanY = mean(pairs.map(([, y]) => y));
+  let squaresOfX = 0;
+  let squaresOfY = 0;
+  let products = 0;
+  for (const [x, y] of pairs) {
+    const deviationX = x - meanX;
+    const deviationY = y - meanY;
+    squaresOfX += deviationX * deviationX;
+    squaresOfY += deviationY * deviationY;
+    products += deviationX * deviationY;
+  }
+  const spread = Math.sqrt(squaresOfX * squaresOfY);
+  return spread === 0 ? 0 : products / spread;
 }

@@ -9,7 +9,7 @@ import type { RunResult } from '../schemas/result-schema.ts';
 export interface FollowerCounts {
   readonly in_sync: number;
   readonly not_in_sync: number;
-  /** Nodes that could not be read. If the leader is one, no follower was compared. */
+  /** Nodes that could not be read. If the leader is among them, no follower was compared. */
   readonly unread: number;
 }
 
@@ -34,7 +34,12 @@ export function compareParity(a: Runs, b: Runs): ParityChange[] {
 
 function finalCounts(runs: Runs): Map<string, FollowerCounts> {
   const byStep = Map.groupBy(runs.flatMap(finalComparisons), ({ step }) => step);
-  return new Map([...byStep].map(([step, columns]) => [step, countFollowers(columns.flatMap(({ rows }) => rows))]));
+  const counts = new Map<string, FollowerCounts>();
+  for (const [step, comparisons] of byStep) {
+    const followers = comparisons.flatMap(({ rows }) => rows);
+    counts.set(step, countFollowers(followers));
+  }
+  return counts;
 }
 
 function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {

@@ -49,7 +49,7 @@ export interface MetricComparison {
   readonly doubted_run: 'a' | 'b' | 'both' | null;
   /** True if write i met the same random numbers in both runs, so that their writes were compared pair by pair. */
   readonly is_paired: boolean;
-  /** A limit below `at_least` is broken, and one from `at_most` on is met. Null if the runs set no such bound. */
+  /** The least and the greatest change that the measurements allow, for judging limits. Null if the runs set no such bound. */
   readonly at_least: number | null;
   readonly at_most: number | null;
 }
@@ -165,7 +165,10 @@ function intervalOfChange(before: readonly Trials[], after: readonly Trials[], u
   // Failures come in bursts, so runs can differ by more than independent writes would.
   const ofRuns = unit === 'run' ? welch(before.map(fractionOf), after.map(fractionOf)) : ofWrites;
   if (ofRuns === null) return null;
-  return [Math.max(-1, Math.min(ofWrites[0], ofRuns[0])), Math.min(1, Math.max(ofWrites[1], ofRuns[1]))];
+  // The result covers both intervals. A fraction cannot change by more than 1.
+  const low = Math.min(ofWrites[0], ofRuns[0]);
+  const high = Math.max(ofWrites[1], ofRuns[1]);
+  return [Math.max(-1, low), Math.min(1, high)];
 }
 
 function total(runs: readonly Trials[]): Trials {

@@ -28,11 +28,12 @@ export function addAwayFollowers(result: RunResult): RunResult {
   const addAwayToRow = (row: Row, { cluster }: BenchResult): Row => {
     if (row.lag === undefined) return row;
     const period = { fromMs: row.began_ms, toMs: row.ended_ms, leader: row.leaders?.at(-1) ?? cluster.leader };
-    // A follower of a running cluster may have been down before the run.
+    // A follower of a running cluster may have been down before the run. The condition is a text like `n2, n3 and n4`.
     const downAtStart = row.conditions.down?.split(/, | and /) ?? [];
     const lag = row.lag.map((peak): PeakLag => {
-      const marked = withAway(peak, result.marks, period);
-      return marked.away !== 'paused' && downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : marked;
+      const withFaults = withAway(peak, result.marks, period);
+      if (withFaults.away === 'paused') return withFaults;
+      return downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : withFaults;
     });
     return { ...row, lag };
   };

@@ -19,7 +19,7 @@ export const lagSampleSchema = z.object({
 });
 export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
 
-/** By the names of the loads, each in the order of the times. */
+/** The samples of each load, by the name of the load. Each list is sorted by time. */
 export type LagSamples = ReadonlyMap<string, readonly LagSample[]>;
 
 /** The greatest lag of a follower in some time; null if it was never observed. It has `poll_ms` if a peak may lie between two polls. */
@@ -64,7 +64,7 @@ export function lagBound(peak: PeakLag | undefined): Bound | null {
   return { side: 'lower', within: peak.poll_ms, doubt: 'whether the lag passed its limit between two polls, which are 0.1 to 0.5 s apart' };
 }
 
-/** Returns the samples of one of the parts of a load that begin at `startsMs`. */
+/** Returns the samples of one phase or segment of a load. `startsMs` lists when each part begins, and `part` is an index into it. */
 export function lagInPart(samples: readonly LagSample[], startsMs: readonly Ms[], part: number): LagSample[] {
   return samples.filter(({ atMs }) => partAt(startsMs, atMs) === part);
 }

@@ -56,8 +56,8 @@ interface LagEvidence {
   readonly startsMs: readonly Ms[];
 }
 
-/** A poll has the time of its response, so it dates a write later than the trace does. */
-const RESPONSE_MS: Ms = 100;
+/** A poll is dated when its response arrives. So the time of a write that follows from a poll may be this much later than in the trace. */
+const POLL_TOLERANCE_MS: Ms = 100;
 
 /** Returns the polls, and a further sample wherever they missed the peak of a follower in a phase. */
 export function provenLag({ polls, pollMs, missedByReads, traced, writes, startsMs }: LagEvidence): LagSample[] {
@@ -68,10 +68,13 @@ export function provenLag({ polls, pollMs, missedByReads, traced, writes, starts
     const missed = [...missedByThisNode, ...polled.flatMap(missedBeforePoll)];
     const lastPollMs = pollsOfNode.at(-1)?.atMs ?? 0;
     const peaks = startsMs.flatMap((startMs, phase) => {
-      const endMs = Math.min(lastPollMs, Math.ceil(startsMs[phase + 1] ?? Number.POSITIVE_INFINITY) - 1);
+      // A phase ends 1 ms before the next one begins, and at the last poll at the latest.
+      const nextStartMs = startsMs[phase + 1] ?? Number.POSITIVE_INFINITY;
+      const endMs = Math.min(lastPollMs, Math.ceil(nextStartMs) - 1);
       const peak = peakBetween(Math.ceil(startMs), endMs, missed);
-      const polledMs = knownByLag(lagInPart(polled, startsMs, phase)).at(-1)?.lagMs ?? 0;
-      return peak.lagMs > polledMs ? [{ node, ...peak }] : [];
+      const pollsOfPhase = lagInPart(polled, startsMs, phase);
+      const greatestPolledMs = knownByLag(pollsOfPhase).at(-1)?.lagMs ?? 0;
+      return peak.lagMs > greatestPolledMs ? [{ node, ...peak }] : [];
     });
     return [...polled, ...peaks];
   });
@@ -87,7 +90,7 @@ function isComplete({ writes, coversLoad }: Traced, samples: readonly LagSample[
   const lastByNode = new Map(samples.map((sample) => [sample.node, sample]));
   const isLackedToTheEnd = ({ node, writtenMs }: TracedWrite): boolean => {
     const last = lastByNode.get(node);
-    return last !== undefined && missedBeforePoll(last).some((oldest) => oldest.writtenMs <= writtenMs + RESPONSE_MS);
+    return last !== undefined && missedBeforePoll(last).some((oldest) => oldest.writtenMs <= writtenMs + POLL_TOLERANCE_MS);
   };
   return coversLoad && writes.every((write) => write.confirmedMs !== null || isLackedToTheEnd(write));
 }
@@ -129,9 +132,9 @@ function fillUnreachedPolls(polls: readonly LagPoll[], missed: readonly MissedWr
     if (epoch === undefined) return pollsOfEpoch.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
     const firstMs = pollsOfEpoch[0]?.atMs ?? 0;
     const lastMs = pollsOfEpoch.at(-1)?.atMs ?? 0;
-    const ofLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
+    const writesOfLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
     const meanwhile = missed.filter(({ toMs }) => firstMs <= toMs && toMs <= lastMs);
-    const times = [...ofLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
+    const times = [...writesOfLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
     const oldestMs = times.reduce((oldest, ms) => Math.min(oldest, ms), Number.POSITIVE_INFINITY);
     return pollsOfEpoch.map(({ node, atMs }) => {
       if (atMs <= oldestMs) return { node, atMs, lagMs: null };

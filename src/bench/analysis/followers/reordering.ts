@@ -2,8 +2,8 @@
  * Computes from the leader's trace how often a message reached a follower after a newer one for the same key, and how many values would
  * be wrong in the end if a follower kept the value that arrived last.
  *
- * The order at a follower is that of its acknowledgements, and among those of one commit that of sending. Messages that were sent
- * together count as in order.
+ * The order of arrival is taken from the follower's acknowledgements. Messages that it acknowledged together are ordered by the time at
+ * which they were sent. Messages that were also sent together count as in order.
  *
  * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
@@ -26,17 +26,18 @@ export function reorderingOf(samples: readonly Sample[], trace: readonly WriteTr
   const traced = new Map(trace.map((write) => [write.version, write]));
   const writes = measured(samples, 'put').map((sample) => ({ sample, write: traced.get(sample.version ?? '') }));
   const total = { messages: 0, out_of_order: 0, values: 0, wrong_values: 0 };
-  const keys = [...Map.groupBy(writes, ({ sample }) => sample.key).values()];
+  const writesPerKey = [...Map.groupBy(writes, ({ sample }) => sample.key).values()];
   for (const follower of Object.keys(trace[0]?.followers ?? {})) {
-    const byKey = keys.map((ofKey) => ofKey.flatMap(({ sample, write }) => toMessage(sample, write, follower) ?? []));
-    const messageCount = byKey.reduce((sum, { length }) => sum + length, 0);
+    const messagesPerKey = writesPerKey.map((ofKey) => ofKey.flatMap(({ sample, write }) => toMessage(sample, write, follower) ?? []));
+    const messageCount = messagesPerKey.reduce((sum, { length }) => sum + length, 0);
     if (messageCount < writes.length) continue;
-    for (const messages of byKey) {
+    for (const messages of messagesPerKey) {
       const isOvertaken = flagOvertaken(messages.sort(byArrival));
       total.messages += messages.length;
       total.out_of_order += isOvertaken.filter(Boolean).length;
       total.values += 1;
-      total.wrong_values += Number(isOvertaken.at(-1));
+      // The value of the key would be wrong if its last message was not the newest.
+      if (isOvertaken.at(-1)) total.wrong_values += 1;
     }
   }
   return total.messages === 0 ? undefined : total;

@@ -68,5 +68,7 @@ function predictStale({ follower, sentMs }: StaleRead, write: WriteTrace | undef
   delays.sort((a, b) => a - b);
   // `need` is the quorum of the write, so this is the time after which it was acknowledged.
   const floorMs = write.need === 0 ? 0 : delays[write.need - 1];
-  return floorMs === undefined ? [] : [atFollower.delayMs > floorMs + sentMs ? 1 : 0];
+  if (floorMs === undefined) return [];
+  const arrivesAfterRead = atFollower.delayMs > floorMs + sentMs;
+  return [arrivesAfterRead ? 1 : 0];
 }

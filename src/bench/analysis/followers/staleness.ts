@@ -20,7 +20,7 @@ export interface AcknowledgedWrite {
   readonly acknowledgedMs: Ms;
   /** True for a delete, and for a write that a failed delete followed. */
   readonly mayLeaveNoValue?: boolean;
-  /** Absent if the write has survived. */
+  /** From when on the write is lost, or may be lost if `isCertain` is false. Absent if the write has survived. */
   readonly loss?: { readonly fromMs: Ms; readonly isCertain: boolean } | undefined;
 }
 
@@ -49,7 +49,9 @@ export class ReadJudge {
     const missed = newer.filter(({ acknowledgedMs }) => acknowledgedMs <= read.startMs);
     const notYetLost = missed.filter(({ loss }) => loss === undefined || read.endMs < loss.fromMs);
     if (notYetLost.length > 0) return { kind: 'stale', sinceMs: Math.min(...notYetLost.map(({ acknowledgedMs }) => acknowledgedMs)) };
-    return { kind: missed.every(({ loss }) => loss?.isCertain) ? 'fresh' : 'unjudged' };
+    // The read missed no write, or only writes that were lost or may have been lost.
+    const areAllCertainlyLost = missed.every(({ loss }) => loss?.isCertain);
+    return { kind: areAllCertainlyLost ? 'fresh' : 'unjudged' };
   }
 }
 

@@ -49,16 +49,16 @@ export function parityFromTrace(samples: readonly Sample[], trace: readonly Writ
     .filter(({ ok }) => ok)
     .sort((a, b) => sequenceOf(a) - sequenceOf(b));
   const traced = new Map(trace.map((write) => [write.version, write]));
-  const timed = (sample: Sample): TracedKeyWrite | null => timedWrite(sample.key, traced.get(sample.version ?? ''));
+  const findInTrace = (sample: Sample): TracedKeyWrite | null => timedWrite(sample.key, traced.get(sample.version ?? ''));
   let lastResponse: Sample | null = null;
   for (const sample of acknowledged) {
     if (lastResponse === null || sample.endMs > lastResponse.endMs) lastResponse = sample;
   }
-  if (lastResponse === null || timed(lastResponse) === null) return null;
+  if (lastResponse === null || findInTrace(lastResponse) === null) return null;
 
   const writesPerKey: TracedKeyWrite[][] = [];
   for (const ofKey of Map.groupBy(acknowledged, ({ key }) => key).values()) {
-    const writes = ofKey.map(timed);
+    const writes = ofKey.map(findInTrace);
     if (writes.at(-1) === null) return null;
     writesPerKey.push(writes.filter((write) => write !== null));
   }
@@ -71,9 +71,10 @@ export function parityFromTrace(samples: readonly Sample[], trace: readonly Writ
   };
   const caughtUpAfterMs = new Map(followers.map((id) => [id, catchUpMs(id)]));
   const inSyncAfterMs = Math.max(0, ...caughtUpAfterMs.values());
+  const keysLackedBy = (id: string): LackedKey[] => writesPerKey.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? []);
   return {
     keys: writesPerKey.length,
-    lacked: new Map(followers.map((id) => [id, writesPerKey.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? [])])),
+    lacked: new Map(followers.map((id) => [id, keysLackedBy(id)])),
     inSyncAfterMs: Number.isFinite(inSyncAfterMs) ? inSyncAfterMs : null,
     caughtUpAfterMs,
   };

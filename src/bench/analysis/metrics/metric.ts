@@ -33,8 +33,7 @@ export interface Metric<Data = never> extends ThresholdTerm {
   readonly isLatency?: true;
   /**
    * The kind of finding (a problem of the run) that is accepted if a threshold on this metric is met. For example, failed writes do not
-   * fail a run that meets `failed<5`, because `failed` covers `failed_writes`. Of several metrics that cover a kind, the first one counts
-   * it.
+   * fail a run that meets `failed<5`, because `failed` covers `failed_writes`. The report suggests the first metric that covers a kind.
    */
   readonly covers?: FindingKind;
   /** Says what the value leaves out, in words that follow the threshold; null if it is complete. */
@@ -92,12 +91,16 @@ export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric
   });
 }
 
+/** Returns the possible true value that is farthest from a measured one. No metric is below 0. */
 function farthestValue(value: number, { side, within }: Bound): TermValue {
   if (side === 'upper') return 0;
   return within === undefined ? { atLeast: value } : value + within;
 }
 
-/** What a slow machine may have added to a value, from 0.001 to about a million in steps of 2 %. */
+/**
+ * The amounts by which a slow machine may have worsened a value, from 0.001 to about a million in steps of 2 %. Each is tried, because
+ * a threshold like `abs(mean-model)<50` is met only within a range.
+ */
 const SLOWDOWNS = Array.from({ length: 1_050 }, (_, step) => 0.001 * 1.02 ** step);
 
 /** Returns true if a faster machine could have met the threshold. No value gets better than its ideal, and a lower bound stays as it is. */

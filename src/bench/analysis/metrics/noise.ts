@@ -10,7 +10,7 @@ import type { Measurement, MetricValue } from './measurement.ts';
 /** Means and rates that differ by less than this fraction count as equal. */
 export const NEARLY_EQUAL = 0.1;
 
-/** The greatest lags of two equal runs differ by the scheduling of their processes. Less than both of these is noise. */
+/** The greatest lags of two equal runs differ by the scheduling of their processes. A real difference reaches both of these. */
 const MIN_LAG_RATIO = 1.5;
 const MIN_LAG_CHANGE_MS = 50;
 /**
@@ -24,7 +24,7 @@ const MIN_READ_CHANGE_MS = 2;
  * The accepted probability of reporting a difference where there is none. It is below the usual 5 %, because the intervals of a few
  * requests are too narrow, and because stale reads come in bursts.
  */
-const FALSE_DIFFERENCES = 0.02;
+const FALSE_POSITIVE_RATE = 0.02;
 
 /**
  * Returns the `z` for comparing each of so many measurements with every other one. Each further pair is another chance of a false
@@ -32,7 +32,7 @@ const FALSE_DIFFERENCES = 0.02;
  */
 export function zAmong(measurements: number): number {
   const pairs = Math.max(1, (measurements * (measurements - 1)) / 2);
-  return normalQuantile(1 - FALSE_DIFFERENCES / pairs / 2);
+  return normalQuantile(1 - FALSE_POSITIVE_RATE / pairs / 2);
 }
 
 /** Takes half a request off a count. Without this correction, one failure among three requests would exceed a fraction of 2 %. */
@@ -48,22 +48,23 @@ export function isHigherFraction({ counts: high }: MetricValue, { counts: low }:
 
 /** Treats the two means as independent, and allows for an overhead that varies by itself. */
 export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
-  const noiseMs = Math.hypot(chanceMs(high.measurement, z), chanceMs(low.measurement, z));
+  const noiseMs = Math.hypot(marginOfErrorMs(high.measurement, z), marginOfErrorMs(low.measurement, z));
   const varyingMs = VARYING_FRACTION * Math.max(0, overheadMs(high.measurement) - noiseMs);
   return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
 }
 
+/** The latency of a read is all overhead, so the higher value must still exceed the lower one without the part that varies. */
 export function isHigherReadLatency(high: MetricValue, low: MetricValue): boolean {
   return (1 - VARYING_FRACTION) * high.value > low.value + MIN_READ_CHANGE_MS;
 }
 
-/** Clients that wait for their responses are as uncertain in their rate as in their mean latency. */
+/** In a closed loop, the rate follows from the mean latency, so both have the same relative error. A fixed rate has no such error. */
 export function isHigherRate(high: MetricValue, low: MetricValue, z: number): boolean {
-  const chanceOf = ({ measurement, value }: MetricValue): number => {
-    const relativeError = chanceMs(measurement, z) / (measurement.mean_ms ?? 1);
+  const marginOfError = ({ measurement, value }: MetricValue): number => {
+    const relativeError = marginOfErrorMs(measurement, z) / (measurement.mean_ms ?? 1);
     return isClosedLoop(measurement) && Number.isFinite(relativeError) ? relativeError * value : 0;
   };
-  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, Math.hypot(chanceOf(high), chanceOf(low)));
+  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, Math.hypot(marginOfError(high), marginOfError(low)));
 }
 
 /** A lag is no more precise than its polls. */
@@ -78,7 +79,7 @@ export function isClosedLoop({ conditions }: Measurement): boolean {
 }
 
 /** Returns how far the mean may be too low by chance. */
-function chanceMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
+function marginOfErrorMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
   if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
   // The interval comes from the means of `BATCHES` batches of consecutive writes, or from fewer values if there are fewer writes.
   // Student's t has one degree of freedom less than there are values.

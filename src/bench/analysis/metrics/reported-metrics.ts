@@ -23,10 +23,13 @@ type ReadValue = Omit<MetricValue, 'measurement'> | null;
 
 export interface ReportedMetric extends RowMetric {
   readonly unit: 'count' | 'share' | 'ms' | 'writes/s' | 'requests/s';
-  /** Its name in a list, in a sentence, above a chart, and at the axis. */
+  /** Its name in a list, as in `latency`. */
   readonly noun: string;
+  /** Its name in a sentence, as in `the mean latency`. */
   readonly subject: string;
+  /** The title of its chart. */
   readonly title: string;
+  /** The label of its axis. */
   readonly axis: string;
   /** Words the requests behind a fraction. */
   readonly countText?: (counts: Trials) => string;
@@ -36,7 +39,7 @@ export interface ReportedMetric extends RowMetric {
   readonly isHarm?: true;
   /** Returns null if it was not measured. */
   readonly read: (measurement: Measurement) => ReadValue;
-  /** Gets a higher and a lower value, and the number of standard errors that count as chance. It ignores their bounds. */
+  /** Returns true if `high` exceeds `low` by more than noise. `z` standard errors count as chance. Bounds are ignored. */
   readonly isBeyondNoise: (high: MetricValue, low: MetricValue, z: number) => boolean;
   /** Returns true if the metric adds nothing to another metric or a setting: under a fixed rate, the throughput is that rate. */
   readonly isMirror?: (measurements: Measurements) => boolean;
@@ -44,12 +47,12 @@ export interface ReportedMetric extends RowMetric {
   readonly isAsked?: (measurements: Measurements) => boolean;
 }
 
-const MORE_LOST: Bound = {
+const LOST_LOWER_BOUND: Bound = {
   side: 'lower',
   code: 'overwritten_loss',
   doubt: 'whether more writes are lost: a later write of its key can hide a loss',
 };
-const LONGER_GAP: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
+const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
 /** A lag is notable by itself if it has this length, and is this many times the mean latency. */
 const LONG_LAG_MS = 500;
 const LONG_LAG_RATIO = 10;
@@ -68,7 +71,7 @@ const ENTRIES = {
     needs:
       "a leader at the end of the load, no fault in a later step, and after a fault kvctl's own store. `all: [lost_total==0]` covers all steps on every store",
     value: ({ row }) => row.lost ?? null,
-    bound: ({ row }) => (row.lost ? MORE_LOST : null),
+    bound: ({ row }) => (row.lost ? LOST_LOWER_BOUND : null),
     whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
     unit: 'count',
     noun: 'lost writes',
@@ -77,7 +80,7 @@ const ENTRIES = {
     axis: 'lost writes',
     observedAs: 'lost',
     isHarm: true,
-    read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : MORE_LOST }),
+    read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
     isBeyondNoise: () => true,
   },
   failed: {
@@ -103,14 +106,14 @@ const ENTRIES = {
     column: 'gap_ms',
     whenSlow: 'higher',
     value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
-    bound: ({ row }) => (row.gap?.is_over === false ? LONGER_GAP : null),
+    bound: ({ row }) => (row.gap?.is_over === false ? OUTAGE_LOWER_BOUND : null),
     unit: 'ms',
     noun: 'outages',
     subject: 'the longest outage of writes',
     title: 'Longest time without a successful write',
     axis: 'longest time without a successful write, ms',
     isHarm: true,
-    read: ({ outage }) => (outage == null ? null : { value: outage.ms, bound: outage.is_over ? null : LONGER_GAP }),
+    read: ({ outage }) => (outage == null ? null : { value: outage.ms, bound: outage.is_over ? null : OUTAGE_LOWER_BOUND }),
     // One outage does not show how much the next one would differ.
     isBeyondNoise: () => false,
   },
@@ -162,7 +165,7 @@ const ENTRIES = {
     axis: 'acknowledged writes per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
     // With a fixed number of clients, the throughput follows from the latency, and with a fixed rate it equals that rate.
-    isMirror: (measurements) => !isPaceVaried(measurements) || areOnlyReads(measurements),
+    isMirror: (measurements) => !variesRateOrConcurrency(measurements) || areOnlyReads(measurements),
   },
   // Only reports show this metric. Thresholds and CSV do not have it.
   requests: {
@@ -173,7 +176,7 @@ const ENTRIES = {
     unit: 'requests/s',
     axis: 'successful writes and reads per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(requestsPerSecond(row), row.is_ramp_down)),
-    isMirror: (measurements) => !areReadsCounted(measurements),
+    isMirror: (measurements) => !needsReadsInThroughput(measurements),
   },
   latency: {
     names: ['mean', 'avg'],
@@ -244,7 +247,7 @@ export const REPORTED_METRIC_NAMES = Object.keys(ENTRIES) as readonly ReportedMe
 export function readMetricValues<Of extends Measurement>({ read }: ReportedMetric, measurements: readonly Of[]): MetricValue<Of>[] {
   return measurements.flatMap((measurement) => {
     const value = read(measurement);
-    return value === null ? [] : { ...value, measurement: measurement };
+    return value === null ? [] : { ...value, measurement };
   });
 }
 
@@ -292,17 +295,17 @@ function areOnlyReads(measurements: Measurements): boolean {
   return measurements.every(({ writes }) => writes === 0);
 }
 
-function isPaceVaried(measurements: Measurements): boolean {
+function variesRateOrConcurrency(measurements: Measurements): boolean {
   return varies(measurements, 'concurrency') || varies(measurements, 'rate');
 }
 
 /**
- * Returns true if the throughput must include the reads: the loads only read and differ in their pace, or they differ in their fraction of
- * reads, so that the same clients make fewer writes as they make more reads.
+ * Returns true if the throughput must include the reads: the loads only read and differ in rate or concurrency, or they differ in their
+ * fraction of reads, so that the same clients make fewer writes as they make more reads.
  */
-function areReadsCounted(measurements: Measurements): boolean {
-  if (areOnlyReads(measurements)) return isPaceVaried(measurements);
-  return varies(measurements, 'read_share') && measurements.every(isClosedLoop) && !isPaceVaried(measurements);
+function needsReadsInThroughput(measurements: Measurements): boolean {
+  if (areOnlyReads(measurements)) return variesRateOrConcurrency(measurements);
+  return varies(measurements, 'read_share') && measurements.every(isClosedLoop) && !variesRateOrConcurrency(measurements);
 }
 
 function varies(measurements: Measurements, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {

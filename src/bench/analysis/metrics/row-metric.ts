@@ -42,6 +42,7 @@ export interface RowMetric extends Metric<RowEvidence> {
   readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowValues) => Trials };
 }
 
+// The groups of fields that entries include with `...`.
 export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
 export const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
 export const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;

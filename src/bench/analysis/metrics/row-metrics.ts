@@ -28,10 +28,10 @@ import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvid
 import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
 
 const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
-const OF_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
-const REPLICATION_TIME = { ...OF_TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const NEEDS_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
+const REPLICATION_TIME = { ...NEEDS_TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
 
-const SETTLED_SOONER: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
+const SETTLE_UPPER_BOUND: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 
 export const ROW_METRICS: readonly RowMetric[] = [
   {
@@ -162,7 +162,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['unacked'],
     meaning: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
-    ...OF_TRACE,
+    ...NEEDS_TRACE,
     isMeasured: ({ row }) => row.replication_samples + row.replication_unacked > 0,
     value: ({ row }) => row.replication_unacked,
   },
@@ -173,7 +173,11 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'settle_ms',
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
-    bound: ({ row: { parity_method: method } }) => (method?.source === 'trace' && !method.is_settle_bound ? null : SETTLED_SOONER),
+    bound: ({ row: { parity_method: method } }) => {
+      // The leader's trace has the exact time. Reading the replicas shows only that they were in sync by then.
+      const isExact = method?.source === 'trace' && !method.is_settle_bound;
+      return isExact ? null : SETTLE_UPPER_BOUND;
+    },
   },
   {
     names: ['dropped'],
@@ -285,7 +289,11 @@ function drawnDelays({ followers }: WriteTrace): number[] {
 
 /** The floor of a write with quorum k is the k-th smallest of its delays. */
 function floorsOf({ trace = [] }: RowEvidence): number[] {
-  return trace.map((write) => drawnDelays(write).sort((a, b) => a - b)[write.need - 1] ?? 0);
+  return trace.map((write) => {
+    const quorum = write.need;
+    const ascending = drawnDelays(write).sort((a, b) => a - b);
+    return ascending[quorum - 1] ?? 0;
+  });
 }
 
 /** Dropped requests have no samples, so they are divided into writes and reads like those that were sent. */

@@ -8,9 +8,9 @@ import type { Bound } from './bound.ts';
 import type { Metric, Scope } from './metric.ts';
 import type { TermValue } from './threshold.ts';
 
-const MODEL = 'successful reads, and neither simulated loss nor a slow disk';
+const MODEL_NEEDS = 'successful reads, and neither simulated loss nor a slow disk';
 
-/** Of the reads at one time after the acknowledgement, and of the writes of their step. */
+/** The metrics of a `stale-reads` step, for the reads that were due at one time after their writes. */
 export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>[] = [
   { names: ['reads'], headings: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
   {
@@ -37,7 +37,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
     headings: ['model'],
     meaning: 'the fraction that the delays predict',
     unit: 'share',
-    needs: MODEL,
+    needs: MODEL_NEEDS,
     better: 'neither',
     value: ({ model }) => model,
   },
@@ -46,7 +46,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
     meaning: 'absolute difference between `share` and `model`',
     unit: 'share',
     omitsFailed: 'reads',
-    needs: MODEL,
+    needs: MODEL_NEEDS,
     whenSlow: 'higher',
     value: ({ share, model }) => (share === null || model === null ? null : Math.abs(share - model)),
   },
@@ -85,7 +85,7 @@ export const STATUSES = ['match', 'lag', 'unknown', 'unreachable', 'mismatch'] a
 
 type ParityMetric = Metric<readonly ParityRow[]>;
 
-/** Of one comparison of the followers with the leader. Results store the comparison of a `parity` step under the name `looked`. */
+/** The metrics of a `parity` step, which compares the followers with the leader. Results store that comparison as `looked`. */
 export const PARITY_METRICS: readonly ParityMetric[] = [
   { ...countMetric('match', 'number of followers that are in sync'), better: 'more' },
   differenceMetric('lag', 'number of followers that lack only writes which may still arrive'),
@@ -160,7 +160,7 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
   { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (reported) => reported.leader },
 ];
 
-const MORE_LOST_IN_TOTAL: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
+const LOST_TOTAL_LOWER_BOUND: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
 
 export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
   {
@@ -170,6 +170,6 @@ export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
     needs:
       'a leader at the end. It may be only a lower bound if a load writes a key again after the leader has changed, unless that was a promotion of PostgreSQL, MariaDB or Redis',
     value: ({ lost, is_exact: isExact }) => (isExact ? lost : { atLeast: lost }),
-    bound: ({ is_exact: isExact }) => (isExact ? null : MORE_LOST_IN_TOTAL),
+    bound: ({ is_exact: isExact }) => (isExact ? null : LOST_TOTAL_LOWER_BOUND),
   },
 ];

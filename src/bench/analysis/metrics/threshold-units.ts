@@ -70,7 +70,9 @@ export function scaleWarnings(threshold: Threshold, typed: string, vocabulary: V
     return term?.words ? null : { atLeast: 0, atMost: term?.unit === 'share' ? 1 : Infinity };
   };
   // Judging the whole range of each metric also collects the names and ranks above.
-  const isAlwaysMet = judge(threshold, anyValue).isMet && !/>= *0$/.test(threshold.text);
+  const isMetByAnyValue = judge(threshold, anyValue).isMet;
+  const acceptsAnyOnPurpose = />= *0$/.test(threshold.text);
+  const isAlwaysMet = isMetByAnyValue && !acceptsAnyOnPurpose;
   const ofPercentiles = [...ranks].filter((rank) => rank < 1).map((rank) => percentileWarning(typed, rank));
   return isAlwaysMet ? [alwaysMetWarning(typed.trim(), [...fractionNames]), ...ofPercentiles] : ofPercentiles;
 }
@@ -79,7 +81,9 @@ function alwaysMetWarning(typed: string, [fractionName]: readonly string[]): str
   const finding = `no measured value can break the limit ${typed}`;
   if (fractionName === undefined) return finding;
   const asPercentage = `${typed}%`;
-  const isSimple = PERCENTAGE.test(asPercentage.replace(/\{[^{}]*\}/, ''));
+  // A threshold may name a row in braces, as in `failed_share{quorum=3}<5`.
+  const withoutRow = asPercentage.replace(/\{[^{}]*\}/, '');
+  const isSimple = PERCENTAGE.test(withoutRow);
   return `${finding}, because ${fractionName} is a fraction from 0 to 1${isSimple ? `: for a percentage, write ${asPercentage}` : ''}`;
 }
 

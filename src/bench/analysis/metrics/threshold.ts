@@ -1,7 +1,7 @@
 /**
  * Parses and evaluates thresholds, the conditions that a run must meet to pass. The notation is that of k6 (`p(95)<900`,
- * `rate>=10`), with arithmetic on both sides: `abs(mean-model)<50`. A word stands alone: `parity==match`. All of these are
- * JavaScript expressions; other forms are refused.
+ * `rate>=10`), with arithmetic on both sides: `abs(mean-model)<50`. A metric whose values are words allows no arithmetic:
+ * `parity==match`. All of these are JavaScript expressions; other forms are refused.
  *
  * A metric without a value meets no threshold, not even one with `!=`. A metric with only a lower bound meets those that hold
  * for every larger value: `gap>1000`, but never `gap<3000`.
@@ -46,7 +46,7 @@ export interface AtLeast {
   readonly atMost?: number;
 }
 
-/** A word that stands in for an unknown one: a follower that is `unreachable` may also have wrong data. */
+/** A status that may conceal others. A follower that is `unreachable` may also have wrong data, so it `mayHide` a `mismatch`. */
 export interface UncertainWord {
   readonly word: string;
   readonly mayHide: readonly string[];
@@ -156,7 +156,7 @@ export function judge({ comparison: { left, operator, right } }: Threshold, look
   const found = left.type === 'Identifier' ? asWord(lookup(left.name, null)) : null;
   if (found !== null) {
     const named = nameOf(right);
-    const isTrue = (named === found.word) === (operator === '==');
+    const isTrue = operator === '==' ? named === found.word : named !== found.word;
     return { got: found.word, isMet: isTrue && !found.mayHide.includes(named) };
   }
   const got = evaluate(left, lookup);

@@ -93,7 +93,8 @@ export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
   // The wider tolerance for a busy machine could accept a wrong curve. It is used only if there are single writes to check the result.
   const mayBeDisturbed = acknowledgedWrites(single).length > 0 && means.some(({ isBusy }) => isBusy);
-  const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
+  let best = bestFit(evidence, mayBeDisturbed ? BUSY_TOLERANCE : IDLE_TOLERANCE);
+  if (mayBeDisturbed) best ??= fitWithoutOneRow(evidence);
   return best !== null && isConsistent(best, evidence) ? best : null;
 }
 
@@ -146,12 +147,14 @@ function acknowledgedWrites(single: SingleWrites | null): SingleWrites['writes']
 
 function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null {
   const { means, delays, inFlight } = evidence;
-  const scaleMs = meanDelayOf(evidence);
-  if (means.length < MIN_ROWS || !(scaleMs > 0)) return null;
+  const meanDelayMs = meanDelayOf(evidence);
+  if (means.length < MIN_ROWS || !(meanDelayMs > 0)) return null;
   const fitOf = (strategy: FanOutStrategy, isQueued: boolean) => {
     const distances = means.map(({ quorum, meanMs }) => {
       const waitMs = predictedWaitMs(strategy, delays, quorum);
-      return (meanMs / (isQueued ? inFlight : 1) - waitMs) / Math.max(scaleMs, waitMs / 2);
+      // If the leader handles one write at a time, the latency also includes the waits of the other writes in flight.
+      const measuredWaitMs = isQueued ? meanMs / inFlight : meanMs;
+      return (measuredWaitMs - waitMs) / Math.max(meanDelayMs, waitMs / 2);
     });
     return { fanOut: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
   };
@@ -164,7 +167,9 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
   const rivals = fits.filter(({ fanOut }) => !isRuledOut(fanOut));
   const [best, next] = rivals.sort((a, b) => a.misfit - b.misfit);
   if (best === undefined || next === undefined) return null;
-  return best.misfit <= tolerance.misfit && next.misfit > best.misfit + MIN_MISFIT_MARGIN ? best.fanOut : null;
+  const fitsWell = best.misfit <= tolerance.misfit;
+  const isClearlyBest = next.misfit > best.misfit + MIN_MISFIT_MARGIN;
+  return fitsWell && isClearlyBest ? best.fanOut : null;
 }
 
 /** A busy machine can slow down a single load by any amount. Returns the strategy that fits the other rows, if there is exactly one. */

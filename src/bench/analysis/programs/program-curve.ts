@@ -16,8 +16,11 @@ import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLa
 
 /** The mean of fewer writes varies too much for a fit. */
 export const MIN_WRITES = 20;
-/** A mean is far from a curve if its whole interval is further than this fraction of the curve's value, and of the mean delay. */
-const FAR = 0.2;
+/**
+ * A mean is far from a curve if its whole interval is further away than this fraction of the curve's value or of the mean delay, whichever
+ * is greater. With a curve at 300 ms and a mean delay of 100 ms, that is 60 ms.
+ */
+const FAR_FRACTION = 0.2;
 
 export interface LabCurve extends FanOutEvidence {
   /** The rows that are reliable enough for the fit. */
@@ -30,7 +33,7 @@ type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
 
 export function labCurveOf(lab: LabFindings, { results, cluster, workload }: BenchResult): LabCurve {
   const delay = lab.has_known_delays ? recordedDelays(cluster.delay).all : null;
-  const rows = results.filter((row) => row.quorum <= cluster.followers && isFitForCurve(row));
+  const rows = results.filter((row) => row.quorum <= cluster.followers && isUsableForFit(row));
   const evidence: FanOutEvidence = {
     means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: hadBusyMachine(row) })),
     delays: delay === null ? [] : Array.from({ length: cluster.followers }, () => delay),
@@ -42,7 +45,7 @@ export function labCurveOf(lab: LabFindings, { results, cluster, workload }: Ben
 }
 
 /** The fit is repeated after each row, so a caveat from an earlier fit does not exclude a row. */
-function isFitForCurve({ successes, caveats }: Row): boolean {
+function isUsableForFit({ successes, caveats }: Row): boolean {
   return successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve');
 }
 
@@ -67,7 +70,7 @@ export function farFromModel(curve: LabCurve, side: 'above' | 'below'): Row[] {
 function sideOfCurve(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
   const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
-  const farMs = FAR * Math.max(curveMs, meanDelayOf(evidence));
+  const farMs = FAR_FRACTION * Math.max(curveMs, meanDelayOf(evidence));
   if (interval[0] > curveMs + farMs) return 'above';
   return interval[1] < curveMs - farMs ? 'below' : 'near';
 }

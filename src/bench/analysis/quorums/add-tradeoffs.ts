@@ -40,7 +40,7 @@ export function placementOf(sweep: BenchResult, database: DatabaseResult | undef
   return database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
 }
 
-/** Subtracts the followers that were unreachable from those that may be down, as the rows do. */
+/** Lowers the number of followers that may be down (`may_be_away`) if some followers were already unreachable during a row. */
 function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult): QuorumTradeoffs {
   const quorums = answer.quorums.map((each) => {
     const row = results.find(({ quorum }) => quorum === each.quorum);
@@ -66,7 +66,8 @@ function measuredCost({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, sampl
  */
 function inOrderOfDraws(writes: readonly Sample[]): readonly (Sample | undefined)[] {
   if (writes.every(({ version }) => version !== null)) return writes.toSorted((a, b) => sequenceOf(a) - sequenceOf(b));
-  const due: Sample[] = [];
-  for (const write of writes) due[write.index] = write;
-  return due;
+  // The array has a hole wherever a request was not a measured write, which is why the callers use `Array.from`.
+  const byIndex: Sample[] = [];
+  for (const write of writes) byIndex[write.index] = write;
+  return byIndex;
 }

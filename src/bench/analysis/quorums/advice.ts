@@ -55,9 +55,11 @@ export function topologyOf({ nodes, leader }: Placement): Topology {
 }
 
 /**
- * Returns the latency of a setting on a cluster of kvctl. A row waits for the fastest k of all followers, so it has the latency of such a
- * setting. A setting that names only some replicas is estimated: if the lowest row took 52 ms, of which 50 ms are delays, and the replicas
- * of the setting are expected to take 200 ms, the estimate is 202 ms.
+ * Returns a function that gives the latency of a setting on a cluster of kvctl.
+ *
+ * The row of quorum k has measured a wait for the fastest k of all followers, so a setting that names all followers has that latency.
+ * A setting that names only some of them is estimated, as the overhead of the lowest quorum plus the expected wait for those replicas.
+ * For example, the lowest quorum took 52 ms, of which 50 ms are delays. If the expected wait is 200 ms, the estimate is 202 ms.
  */
 function simulatedLatency(rows: QuorumTradeoffs['quorums'], { nodes, leader, delay }: Placement): Latency {
   const followers = nodes.map(({ id }) => id).filter((id) => id !== leader);
@@ -73,7 +75,8 @@ function simulatedLatency(rows: QuorumTradeoffs['quorums'], { nodes, leader, del
     const lowestWaitMs = lowest === undefined ? null : expectedWaitMs(lowest.quorum, followers);
     const waitMs = expectedWaitMs(quorum, ids);
     if (lowest?.ms == null || lowestWaitMs === null || waitMs === null) return { ms: null, is_estimated: true };
-    return { ms: Math.max(0, lowest.ms - lowestWaitMs) + waitMs, is_estimated: true };
+    const overheadMs = Math.max(0, lowest.ms - lowestWaitMs);
+    return { ms: overheadMs + waitMs, is_estimated: true };
   };
 }
 
@@ -97,12 +100,14 @@ export function existingLatency(database: DatabaseResult, { results }: BenchResu
     const row = results.find(({ quorum }) => quorum === awaitedCount(setting));
     // Without a setting of the server, each write asks for its own quorum, so all rows are real commits.
     if (present === undefined) return measuredLatency(row);
-    if (hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0)) {
+    const matchesServer = hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0);
+    if (matchesServer) {
       const commits = levels.find(({ level }) => level === measuredLevelOf(setting));
       const waitsOnlyForPrimary = awaitedCount(setting) === 0 && setting.level !== 'off';
       return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
     }
-    // Older versions stored no estimates, but only rows, which wait until any of the replicas have flushed a write.
+    // Older versions of kvctl stored no estimates. A row of theirs can stand in only for a setting that waits as the row did: for a
+    // flush, with all replicas counting towards the quorum.
     const waitsLikeRow = replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on';
     const fallback = setting.quorum === 0 || waitsLikeRow ? measuredLatency(row) : NOT_ESTIMATED;
     const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? fallback;

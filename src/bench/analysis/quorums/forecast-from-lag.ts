@@ -13,11 +13,11 @@ import type { Sample } from '../../../store/client/sample.ts';
 export interface ObservedWrite {
   /** The write as it was made, without a quorum. */
   readonly sample: Sample;
-  /** How long each replica took to have it, by its id, from when the primary had it; null: it did not get it in time. */
+  /** By replica: how long after the primary it had flushed the write. Null if it did not get the write in time. */
   readonly lags: ReadonlyMap<string, Ms | null>;
-  /** The same for what a commit waits for at the present level of PostgreSQL, if that is not the flush. */
+  /** By replica: the time until the stage that PostgreSQL's `synchronous_commit` waits for. Absent if that stage is the flush. */
   readonly levelLags?: ReadonlyMap<string, Ms | null> | undefined;
-  /** The same until each replica had applied it. Empty except for the last write; absent where storing a write applies it. */
+  /** By replica: the time until it had applied the write. Empty except for the last write; absent if storing a write also applies it. */
   readonly applyLags?: ReadonlyMap<string, Ms | null> | undefined;
 }
 
@@ -71,8 +71,9 @@ export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap
     return waitMs === null ? [] : [{ lags, waitMs }];
   });
   const ids = [...(writes[0]?.lags.keys() ?? [])];
-  const countOf = (id: string) => acknowledged.filter(({ lags, waitMs }) => (lags.get(id) ?? Number.POSITIVE_INFINITY) <= waitMs).length;
-  return new Map(acknowledged.length === 0 ? [] : ids.map((id) => [id, countOf(id) / acknowledged.length]));
+  const countStoredBy = (id: string) =>
+    acknowledged.filter(({ lags, waitMs }) => (lags.get(id) ?? Number.POSITIVE_INFINITY) <= waitMs).length;
+  return new Map(acknowledged.length === 0 ? [] : ids.map((id) => [id, countStoredBy(id) / acknowledged.length]));
 }
 
 /** Converts the successful writes to the form of a leader's trace, with the lag of each replica as its delay. */

@@ -8,7 +8,7 @@ import { NUMBER_SETTINGS } from '../../../store/api/settings.ts';
 
 export const QUORUM_TIMEOUT_SETTING = 'QUORUM_TIMEOUT_MS';
 
-/** A smaller fraction of timeouts is not reported. At this one, one of a hundred loads of 100 writes has a failed write. */
+/** The smallest expected fraction of timeouts that is reported: 1 write in 10,000. */
 export const MIN_TIMEOUT_SHARE = 0.0001;
 
 /** @param changed the settings of the nodes that differ from their defaults */

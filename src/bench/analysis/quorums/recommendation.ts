@@ -1,9 +1,9 @@
 /**
  * Chooses a write quorum for kvctl's own store. docs/choose-a-quorum.md documents the rule.
  *
- * Two failures matter. Followers that are down stop writes at a high quorum. Nodes that are lost with the leader take
- * acknowledged writes with them at a low one. The best quorum tolerates the most failures of both kinds; of several, the lowest
- * is the fastest. A higher one is chosen only if it costs nothing, because an unsafe promotion then loses less. If the zones are
+ * A high quorum stops writes when a few followers are down. A low quorum loses acknowledged writes when a few followers fail together
+ * with the leader. kvctl prefers the quorums that tolerate the most failures of both kinds, and takes the lowest of them, which is the
+ * fastest. It takes a higher one only if that is equally fast, because an unsafe promotion then loses fewer writes. If the zones are
  * known, a write must also be stored outside of the leader's zone.
  */
 import { majorityOf, survivedFailures, toleratedOutages } from '../../../lib/majority.ts';
@@ -25,6 +25,7 @@ const NEGLIGIBLE_INCREASE = 0.05;
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
 export function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
   if (zone === undefined) return 0;
+  // `zone.followers` counts the followers in the leader's zone. If that zone fails, the other followers must be able to elect a leader.
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
   return canFailOver ? zone.followers + 1 : 0;
 }

@@ -22,10 +22,13 @@ export function showsNoEffect(lab: QuorumSource, rows: readonly Row[]): boolean 
     .filter(({ successes }) => successes > 0)
     .map(withBatchInterval)
     .toSorted((a, b) => a.quorum - b.quorum);
-  const [lowest, highest] = [measured[0], measured.at(-1)];
+  const lowest = measured[0];
+  const highest = measured.at(-1);
   if (!isQuorumRequested(lab) || lowest === undefined || highest === undefined || lowest.quorum === highest.quorum) return false;
   if (lowest.ci95_ms === null || highest.ci95_ms === null) return true;
-  return highest.ci95_ms[0] <= MIN_RISE * lowest.ci95_ms[1];
+  const [highestAtLeastMs] = highest.ci95_ms;
+  const [, lowestAtMostMs] = lowest.ci95_ms;
+  return highestAtLeastMs <= MIN_RISE * lowestAtMostMs;
 }
 
 /** Returns the rows, with a caveat if their quorums show no effect. A later row can remove the caveat from earlier ones. */

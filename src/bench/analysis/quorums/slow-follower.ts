@@ -9,7 +9,7 @@ import { meanOf } from '../../../lib/distribution.ts';
 import type { BenchCluster, Row } from '../schemas/result-schema.ts';
 
 /** A follower is named as the slow one if its mean delay is at least this many times that of the next faster one. */
-const FAR_BEHIND = 1.5;
+const MIN_DELAY_RATIO = 1.5;
 
 /**
  * Returns the follower that a quorum waits for in addition to those of the next lower one. With delays of 10, 20 and 200 ms, quorum 3
@@ -24,13 +24,13 @@ export function slowFollower(quorum: number, delay: DelayPlan, ids: readonly str
   if (awaited === undefined) return null;
   const faster = order[quorum - 2];
   const slower = order[quorum];
-  const isFarFromFaster = faster === undefined || awaited.ms > FAR_BEHIND * faster.ms;
-  const isFarFromSlower = slower === undefined || slower.ms > FAR_BEHIND * awaited.ms;
+  const isFarFromFaster = faster === undefined || awaited.ms > MIN_DELAY_RATIO * faster.ms;
+  const isFarFromSlower = slower === undefined || slower.ms > MIN_DELAY_RATIO * awaited.ms;
   return isFarFromFaster && isFarFromSlower ? awaited.id : null;
 }
 
 /** A quorum counts as waiting for one follower if that follower completed it for at least this fraction of the writes. */
-const USUALLY = 0.9;
+const MIN_COMPLETED_FRACTION = 0.9;
 
 /** Returns the follower whose acknowledgement usually completed the quorum; null if it was not usually the same one. */
 export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): string | null {
@@ -40,7 +40,10 @@ export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): s
     const last = acks.sort((a, b) => a.ackedMs - b.ackedMs)[quorum - 1];
     if (last !== undefined) completions.set(last.id, (completions.get(last.id) ?? 0) + 1);
   }
-  return [...completions].find(([, completed]) => completed >= USUALLY * trace.length)?.[0] ?? null;
+  for (const [follower, completed] of completions) {
+    if (completed >= MIN_COMPLETED_FRACTION * trace.length) return follower;
+  }
+  return null;
 }
 
 /** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */

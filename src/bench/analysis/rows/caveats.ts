@@ -51,7 +51,7 @@ export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
   return { verdict: caveats.length === 0 ? 'ok' : 'inconclusive', reasons: caveats.map(describeCaveat), caveats };
 }
 
-/** Judges a row as if its failed writes did not speak against its mean. */
+/** Removes the caveat `failed_writes` from a row, and updates its verdict and reasons. */
 export function withoutFailureCaveat<Row extends Reliability>(row: Row): Row {
   const others = row.caveats.filter(({ code }) => code !== 'failed_writes');
   return others.length === row.caveats.length ? row : { ...row, ...reliabilityOf(others) };
@@ -81,20 +81,28 @@ const QUEUED = 'the clients saturate the processors, so the latency includes the
  * advice.
  */
 export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
-  const codes = ['throttled', ...Object.keys(OVERLOADS)] as readonly ('throttled' | keyof typeof OVERLOADS)[];
-  const firstOverload = (among: readonly Reliability[]) => {
-    const found = new Set(among.flatMap(({ caveats }) => caveats.map(({ code }) => code)));
-    return codes.find((code) => found.has(code));
-  };
   const advised = firstOverload(rows);
   return (row) => {
-    const isOverload = (code: Caveat['code']): boolean => codes.some((overload) => overload === code);
     const shown = reasonsWhere(row, ({ code }) => code === advised || !isOverload(code));
     const overload = firstOverload([row]);
+    // A throttled row is always the advised kind, so the last condition only narrows the type.
     if (overload === undefined || overload === advised || overload === 'throttled') return shown;
     const [problem] = OVERLOADS[overload];
     return [...shown, problem];
   };
+}
+
+type OverloadCode = 'throttled' | keyof typeof OVERLOADS;
+const OVERLOAD_CODES = ['throttled', ...Object.keys(OVERLOADS)] as readonly OverloadCode[];
+
+function isOverload(code: Caveat['code']): boolean {
+  return OVERLOAD_CODES.some((overload) => overload === code);
+}
+
+/** Returns the first of `OVERLOAD_CODES` that any of the rows has. */
+function firstOverload(rows: readonly Reliability[]): OverloadCode | undefined {
+  const found = new Set(rows.flatMap(({ caveats }) => caveats.map(({ code }) => code)));
+  return OVERLOAD_CODES.find((code) => found.has(code));
 }
 
 /** Says what is wrong and what to change. Rows with the same sentence share one note below a table. */

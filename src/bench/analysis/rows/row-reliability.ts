@@ -14,10 +14,10 @@ import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
  * Smallest ratio of the time that a write waits for its quorum to the time that software and machine need for a request. Below it, more
  * than a sixth of the mean latency comes from the machine.
  */
-const MIN_WAIT_PER_COST = 5;
+const MIN_WAIT_PER_OVERHEAD = 5;
 /** Largest fraction of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
 const MAX_BUSY = 0.8;
-/** From this fraction of the machine on, other programs are named as what makes requests slow. */
+/** The machine counts as busy if other programs use more than this fraction of its processors. */
 export const MANY_OTHERS = 0.2;
 /** A busy machine delays the load generator by some ms, or some hundred; a longer pause means that kvctl was suspended. */
 const SUSPENSION_MS = 1_000;
@@ -59,18 +59,21 @@ export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDi
   return reliabilityOf([...caveats, ...overloadCaveats(row, wasSuspended, slowDisk)]);
 }
 
-/** A suspension, or other programs, slow everything. They explain the other symptoms, so only they and a slow disk are named then. */
+/**
+ * A suspension of kvctl or a busy machine slows everything, and so explains a high overhead, a busy generator and a busy leader. These
+ * three symptoms therefore get their own caveats only if neither cause is present. A slow disk is named in either case.
+ */
 function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat | null): Caveat[] {
-  const isSlow = hasHighOverhead(row);
+  const isOverheadHigh = hasHighOverhead(row);
   const isGeneratorBusy = row.generator_busy > MAX_BUSY;
   const isLeaderBusy = (row.leader_busy ?? 0) > MAX_BUSY;
   const isMachineBusy = (row.others_busy ?? 0) > MANY_OTHERS;
-  const ofDisk = isSlow && slowDisk !== null ? [slowDisk] : [];
-  if (wasSuspended) return [{ code: 'generator_stalled' }, ...ofDisk];
-  if (isMachineBusy) return isSlow || isGeneratorBusy || isLeaderBusy ? [{ code: 'machine_busy' }, ...ofDisk] : [];
+  const diskCaveats = isOverheadHigh && slowDisk !== null ? [slowDisk] : [];
+  if (wasSuspended) return [{ code: 'generator_stalled' }, ...diskCaveats];
+  if (isMachineBusy) return isOverheadHigh || isGeneratorBusy || isLeaderBusy ? [{ code: 'machine_busy' }, ...diskCaveats] : [];
 
-  const caveats = [...ofDisk];
-  if (isSlow && slowDisk === null) {
+  const caveats = [...diskCaveats];
+  if (isOverheadHigh && slowDisk === null) {
     // A single client also keeps the leader busy, but does not wait for another client.
     const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
     caveats.push(isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' });
@@ -84,14 +87,14 @@ function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat
 function hasHighOverhead({ quorum, model_ms: modelMs, overhead_ms: overhead, row_locks_ms: locksMs = 0 }: JudgedRow): boolean {
   // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
   const costMs = overhead === null || quorum === 0 ? 0 : overhead.mean - locksMs;
-  return modelMs !== null && modelMs < MIN_WAIT_PER_COST * costMs;
+  return modelMs !== null && modelMs < MIN_WAIT_PER_OVERHEAD * costMs;
 }
 
 /** Marks the mean of a phase by the same ratio as that of a row. `overheadMs` is the mean overhead of a write of its load. */
 export function judgePhase(phase: Phase, overheadMs: number): Phase {
   if (phase.mean_ms === null || phase.quorum === 0) return phase;
   const waitMs = phase.mean_ms - overheadMs;
-  return waitMs < MIN_WAIT_PER_COST * overheadMs ? { ...phase, is_unreliable: true } : phase;
+  return waitMs < MIN_WAIT_PER_OVERHEAD * overheadMs ? { ...phase, is_unreliable: true } : phase;
 }
 
 /** The percentiles of the latencies of writes and of reads, by their fields in a row. */

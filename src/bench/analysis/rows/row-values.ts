@@ -43,7 +43,9 @@ export function requestsPerSecond(row: RowValues): number | null {
 /** Returns how many more followers can fail without stopping writes. */
 export function toleratedOutagesIn(row: Pick<RowValues, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
   // Older runs did not store `may_be_away`. `cut_off` counts the followers that a partition separated from the leader.
-  return row.may_be_away ?? toleratedOutages(row.quorum, followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0));
+  if (row.may_be_away != null) return row.may_be_away;
+  const reachable = followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0);
+  return toleratedOutages(row.quorum, reachable);
 }
 
 /** Returns the number of followers of the row's cluster, including those that were down. */

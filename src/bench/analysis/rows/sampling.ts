@@ -18,11 +18,11 @@ export function lacksSlowWrites(row: Row): boolean {
   return row.fails > 0 || isFragment(row);
 }
 
-/** Returns the distance in standard errors of the model; 0 without a model, and if the sample lacks its slowest writes. */
+/** Returns by how many standard errors `floor_ms` differs from `model_ms`; 0 without a model, or if the slowest writes are missing. */
 export function samplingErrors(row: Row): number {
   const { model_ms: model, floor_ms: drawn, quorum } = row;
   if (model === null || drawn === null || lacksSlowWrites(row) || Math.abs(drawn - model) < MIN_DISTANCE_MS) return 0;
-  // The spread below is that of all followers.
+  // The standard deviation below assumes that all followers took part.
   if (row.parity_at_last_ack.unreachable > 0 || row.cut_off) return 0;
   const delays = listDelays(recordedDelays(row.delay), followersOf(row));
   if (quorum > delays.length) return 0;

@@ -34,7 +34,7 @@ interface RowInput {
   /** The name of the row, for example `quorum=3`. */
   readonly row: string;
   readonly quorum: number;
-  /** The same as `distributions`, in the notation of --delay. */
+  /** The delays of `distributions`, in the notation of --delay. */
   readonly delay: string;
   /** Beginning of the load, counted from the beginning of the run. */
   readonly beganMs: Ms;
@@ -241,9 +241,10 @@ function lagField({ lag }: RowInput): Pick<RowValues, 'lag'> {
 }
 
 /**
- * Returns the successful writes per second. In an open loop the wait for the last answers is not counted, because it would make the rate
- * of a short load too low: the time ends with the last request or, if the cluster fell behind, when the last write would have been answered
- * without its simulated delay.
+ * Returns the successful writes per second. A closed loop divides by its whole duration.
+ *
+ * An open loop leaves out the wait for its last responses. Otherwise 100 writes in 1 s, with a delay of 1 s, would give 50 per second.
+ * Its period ends with the last request or, if the cluster fell behind, when the last response would have come without its simulated delay.
  */
 function writesPerSecond({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly Sample[]): number {
   const lastResponseWithoutDelayMs = () => acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);

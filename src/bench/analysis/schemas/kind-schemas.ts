@@ -30,7 +30,7 @@ export const staleReadsSchema = z.object({
     z.object({
       /** `after=50ms` with the name of the step in front, unique in the run. */
       row: z.string(),
-      /** When the reads were to be sent, since the answer to the write, and the mean of when they were. */
+      /** The planned time from the response to a write until its read, and the mean of the actual times. */
       after_ms: number,
       sent_ms: number,
       /** The reads that got a response, and the others. */
@@ -58,7 +58,7 @@ const losses = z.object({
   is_expected: z.boolean().nullable(),
 });
 
-/** What a write quorum buys: the fractions of acknowledged writes that were lost with their leader, per quorum. */
+/** The result of `bench --durability`: for each quorum, the fraction of acknowledged writes that were lost with their leader. */
 export const durabilitySchema = z.object({
   /** The number of trials for each quorum and kind of promotion. */
   trials: count,
@@ -86,7 +86,7 @@ export const durabilitySchema = z.object({
   plot: z.string().nullable(),
 });
 
-/** What clients saw while faults happened, and what the judges say of it. */
+/** The result of `chaos`: the requests of the clients, the faults, and the verdicts of the consistency checkers (`judgement`). */
 export const chaosSchema = z.object({
   for_ms: number,
   followers: count,
@@ -98,7 +98,10 @@ export const chaosSchema = z.object({
   rate: number,
   /** When the clients began. */
   began_ms: number,
-  /** How the requests ended: ok; fail: certainly not done; info: unknown. `errors`: how many of the last two had which code. */
+  /**
+   * The number of requests by outcome: `ok` succeeded, `fail` certainly had no effect, and `info` may have had one. `errors` counts the
+   * last two kinds by error code.
+   */
   operations: z.array(z.object({ operation: z.string(), ok: count, fail: count, info: count, errors: z.record(z.string(), count) })),
   /** Every fault of the schedule, in the order of its times, which count from when the clients began. */
   faults: z.array(
@@ -106,7 +109,7 @@ export const chaosSchema = z.object({
       kind: z.string(),
       text: z.string(),
       nodes: z.array(z.string()),
-      /** Whether the node that led when it began is one of them. */
+      /** True if `nodes` includes the node that was the leader when the fault began. */
       of_leader: z.boolean(),
       planned_ms: number,
       /** When the fault took effect, and when it was undone; null if it was skipped. */
@@ -142,7 +145,7 @@ export const databaseSchema = z.object({
       /** The name and the state that the server reports. */
       name: z.string(),
       state: z.string(),
-      /** The number of writes whose time until the replica had stored them is known, and that time; null: for none. */
+      /** `noted` counts the writes for which the lag of this replica was measured. `lag_ms` is null if there are none. */
       noted: count,
       lag_ms: z.object({ median: number, p95: number }).nullable(),
       /** Medians of the time until PostgreSQL's standby had received a write, and replayed it. */
@@ -176,7 +179,7 @@ export const databaseSchema = z.object({
       p95_latency_ms: numberOrNull,
     }),
   ),
-  /** What the server or the user did not allow, with what is missing for it. */
+  /** Sentences about what could not be measured, and which permission or option it needs. */
   limits: z.array(z.string()),
   /** Why no write of the server's own clients succeeded when the run began, and how to end that; absent if they did. */
   outage: z.string().optional(),
@@ -186,7 +189,7 @@ export const databaseSchema = z.object({
   waits_for: count.optional(),
 });
 
-/** The number of keys whose writes were acknowledged, and of those for which something was found. */
+/** `keys` counts the keys whose writes were acknowledged, and `found` those of them that showed the defect. */
 const keysFound = z.object({ keys: count, found: count });
 
 /** The user's own program, as a benchmark found it. Optional fields are absent in runs of older versions. */
@@ -237,7 +240,7 @@ export const labSchema = z.object({
       }),
     )
     .optional(),
-  /** What a reader has to know about its settings, in sentences. */
+  /** Sentences for the report about the settings of the program. */
   remarks: z.array(z.string()),
   /** Connections between leader and followers that were closed during the last load, and its writes; absent if that is not known. */
   connections: z.object({ closed: count, writes: count }).optional(),

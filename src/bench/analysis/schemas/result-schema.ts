@@ -27,7 +27,7 @@ export const INTERRUPTED = 'interrupted';
 export const runSchema = z.object({
   schema_version: z.literal(1),
   kind: z.enum(['bench', 'run', 'durability', 'chaos']),
-  /** Name of the scenario; of anything else its kind. */
+  /** The name of the scenario. Other runs repeat their `kind` here. */
   scenario: z.string(),
   /** What the scenario is for; may be empty. */
   why: z.string(),
@@ -75,7 +75,7 @@ export const runSchema = z.object({
   database: databaseSchema.optional(),
   /** Present only for a benchmark of the user's own program. */
   lab: labSchema.optional(),
-  /** Every step in order, those that a failure or Ctrl-C kept from running too. */
+  /** All steps in order, including those that were skipped after a failure or Ctrl-C. */
   steps: z.array(
     z.object({
       /** Unique in the run: the name given in the file, else made of kind and place, like `kill-2`. */
@@ -144,7 +144,7 @@ export const runSchema = z.object({
   ),
   expectations: z.array(
     z.object({
-      /** The row or step that it speaks of. */
+      /** The name of the row or step to which the threshold applies. */
       step: z.string(),
       /** As it was written: `p(95)<900`. */
       threshold: z.string(),
@@ -157,7 +157,7 @@ export const runSchema = z.object({
       is_undecided: z.literal(true).optional(),
       /** Present if it is not met, but the machine may be the cause: the scenario accepts a slow machine, or `was_suspended` is present. */
       is_inconclusive: z.literal(true).optional(),
-      /** Present if it is missed only through requests that timed out, and waited while kvctl was suspended. */
+      /** Present if the threshold is missed only because requests timed out during a suspension of kvctl. */
       was_suspended: z.literal(true).optional(),
     }),
   ),

@@ -30,7 +30,7 @@ const requests = z.object({
   requests: count,
   successes: count,
   fails: count,
-  /** How many of the failed ones timed out, and waited while kvctl was suspended; absent if none. */
+  /** How many requests timed out after kvctl had been suspended while they waited; absent if none. */
   suspended_fails: count.optional(),
   avg_latency_ms: numberOrNull,
   median_latency_ms: numberOrNull,
@@ -110,8 +110,10 @@ const row = requests.extend({
   /** How many of them had quorum 0, or came before a forced promotion; absent if none. */
   lost_unprotected: count.optional(),
   /**
-   * The part of the load in the lost writes of its scenario, on every store: its writes that it has lost itself, those that later steps
-   * have lost, and the writes of earlier rows of its sweep that it has destroyed. Only the last row of a load has it.
+   * The lost writes that concern this load, on every store. Only the last row of a load has this field.
+   * - `own`: writes of this load that were lost during this load
+   * - `later`: writes of this load that were lost in a step after its sweep
+   * - `of_earlier_rows`: writes of earlier rows of its sweep that were lost during this load
    */
   lost_writes: z.object({ own: lossCount, later: lossCount, of_earlier_rows: lossCount }).optional(),
   /**
@@ -154,9 +156,9 @@ const row = requests.extend({
       is_settle_bound: z.literal(true).optional(),
     })
     .optional(),
-  /** Why the program of a lab could not be started with this quorum, so that nothing was measured; absent if it was. */
+  /** Why the user's program could not be started with this quorum, so that nothing was measured; absent if it started. */
   not_set: z.string().optional(),
-  /** The earlier step of a scenario that has left the quorum of this row. */
+  /** The name of the earlier step that set the quorum, if this row does not set its own. */
   quorum_from: z.string().optional(),
   /** The number of followers that responded to kvctl, but were partitioned from the leader; absent if there were none. */
   cut_off: count.optional(),
@@ -169,7 +171,7 @@ const row = requests.extend({
   /** `inconclusive`: the mean cannot be trusted, and `reasons` say why. */
   verdict: z.enum(['ok', 'inconclusive']),
   reasons: z.array(z.string()),
-  /** The same as codes with data, in the same order. */
+  /** The `reasons` as codes with data, in the same order. */
   caveats: z.array(caveatSchema).default([]),
   /** Fields (`p99_latency_ms`, `replication_ms.p95`) that rest on so few values that they are hardly more than the maximum. */
   thin: z.array(z.string()),
@@ -184,9 +186,9 @@ const row = requests.extend({
   errors: z.record(z.string(), count).optional(),
   /** Present if writes missed their quorum, and the simulated delays can exceed its timeout. `setting` changes that timeout. */
   quorum_timeout: z.object({ ms: number, setting: z.string().optional() }).optional(),
-  /** The first `serverMessage` of these writes, by the same codes; absent if none has one. */
+  /** The first `serverMessage` of the failed writes, by the code of their error; absent if none has one. */
   server_messages: z.record(z.string(), z.string()).optional(),
-  /** How many of them a database has committed without their copies; absent in runs of older versions. */
+  /** How many failed writes a database has committed without their copies; absent in runs of older versions. */
   unreplicated: count.optional(),
   /** Pairs of a write and a follower with an acknowledgement, and those without one when the trace was read. */
   replication_samples: count,
@@ -214,7 +216,7 @@ export const tradeoffsSchema = z.object({
   /** What keeps the data; absent in runs of older versions. */
   store: z.enum(MEASURED_STORES).optional(),
   followers: count,
-  /** What fails together with the leader, and how many followers are in it; absent unless the user gave the zones. */
+  /** The zone of the leader, and the number of followers in that zone; absent unless the user gave the zones. */
   leader_zone: z.object({ name: z.string(), followers: count }).optional(),
   /** False if a follower can be promoted without a majority of the nodes, as in PostgreSQL and Redis. */
   elects_by_majority: z.boolean().optional(),
@@ -225,7 +227,7 @@ export const tradeoffsSchema = z.object({
   without_quorum: z.enum(['waits', 'waits for a time', 'is kept']).optional(),
   /** The recommended quorum; null if no write succeeded or there is no advice; absent in runs of older versions. */
   recommended: count.nullable().optional(),
-  /** The same as a sentence, with its condition. */
+  /** The recommended quorum as a sentence, with its condition. */
   recommendation: z.string().optional(),
   /** The evaluated settings of a database. Each of `quorums` then has the values of the best one with that quorum. */
   advice: adviceSchema.optional(),

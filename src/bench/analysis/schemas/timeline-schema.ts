@@ -21,7 +21,7 @@ const phase = z.object({
   failed: count,
   /** The failed writes that were committed without their copies; absent if there are none. */
   unreplicated: count.optional(),
-  /** The failed writes that waited longer than the mean, and that no later event hit; absent if there are none. */
+  /** The failed writes that waited longer than the mean latency, and ended before the next phase; absent if there are none. */
   timed_out: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
@@ -57,6 +57,6 @@ export const timelineSchema = z.object({
   /** When its last request ended. */
   ended_ms: z.number(),
   phases: z.array(phase),
-  /** Of the outages that began and ended in the same phases, only the longest. */
+  /** If several outages began in the same phase and ended in the same phase, only the longest is listed. */
   outages: z.array(outage),
 });

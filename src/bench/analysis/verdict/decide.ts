@@ -19,7 +19,7 @@ export interface JudgedThreshold extends FindingPlace {
   readonly isMet: boolean;
 }
 
-/** What the user has said about the run. */
+/** The options and thresholds of the user that decide which findings are accepted. */
 export interface Policy {
   /** False for `bench`, where every failed request is an error. */
   readonly isScenario: boolean;
@@ -42,7 +42,7 @@ interface Consequence {
   readonly acceptedBy: readonly Acceptance[];
 }
 
-/** A scenario may cause failures on purpose, and only have forgotten to say so. */
+/** In a scenario, failed requests are only inconclusive, because its author may have intended them without stating a threshold. */
 const FAILED_REQUESTS: Consequence = {
   verdict: 'failed',
   inScenario: 'inconclusive',
@@ -74,11 +74,12 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   expected_failures: accompaniesExpectedFailures,
   mean_not_needed: isMeanNotNeeded,
   // `during` is the field in which a scenario plans faults during a load.
-  during: isLeftToThresholds,
+  during: isExpectedUnderFaults,
   // A scenario tolerates failed requests up to a small fraction (`share`) of those of the row.
   tolerance: ({ share = 1 }, { isScenario }) => isScenario && share <= MAX_FAILED_SHARE,
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
-  // A busy machine makes writes slower, so a limit that is met also holds for an unreliable mean. A missed limit is a worse finding.
+  // `bench` with thresholds accepts an unreliable mean. A busy machine only makes writes slower, so a met threshold would also hold on
+  // an idle one. A missed threshold gives a worse finding anyway.
   limit: (_, { isScenario, thresholds }) => !isScenario && thresholds.length > 0,
 };
 
@@ -87,7 +88,8 @@ export function decide(found: readonly Finding[], policy: Policy): Decision {
     // Writes that failed in one row can go on failing at the beginning of the next row, until its new quorum is in force. `continues` then
     // names the earlier row, whose thresholds accept these failures, too.
     const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
-    const rule = CONSEQUENCES[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, found)));
+    const isAcceptedBy = (name: Acceptance): boolean => inEachRow.some((each) => RULES[name](each, policy, found));
+    const rule = CONSEQUENCES[finding.kind].acceptedBy.find(isAcceptedBy);
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
   });
   const [worst] = decidingFindings(findings);
@@ -120,7 +122,8 @@ export function worstFirst(a: Finding, b: Finding): number {
 /** Returns true if two places have requests in common. A place is one row, a whole step (`row` equals `step`), or the whole run. */
 function overlaps(a: FindingPlace, b: FindingPlace): boolean {
   if (a.step === WHOLE_RUN) return true;
-  return a.step === b.step && (a.row === b.row || a.row === a.step || b.row === b.step);
+  const isEitherWholeStep = a.row === a.step || b.row === b.step;
+  return a.step === b.step && (a.row === b.row || isEitherWholeStep);
 }
 
 function isCovered(finding: Finding, { thresholds }: Policy): boolean {
@@ -149,7 +152,7 @@ function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Findin
  * A load with planned faults is expected to have failed requests, so they are accepted if the row has any threshold. The exception is a
  * threshold on latency: a latency leaves out the failed requests, and so would look too good.
  */
-function isLeftToThresholds(finding: Finding, policy: Policy): boolean {
+function isExpectedUnderFaults(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
   if (limitsLatency(finding.step, 'writes', policy)) return false;
   if (finding.kind === 'failed_reads' && limitsLatency(finding.step, 'reads', policy)) return false;

@@ -71,9 +71,9 @@ export function findingAt(place: FindingPlace, kind: FindingKind, text: string):
   return { kind, ...place, count: 1, text };
 }
 
-/** Something that a run leaves open. */
+/** A question that the data of a run cannot answer, such as whether more writes were lost. */
 export interface Doubt {
-  /** Its line under "Not checked". */
+  /** The text that the report lists under "Not checked". */
   readonly doubt: string;
   /** Present if a later decision needs to recognise it. */
   readonly code?: Finding['code'];

@@ -13,7 +13,7 @@ import type { Row } from '../schemas/result-schema.ts';
 import { type Finding, type FindingPlace, failedRequests, findingAt, wholeStep } from './finding.ts';
 
 /** A caveat usually gives the finding `unreliable_mean`. These have another kind of finding, and must not be reported twice. */
-const COUNTED_CAVEATS: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
+const CAVEATS_WITH_OWN_FINDING: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: Load): Finding[] {
   const ofRows = load.rows.flatMap((row) => [...failedReads(row), ...unjudgedReads(row), ...unreliableMean(row)]);
@@ -26,13 +26,13 @@ export function loadFindings(load: Load): Finding[] {
  */
 function failedWrites({ rows }: Load): Finding[] {
   const findings: Finding[] = [];
-  let failingSince: string | null = null;
+  let firstFailingRow: string | null = null;
   for (const row of rows) {
     const [finding] = failedRequests(placeOfRow(row), 'write', row.fails, row.requests);
-    if (finding === undefined) failingSince = null;
-    else if (failingSince !== null && row.fails === row.fails_before_change) findings.push({ ...finding, continues: failingSince });
+    if (finding === undefined) firstFailingRow = null;
+    else if (firstFailingRow !== null && row.fails === row.fails_before_change) findings.push({ ...finding, continues: firstFailingRow });
     else {
-      failingSince = row.row;
+      firstFailingRow = row.row;
       findings.push(finding);
     }
   }
@@ -50,7 +50,7 @@ function unjudgedReads(row: Row): Finding[] {
 }
 
 function unreliableMean(row: Row): Finding[] {
-  const [reason] = reasonsWhere(row, ({ code }) => !COUNTED_CAVEATS.includes(code));
+  const [reason] = reasonsWhere(row, ({ code }) => !CAVEATS_WITH_OWN_FINDING.includes(code));
   return reason === undefined ? [] : [findingAt(placeOfRow(row), 'unreliable_mean', reason)];
 }
 

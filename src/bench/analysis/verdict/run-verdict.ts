@@ -21,11 +21,11 @@ import { checkingStepOf, describeMet, statedExpectations } from './step-checks.t
 
 export interface Ending {
   readonly isInterrupted: boolean;
-  /** What ended it early; null: nothing, or the user. */
+  /** The error that ended the run early; null if it was completed or interrupted. */
   readonly error: { readonly message: string } | null;
 }
 
-/** What the plan itself says is not a fault of the run. */
+/** The problems that the plan tolerates. */
 export interface Accepted {
   /** True for a scenario and for chaos, in which requests may fail on purpose. */
   readonly failures: boolean;
@@ -42,9 +42,9 @@ type UnconcludedRun = Run<Unconcluded>;
 export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted, recorded: readonly Finding[] = []): Conclusion {
   const run = withLoads(result);
   const ofLoads = run.loads.flatMap(loadFindings);
-  // True if a load already has a finding with this text, for the same step or row.
-  const repeatsLoadFinding = ({ row, text }: Finding): boolean =>
-    ofLoads.some((each) => each.text === text && [each.step, each.row].includes(row));
+  // True for a remark whose text a load has already reported for the same step or row.
+  const isDuplicateRemark = ({ kind, row, text }: Finding): boolean =>
+    kind === 'unchecked' && ofLoads.some((each) => each.text === text && (each.step === row || each.row === row));
   const ofThresholds = run.expectations.flatMap((expectation) => thresholdFindings(expectation, run));
   const found = [
     ...endingFindings(ending),
@@ -55,7 +55,7 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
     ...ofLoads,
     ...ofThresholds,
     ...uncomparedFindings(run, ofThresholds),
-    ...recorded.filter((finding) => finding.kind !== 'unchecked' || !repeatsLoadFinding(finding)),
+    ...recorded.filter((finding) => !isDuplicateRemark(finding)),
   ];
   const policy = policyOf(run, accepted);
   const decision = decide(found, policy);
@@ -150,7 +150,7 @@ function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun):
   return [findingAt(place, run.chaos === null ? 'missed_threshold' : 'broken_cluster', text)];
 }
 
-/** Returns the node whose value an expectation on a single metric has got. */
+/** For a threshold on one metric, such as `lag_max<500`, returns the node that had the worst value. */
 export function worstNodeOf(expectation: ExpectationResult, run: UnconcludedRun): string | undefined {
   const { metrics, ...place } = resolveThreshold(expectation, run);
   return metrics.length === 1 ? metrics[0]?.worstNode?.(scopeOf(place, run)) : undefined;
@@ -172,10 +172,10 @@ export function hasMeasurements({ steps, sweeps, durability, chaos }: RunResult)
 export function explainGot(expectation: ExpectationResult, run: UnconcludedRun): string {
   const { metrics, step } = resolveThreshold(expectation, run);
   const hasNewLeader = run.loads.some((load) => load.name === step && load.has_new_leader);
-  const isLostWithLeader = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
+  const isMissingAfterLeaderChange = expectation.got === null && hasNewLeader && metrics.some(({ needsOneLeader }) => needsOneLeader);
   const got = describeGot(expectation);
   if (expectation.is_undecided) return `${got}; the true value may meet it, but kvctl measured only a bound`;
-  return isLostWithLeader ? `${got}, because the leader changed during the load` : got;
+  return isMissingAfterLeaderChange ? `${got}, because the leader changed during the load` : got;
 }
 
 export function describeGot({ got, bound: side }: ExpectationResult): string {
@@ -210,13 +210,12 @@ function passedChecks(run: UnconcludedRun): string[] {
   const rows = run.loads.flatMap((load) => load.rows);
   const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);
   const hasFailedWrites = rows.some(({ fails }) => fails > 0) || run.stale_reads.some(({ failed = 0 }) => failed > 0);
-  const clauses = [
-    hasWrites && !hasFailedWrites && 'all writes were acknowledged',
-    kinds.has('get') && 'each `get` returned a value',
-    kinds.has('wait') && 'each `wait` ended in time',
-    endsInSync(run) && 'the replicas came into sync',
-  ];
-  return clauses.filter((clause) => clause !== false);
+  const clauses: string[] = [];
+  if (hasWrites && !hasFailedWrites) clauses.push('all writes were acknowledged');
+  if (kinds.has('get')) clauses.push('each `get` returned a value');
+  if (kinds.has('wait')) clauses.push('each `wait` ended in time');
+  if (endsInSync(run)) clauses.push('the replicas came into sync');
+  return clauses;
 }
 
 /** These steps neither write nor inject a fault, so replicas that were in sync before them still are. */

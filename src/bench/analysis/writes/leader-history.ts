@@ -38,8 +38,10 @@ export class LeaderHistory {
     const { kind, nodes, at_ms: doneMs } = mark;
     if (mark.quorum === 0) this.#changesToQuorum0.push(mark);
     if (mark.is_forced) this.#lastForcedMs = Math.max(this.#lastForcedMs, doneMs);
-    if (kind === 'promote' || kind === 'takeover') this.leader = nodes[0] ?? this.leader;
-    else if ((kind !== 'kill' && kind !== 'restart') || !nodes.includes(this.leader)) return false;
+    const replacesLeader = kind === 'promote' || kind === 'takeover';
+    const stopsLeader = (kind === 'kill' || kind === 'restart') && nodes.includes(this.leader);
+    if (!replacesLeader && !stopsLeader) return false;
+    if (replacesLeader) this.leader = nodes[0] ?? this.leader;
     const change = { mark, leader: kind === 'kill' ? null : this.leader, step };
     this.changes.push(change);
     if (kind !== 'kill') this.successions.push(change);

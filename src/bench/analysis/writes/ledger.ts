@@ -36,8 +36,8 @@ export interface LossPeriod {
   readonly toMs: Ms;
 }
 
-/** The last final reading. */
-interface Settlement extends Omit<LeaderSnapshot, 'isFinal'> {
+/** A reading by which the ledger has settled the fates. */
+interface FinalReading extends Omit<LeaderSnapshot, 'isFinal'> {
   /** How many of `LeaderHistory.changes` came before it. */
   readonly changes: number;
 }
@@ -60,12 +60,12 @@ export class WriteLedger {
   readonly #newest = new Map<string, LedgerEntry>();
   /** When each key was last deleted. A delete that failed may still have happened. */
   readonly #deletedMs = new Map<string, Ms>();
-  #settled: Settlement = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changes: 0 };
+  #lastFinalReading: FinalReading = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changes: 0 };
   /** The highest epoch of the last final reading and the writes since. */
   #newestEpoch = 0;
   /** The number of counted writes (`isCounted`) that are open or kept, and so can still be lost. */
-  #countedAtStake = 0;
-  /** The steps that may have lost some of them since the last final reading. */
+  #losableWrites = 0;
+  /** The steps that may have lost some of these writes since the last final reading. */
   readonly #pendingSteps = new Set<StepTally>();
 
   constructor(traits: Traits, leader: string) {
@@ -75,7 +75,7 @@ export class WriteLedger {
 
   /** True if the leader has changed since the last final reading, and any write came before that, even one of a warm-up. */
   get needsReading(): boolean {
-    const hasLeaderChanged = this.history.changedMs > this.#settled.atMs;
+    const hasLeaderChanged = this.history.changedMs > this.#lastFinalReading.atMs;
     return this.isCountPending || (hasLeaderChanged && this.#newest.size > 0);
   }
 
@@ -90,7 +90,7 @@ export class WriteLedger {
   }
 
   /**
-   * Call it before `addMark` for the changes during these writes.
+   * Enters acknowledged writes. Call it before `addMark` for the changes of the leader during these writes.
    * @param writes in the order of their acknowledgements
    */
   add(writes: readonly LedgerWrite[], step: StepTally): LedgerEntry[] {
@@ -102,7 +102,7 @@ export class WriteLedger {
       this.#newestEpoch = Math.max(this.#newestEpoch, version.epoch);
       if (isCounted(entry)) {
         step.acknowledged += 1;
-        this.#countedAtStake += 1;
+        this.#losableWrites += 1;
       }
       return entry;
     });
@@ -120,9 +120,9 @@ export class WriteLedger {
     if (this.history.add(mark, step)) this.addThreat(step);
   }
 
-  /** Asks for a reading, because this step may have lost a write. */
+  /** Records that this step may have lost a write, so that `needsReading` becomes true. */
   addThreat(step: StepTally): void {
-    if (this.#countedAtStake === 0) return;
+    if (this.#losableWrites === 0) return;
     step.isPending = true;
     this.#pendingSteps.add(step);
   }
@@ -137,7 +137,7 @@ export class WriteLedger {
     this.#recent = this.#recent.filter((entry) => this.#newest.get(entry.key) === entry);
   }
 
-  /** Returns true for a leader that has missed its own replacement. Its data do not show what the cluster has. */
+  /** Returns true if a node with this epoch still acts as the leader after it was replaced. Its data do not show what the cluster has. */
   isOutdated(epoch: number): boolean {
     return this.#hasOwnGuarantees && epoch < this.#newestEpoch;
   }
@@ -148,7 +148,7 @@ export class WriteLedger {
       traits: this.#traits,
       history: this.history,
       rows: reading?.rows ?? null,
-      settledMs: this.#settled.atMs,
+      settledMs: this.#lastFinalReading.atMs,
       recent: this.#recent,
       snapshots: this.#snapshots,
       mayBeDeleted: (write) => this.mayBeDeleted(write),
@@ -158,14 +158,14 @@ export class WriteLedger {
     return proof;
   }
 
-  /** Closes the writes that are proven to be lost, and returns them. */
+  /** Gives the fate `lost` to the writes that are proven to be lost, and returns them. */
   closeLost(proof: LossProof): LedgerEntry[] {
     const lost = this.#recent.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
     for (const stack of this.#stacks()) {
       const lastSurvivor = stack.findLastIndex((entry) => !proof.isLost(entry));
       for (const entry of stack.splice(lastSurvivor + 1)) lost.push(entry);
     }
-    this.#close(lost, 'lost');
+    this.#setFinalFate(lost, 'lost');
     return lost;
   }
 
@@ -177,7 +177,7 @@ export class WriteLedger {
    */
   countLost(ofLoad: readonly LedgerEntry[], proof: LossProof): { readonly lost: number; readonly unprotected: number } {
     const proven = ofLoad.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
-    this.#close(proven, 'lost');
+    this.#setFinalFate(proven, 'lost');
     const lost = ofLoad.filter(({ fate }) => fate === 'lost');
     for (const { step } of lost.filter((entry) => !isCounted(entry))) {
       step.acknowledged += 1;
@@ -222,7 +222,7 @@ export class WriteLedger {
   get #hasOwnGuarantees(): boolean {
     const { hasGateway, isDurable } = this.#traits;
     if (hasGateway) return false;
-    return isDurable || this.history.restartSince(this.#settled.atMs) === undefined;
+    return isDurable || this.history.restartSince(this.#lastFinalReading.atMs) === undefined;
   }
 
   #settle(proof: LossProof, { atMs, epoch, rows }: LeaderSnapshot): void {
@@ -240,11 +240,11 @@ export class WriteLedger {
 
     for (const stack of this.#stacks()) {
       const top = stack.at(-1);
-      if (top !== undefined && isUnknown(top)) this.#close(stack.splice(0), 'unknown');
+      if (top !== undefined && isUnknown(top)) this.#setFinalFate(stack.splice(0), 'unknown');
     }
     const open = this.#recent.filter(({ fate }) => fate === 'open');
     const { unknown = [], kept = [] } = Object.groupBy(open, (entry) => (isUnknown(entry) ? 'unknown' : 'kept'));
-    this.#close(unknown, 'unknown');
+    this.#setFinalFate(unknown, 'unknown');
     kept.sort((a, b) => compareDumpedVersions(a.version, b.version));
     for (const entry of kept) this.#keep(entry);
 
@@ -252,7 +252,7 @@ export class WriteLedger {
     this.#pendingSteps.clear();
     this.#recent = [];
     this.#snapshots = new SnapshotChain();
-    this.#settled = { atMs, epoch, rows, changes: this.history.changes.length };
+    this.#lastFinalReading = { atMs, epoch, rows, changes: this.history.changes.length };
     this.#newestEpoch = epoch;
   }
 
@@ -265,7 +265,7 @@ export class WriteLedger {
 
   /** Returns true if the stored version is from a later epoch, and the snapshots do not lead back to a leader that had the write. */
   #isOverwrittenAfterUnobservedChange(entry: LedgerEntry, stored: Version): boolean {
-    const lastSeenEpoch = entry.fate === 'kept' ? this.#settled.epoch : entry.version.epoch;
+    const lastSeenEpoch = entry.fate === 'kept' ? this.#lastFinalReading.epoch : entry.version.epoch;
     const inherited = this.#snapshots.traceBack(entry.key, stored, lastSeenEpoch);
     return inherited === null || inherited.epoch > lastSeenEpoch;
   }
@@ -277,19 +277,19 @@ export class WriteLedger {
     const overwrite = proof.lastWriteWith(stored);
     if (overwrite !== undefined) return overwrite.acknowledgedMs >= beginningOf(restart);
     // The stored version was not acknowledged recently. It is older than the restart only if the last final reading had it already.
-    const storedBefore = this.#settled.rows.get(entry.key)?.version;
+    const storedBefore = this.#lastFinalReading.rows.get(entry.key)?.version;
     return storedBefore === undefined || isNewer(stored, storedBefore);
   }
 
   /** Returns when a leader was last known to have the write. */
   #lastSeenMs({ sentMs }: LedgerEntry): Ms {
-    return Math.max(sentMs, this.#settled.atMs);
+    return Math.max(sentMs, this.#lastFinalReading.atMs);
   }
 
   /** Returns the step that is blamed if the write is lost: the one with the first change of the leader since a leader had the write. */
   #blamedStep(entry: LedgerEntry): StepTally {
     const { changes } = this.history;
-    const change = entry.fate === 'kept' ? changes[this.#settled.changes] : threatTo(entry, changes);
+    const change = entry.fate === 'kept' ? changes[this.#lastFinalReading.changes] : threatTo(entry, changes);
     if (change === undefined) return entry.step;
     // A step that writes to a leader which an earlier step has replaced loses that write itself.
     const isOfReplacedLeader = entry.fate === 'open' && change.mark.at_ms < entry.sentMs;
@@ -309,14 +309,14 @@ export class WriteLedger {
     return this.#isThreatenedByLaterRow(entry) ? blamed.ofEarlierRows : entry.step.later;
   }
 
-  /** Gives the writes their final fate. */
-  #close(entries: readonly LedgerEntry[], fate: 'lost' | 'unknown'): void {
+  /** Also counts the writes in the tallies of their steps, and records the period of a loss. */
+  #setFinalFate(entries: readonly LedgerEntry[], fate: 'lost' | 'unknown'): void {
     let fromMs = Number.POSITIVE_INFINITY;
     for (const entry of entries) {
       if (entry.kind !== 'fill') fromMs = Math.min(fromMs, this.#lastSeenMs(entry));
       if (isCounted(entry)) {
         this.#tallyFor(entry)[fate] += 1;
-        this.#countedAtStake -= 1;
+        this.#losableWrites -= 1;
       }
       entry.fate = fate;
     }

@@ -22,19 +22,19 @@ export interface Audit {
   readonly isDisturbed: boolean;
   readonly hasEndedWithoutLeader: boolean;
   readonly lossPeriods: readonly LossPeriod[];
-  /** Failovers between two steps, which the run does not mark. */
+  /** The failovers between two steps. They are not among the marks of the run. */
   readonly takeovers: readonly Mark[];
-  /** By the name of a `get` step. */
+  /** For each `get` step that missed an acknowledged write, by its name: why it did. */
   readonly contradictions: ReadonlyMap<string, Contradiction>;
 }
 
-/** What the `lost` of a load can leave open, for "Not checked". */
+/** The reasons why the metric `lost` of a load may be too low. The report lists them under "Not checked". */
 export const LOAD_DOUBTS = {
   unread: { code: 'leader_not_read', doubt: 'whether the leader has all acknowledged writes: it did not respond' },
   later: { code: 'later_loss', doubt: 'whether a later step lost writes of this load' },
 } as const satisfies Record<string, Doubt>;
 /** For each code of a doubt about a load, the part of its tally that the doubt is about. If that part is exact, the doubt is removed. */
-const SETTLING_PARTS = { overwritten_loss: 'own', leader_not_read: 'own', later_loss: 'later' } as const;
+const TALLY_PART_OF_DOUBT = { overwritten_loss: 'own', leader_not_read: 'own', later_loss: 'later' } as const;
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
 const LASTING_FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length > 0 ? [kind] : []));
@@ -42,8 +42,11 @@ const FAULTS = [...LASTING_FAULTS, 'restart', 'promote', 'takeover'];
 
 export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
   const { steps, isDisturbed, lossPeriods, takeovers } = audit;
-  const precedesLoss = (mark: Mark): boolean =>
-    lossPeriods.some(({ fromMs, toMs }) => (mark.until_ms ?? mark.at_ms) >= fromMs && beginningOf(mark) <= toMs);
+  // True if a fault was in force at some time between the last sighting of a lost write and the change of the leader that lost it.
+  const precedesLoss = (mark: Mark): boolean => {
+    const endMs = mark.until_ms ?? mark.at_ms;
+    return lossPeriods.some(({ fromMs, toMs }) => endMs >= fromMs && beginningOf(mark) <= toMs);
+  };
   const lost = totalOf(steps, 'lost');
   const faults = lost === 0 ? [] : [...marks, ...takeovers].filter((mark) => FAULTS.includes(mark.kind) && precedesLoss(mark));
   return {
@@ -60,7 +63,7 @@ export function isSettled({ isComplete, hasEndedWithoutLeader }: Audit): boolean
   return isComplete && !hasEndedWithoutLeader;
 }
 
-/** Returns the part of each step, by its name. */
+/** Returns the counts of lost writes for each step, by the name of the step. */
 export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
   const hasUnknown = totalOf(audit.steps, 'unknown') > 0;
   const parts = audit.steps.map(({ name, acknowledged, own, later, ofEarlierRows, isPending }): [string, LoadLosses] => {
@@ -80,7 +83,11 @@ export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
 /** Removes the doubts about loads whose counts have turned out to be exact, and adds a doubt if the total of the run is not exact. */
 export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[] {
   const losses = lossesByStep(audit);
-  const open = findings.filter(({ step, code }) => code === undefined || !losses.get(step)?.[SETTLING_PARTS[code]].is_exact);
+  const isResolved = ({ step, code }: Finding): boolean => {
+    if (code === undefined) return false;
+    return losses.get(step)?.[TALLY_PART_OF_DOUBT[code]].is_exact === true;
+  };
+  const open = findings.filter((finding) => !isResolved(finding));
   if (!audit.hasEndedWithoutLeader) return [...open, ...overwrittenDoubt(audit.steps)];
   return open.some(({ code }) => code === 'leader_not_read') ? open : [...open, runFinding('unchecked', NO_LEADER)];
 }

@@ -21,9 +21,9 @@ const POSSIBLE_LOSS = { fromMs: Number.NEGATIVE_INFINITY, isCertain: false };
 
 /** The newest write of each key before a load. */
 export interface EarlierWrites {
-  /** Those that the leader had when the load began. */
+  /** The writes that the leader had when the load began. */
   readonly present: readonly LedgerEntry[];
-  /** Those that it may have lacked, and in place of a lost write, what it had instead. */
+  /** The writes that the leader may have lacked. A lost write is replaced by the version that the leader had of its key. */
   readonly doubtful: readonly AcknowledgedWrite[];
 }
 
@@ -34,14 +34,18 @@ export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
-    if (entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry))) {
+    const isLost = entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry));
+    const isUncheckedSinceSuccession = lastSuccessionMs > Math.max(readMs, entry.sentMs);
+    const write = toAcknowledgedWrite(ledger, entry, beganMs);
+    if (isLost) {
       const row = proof?.rows?.get(entry.key);
-      if (row === undefined) continue;
       // The leader's version may never have been acknowledged, so a read that misses it stays unjudged.
-      doubtful.push({ ...readable(ledger, entry, beganMs), version: row.version, mayLeaveNoValue: row.isDeleted, loss: POSSIBLE_LOSS });
-    } else if (lastSuccessionMs > Math.max(readMs, entry.sentMs))
-      doubtful.push({ ...readable(ledger, entry, beganMs), loss: POSSIBLE_LOSS });
-    else present.push(entry);
+      if (row !== undefined) doubtful.push({ ...write, version: row.version, mayLeaveNoValue: row.isDeleted, loss: POSSIBLE_LOSS });
+    } else if (isUncheckedSinceSuccession) {
+      doubtful.push({ ...write, loss: POSSIBLE_LOSS });
+    } else {
+      present.push(entry);
+    }
   }
   return { present, doubtful };
 }
@@ -59,7 +63,7 @@ interface LoadWrites {
 export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, proof }: LoadWrites): AcknowledgedWrite[] {
   const { history } = ledger;
   const entries = [...earlier.present, ...own];
-  if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => readable(ledger, entry, beganMs))];
+  if (proof === null) return [...earlier.doubtful, ...entries.map((entry) => toAcknowledgedWrite(ledger, entry, beganMs))];
   const changes = history.successions.filter(({ mark }) => beginningOf(mark) >= beganMs);
   const changesMs = changes.map(({ mark }) => beginningOf(mark));
   // True if even a write that waited for a quorum is lost, as when all nodes restart without their data. Protection then proves nothing.
@@ -73,18 +77,19 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
     // key: only the newest earlier write of a key is listed here, and an older one may have survived.
     const isCertain = threatMs === changesMs.at(-1) && !(isEarlier && stored !== undefined);
     if (proof.isLost(entry)) return { fromMs: threatMs - beganMs, isCertain };
+    // A key that is missing from a leader that was read, and that proves no loss, may have been deleted.
     const isPresent = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;
     if (isPresent || (!isPromiseBroken && history.isProtected(entry, beganMs))) return undefined;
     return { fromMs: threatMs - beganMs, isCertain: false };
   };
   const judged = entries.map((entry, index) => ({
-    ...readable(ledger, entry, beganMs),
+    ...toAcknowledgedWrite(ledger, entry, beganMs),
     loss: lossOf(entry, index < earlier.present.length),
   }));
   return [...earlier.doubtful, ...judged];
 }
 
-function readable(ledger: WriteLedger, entry: LedgerEntry, beganMs: Ms): AcknowledgedWrite {
+function toAcknowledgedWrite(ledger: WriteLedger, entry: LedgerEntry, beganMs: Ms): AcknowledgedWrite {
   const { key, version, acknowledgedMs } = entry;
   return { key, version, acknowledgedMs: acknowledgedMs - beganMs, mayLeaveNoValue: ledger.mayBeDeleted(entry) };
 }

@@ -5,17 +5,17 @@ import { storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 
 /** Every key of a benchmark begins with this prefix, which no other program is expected to use. */
-const OWN_PREFIX = 'kvctl_bench_';
+const BENCHMARK_PREFIX = 'kvctl_bench_';
 const KEYS_PER_PAGE = 500;
 const CONCURRENT_DELETES = 50;
 
-/** Returns the beginning of the names of one run, because a run on another machine may use the cluster at the same time. */
+/** Returns a key prefix that is unique to one run, because a run on another machine may use the cluster at the same time. */
 export function newPrefix(): string {
-  return `${OWN_PREFIX}${randomBytes(3).toString('hex')}_`;
+  return `${BENCHMARK_PREFIX}${randomBytes(3).toString('hex')}_`;
 }
 
 /** Removes the keys that begin with `prefix`, by default those of all runs. Returns a message if some remain. */
-export async function removeBenchmarkKeys(atLeader: AtLeader, prefix: string = OWN_PREFIX): Promise<string[]> {
+export async function removeBenchmarkKeys(atLeader: AtLeader, prefix: string = BENCHMARK_PREFIX): Promise<string[]> {
   try {
     await atLeader((target) => removeKeys(target, prefix));
     return [];
@@ -32,8 +32,8 @@ async function removeKeys({ cluster, client, leader }: ClusterWithLeader, prefix
   do {
     const { items, next } = await client.list(leader.url, { prefix, after, limit: KEYS_PER_PAGE });
     for (let from = 0; from < items.length; from += CONCURRENT_DELETES) {
-      const some = items.slice(from, from + CONCURRENT_DELETES);
-      await Promise.all(some.map(({ key }) => client.del(leader.url, key, options)));
+      const batch = items.slice(from, from + CONCURRENT_DELETES);
+      await Promise.all(batch.map(({ key }) => client.del(leader.url, key, options)));
     }
     after = next ?? undefined;
   } while (after !== undefined);

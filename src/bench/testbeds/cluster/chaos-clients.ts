@@ -57,7 +57,7 @@ const WRITE_FRACTION = 0.45;
 const LINEARIZABLE_READ_FRACTION = 0.3;
 /**
  * Fraction of deletes among the writes to the last key. No other key is deleted, because the checker in history/zones.ts needs each value
- * of a key to be written only once, and every delete writes the same one.
+ * of a key to be written only once, and every delete writes the same value, null.
  */
 const DELETE_FRACTION = 0.25;
 /** Timeout of a request. It is longer than most faults and shorter than the quorum timeout of the nodes. */
@@ -157,8 +157,9 @@ export class Clients {
       return send('local read', 'read', () => this.#read(node, key, 'local'));
     }
     if (draw >= LOCAL_READ_FRACTION + WRITE_FRACTION) {
-      const read = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_FRACTION ? 'linearizable' : 'committed';
-      return send(read === 'committed' ? 'read' : 'linearizable read', 'read', () => this.#read(leader, key, read));
+      const isLinearizable = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_FRACTION;
+      if (isLinearizable) return send('linearizable read', 'read', () => this.#read(leader, key, 'linearizable'));
+      return send('read', 'read', () => this.#read(leader, key, 'committed'));
     }
     const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_FRACTION;
     if (isDelete) return send('delete', 'delete', () => this.#delete(key));

@@ -99,8 +99,8 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
 }
 
 function expectParity({ recorder }: StepContext, { step }: ChaosStep, parity: Parity | null): void {
-  const late = (parity?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
-  recorder.recordExpectation(step, 'parity==match', late.join(', ') || 'match', late.length === 0);
+  const notInSync = (parity?.rows ?? []).filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
+  recorder.recordExpectation(step, 'parity==match', notInSync.join(', ') || 'match', notInSync.length === 0);
 }
 
 /** Notes each takeover in the history and in the report, until aborted. */
@@ -111,7 +111,7 @@ function watchTakeovers({ control, recorder, nowMs }: StepContext, history: Hist
   });
 }
 
-/** Returns what injects the faults of the schedule, and notes each in the history and in the report. */
+/** Returns a nemesis that injects the faults of the schedule, and notes each action in the history and in the report. */
 function createNemesis(context: StepContext, step: ChaosStep, history: HistoryFile, nowMs: () => Ms): Nemesis {
   const { cluster, control, recorder, signal } = context;
   return new Nemesis({
@@ -123,7 +123,9 @@ function createNemesis(context: StepContext, step: ChaosStep, history: HistoryFi
     signal,
     onAction: (action, { nodes, pairs }) => {
       const text = describeAction(action);
-      history.mark(action.kind, text.slice(action.kind.length + 1));
+      // The text begins with the kind, as in `kill n2`. The history stores the two parts separately.
+      const operands = text.slice(action.kind.length + 1);
+      history.mark(action.kind, operands);
       recorder.marks.add({ kind: action.kind, text, nodes, pairs, action }, context.nowMs());
       context.progress({ phase: 'acting', text });
     },
@@ -180,7 +182,8 @@ function countOutcomes(operation: OperationName, outcomes: readonly RequestOutco
   const ofOperation = outcomes.filter((each) => each.operation === operation);
   const count = (outcome: RequestOutcome['outcome']) => ofOperation.filter((each) => each.outcome === outcome).length;
   const codes = ofOperation.flatMap(({ error }) => error ?? []);
-  const errors = Object.fromEntries([...new Set(codes)].map((code) => [code, codes.filter((each) => each === code).length]));
+  const byCode = Map.groupBy(codes, (code) => code);
+  const errors = Object.fromEntries([...byCode].map(([code, occurrences]) => [code, occurrences.length]));
   return { operation, ok: count('ok'), fail: count('fail'), info: count('info'), errors };
 }
 

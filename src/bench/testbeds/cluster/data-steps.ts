@@ -26,27 +26,27 @@ const POLL_MS = 20;
 /** Timeout of a read. Only a node that is paused takes that long. */
 const READ_TIMEOUT_MS = 5_000;
 
-/** Sends the request, a `get` repeatedly until it returns what is expected or its time is over. */
+/** Sends the request of the step. A `get` is repeated until it returns what is expected, or until `withinMs` has passed. */
 export async function runDataStep(context: StepContext, step: DataStep): Promise<StepOutcome> {
   const node = resolveSingleNode(context, step.node);
   const client = step.kind === 'get' ? new KvClient({ timeoutMs: READ_TIMEOUT_MS }) : context.cluster.client;
-  const fits = (answer: DataAnswer) => meets(answer, step.expect) || context.signal.aborted;
+  const isDone = (answer: DataResponse) => meets(answer, step.expect) || context.signal.aborted;
   const sentMs = context.nowMs();
-  const answer = await pollFor(() => sendRequest(client, step, node), fits, { withinMs: step.withinMs, everyMs: POLL_MS });
+  const answer = await pollFor(() => sendRequest(client, step, node), isDone, { withinMs: step.withinMs, everyMs: POLL_MS });
   if (step.kind === 'get') await noteRead(context, step, answer);
   else noteWrite(context, step, answer, { node: node.id, sentMs });
   const isMet = meets(answer, step.expect);
-  const got = describeAnswer(answer);
+  const got = describeResponse(answer);
   context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   return { isMet, detail: got };
 }
 
-async function noteRead(context: StepContext, step: DataStep, answer: DataAnswer): Promise<void> {
+async function noteRead(context: StepContext, step: DataStep, answer: DataResponse): Promise<void> {
   if (answer.ok) await context.audit.judgeRead(context, step, answer.version);
   else if (answer.code === 'key_not_found') await context.audit.judgeRead(context, step, null);
 }
 
-function noteWrite(context: StepContext, step: DataStep, answer: DataAnswer, sent: Pick<StepWrite, 'node' | 'sentMs'>): void {
+function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, sent: Pick<StepWrite, 'node' | 'sentMs'>): void {
   const { audit, control } = context;
   const { key } = step;
   const kind = step.kind === 'del' ? 'delete' : 'put';
@@ -60,10 +60,10 @@ export function describeExpectation(expect: DataExpectation): string {
   return expect.kind === 'value' ? `value==${expect.valueText}` : `error==${expect.codes.join('|')}`;
 }
 
-type DataAnswer =
+type DataResponse =
   { readonly ok: true; readonly valueText: string | null; readonly version: string } | { readonly ok: false; readonly code: string };
 
-async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataAnswer> {
+async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataResponse> {
   const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
   try {
     if (step.kind === 'put') {
@@ -82,7 +82,7 @@ async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddres
   }
 }
 
-function meets(answer: DataAnswer, expect: DataExpectation): boolean {
+function meets(answer: DataResponse, expect: DataExpectation): boolean {
   if (expect.kind === 'error') return !answer.ok && expect.codes.includes(answer.code);
   return answer.ok && (expect.kind === 'ok' || isSameValue(answer.valueText, expect.valueText));
 }
@@ -92,7 +92,7 @@ function isSameValue(got: string | null, wanted: string): boolean {
   return got !== null && isDeepStrictEqual(JSON.parse(got), JSON.parse(wanted));
 }
 
-function describeAnswer(answer: DataAnswer): string {
+function describeResponse(answer: DataResponse): string {
   if (!answer.ok) return answer.code;
   return answer.valueText ?? 'ok';
 }
@@ -145,7 +145,7 @@ export function waitMetricsOf(status: NodeStatus, ids: readonly string[]): WaitM
   };
 }
 
-/** One unknown value makes the greatest unknown. */
+/** Returns null if any value is unknown, or if there are none. */
 function greatest(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null);
   return known.length > 0 && known.length === values.length ? Math.max(...known) : null;

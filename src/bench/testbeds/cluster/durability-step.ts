@@ -46,9 +46,8 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
   for (const [i, planned] of step.trials.entries()) {
     if (signal.aborted) return null;
     const progressPrefix = i === 0 ? '' : `${i} of ${step.trials.length} trials done; `;
-    const trial = await new Trial(context, step, planned, (text) =>
-      context.progress({ phase: 'acting', text: `${progressPrefix}${text}` }),
-    ).run();
+    const reportProgress = (text: string): void => context.progress({ phase: 'acting', text: `${progressPrefix}${text}` });
+    const trial = await new Trial(context, step, planned, reportProgress).run();
     if (signal.aborted) return null;
     if (trial.fate === 'lost') lost[trial.way] += 1;
     if (trial.fate === 'refused') refused += 1;
@@ -57,7 +56,8 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
   }
   // Half of the trials promote unsafely (`alone`), and half safely.
   const perMode = step.trials.length / 2;
-  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode - refused}${refused === 0 ? '' : ` (${refused} refused)`}`;
+  const refusals = refused === 0 ? '' : ` (${refused} refused)`;
+  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode - refused}${refusals}`;
 }
 
 /** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
@@ -103,7 +103,7 @@ class Trial {
     const promoteMs = awakeNow() - beganMs;
     if (mode === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
     const fate = promotion === null ? 'refused' : await this.#checkWriteSurvived();
-    const isBack = await this.#restoreLeader(promotion);
+    const hasWriteAfterRestart = await this.#restoreLeader(promotion);
     return {
       ...this.#planned,
       key: this.#key,
@@ -111,7 +111,7 @@ class Trial {
       latency_ms: latencyMs,
       held_by: heldBy,
       fate,
-      is_back: isBack,
+      is_back: hasWriteAfterRestart,
       recovered: promotion?.recovered ?? null,
       promote_ms: promoteMs,
     };

@@ -55,14 +55,14 @@ export class LagObserver {
     this.#pause.abort();
   }
 
-  /** Waits for one last observation. */
+  /** Stops the polls, and resolves after the last one. */
   stop(): Promise<void> {
     this.#isStopped = true;
     this.observeNow();
     return this.#observing;
   }
 
-  /** @param activeMs how long the load lasted */
+  /** Returns the polls in order, with their times counted from the beginning of the load, which lasted `activeMs`. */
   polls(activeMs: Ms): LagPoll[] {
     const byNode = Map.groupBy(this.#observations, ({ node }) => node);
     const kept = [...byNode.values()].flatMap((ofFollower) => untilCaughtUp(ofFollower, this.#beganMs + activeMs));
@@ -115,8 +115,11 @@ export class LagObserver {
 export function untilCaughtUp(ofFollower: readonly LagObservation[], endMs: Ms): readonly LagObservation[] {
   const lastBehind = ofFollower.findLastIndex(({ lagMs }) => (lagMs ?? 0) > 0);
   const lastKnown = ofFollower.findLastIndex(({ lagMs }) => lagMs !== null);
-  const isEnd = ({ lagMs, isFaulty }: LagObservation, index: number): boolean =>
-    isFaulty || (lagMs === 0 && index > lastBehind) || index > lastKnown;
+  const isEnd = ({ lagMs, isFaulty }: LagObservation, index: number): boolean => {
+    const staysInSync = lagMs === 0 && index > lastBehind;
+    const staysUnknown = index > lastKnown;
+    return isFaulty || staysInSync || staysUnknown;
+  };
   const last = ofFollower.findIndex((observation, index) => observation.atMs > endMs && isEnd(observation, index));
   return last === -1 ? ofFollower : ofFollower.slice(0, last + 1);
 }

@@ -1,6 +1,6 @@
 /**
  * Reports what else slowed a load on this machine: a busy leader, the processor time of other programs, and the CPU limit of a container.
- * In a container with a limit, the other programs belong to others and are left out.
+ * In a container with a CPU limit, kvctl reports only the throttling, and not the other programs of the host.
  */
 
 import { cpus } from 'node:os';
@@ -39,10 +39,14 @@ export function readMachineTimes(statuses: readonly NodeStatus[]): MachineTimes 
 export function othersBusyBetween(before: MachineTimes | null, after: MachineTimes | null): number | null {
   if (before === null || after === null || after.quota !== null) return null;
   const periodMs = after.atMs - before.atMs;
+  // A process that is new or has restarted gets a negative time.
   const perProcessMs = [...after.ownMs].map(([id, ms]) => ms - (before.ownMs.get(id) ?? Number.POSITIVE_INFINITY));
-  if (periodMs < SHORTEST_PERIOD_MS || before.ownMs.size !== after.ownMs.size || perProcessMs.some((ms) => ms < 0)) return null;
-  const ownMs = perProcessMs.reduce((sum, ms) => sum + ms, 0);
-  return Math.min(1, Math.max(0, (after.busyMs - before.busyMs - ownMs) / (periodMs * cpus().length)));
+  const haveProcessesChanged = before.ownMs.size !== after.ownMs.size || perProcessMs.some((ms) => ms < 0);
+  if (periodMs < SHORTEST_PERIOD_MS || haveProcessesChanged) return null;
+  const kvctlMs = perProcessMs.reduce((sum, ms) => sum + ms, 0);
+  const othersMs = after.busyMs - before.busyMs - kvctlMs;
+  const capacityMs = periodMs * cpus().length;
+  return Math.min(1, Math.max(0, othersMs / capacityMs));
 }
 
 /** Returns a caveat if the container often used up its CPU limit, so that all processes in it had to wait. */
@@ -50,7 +54,9 @@ export function throttlingBetween(before: MachineTimes | null, after: MachineTim
   if (!before?.quota || !after?.quota) return [];
   const periods = after.quota.periods - before.quota.periods;
   const fraction = (after.quota.throttled - before.quota.throttled) / periods;
-  if (!(fraction > MAX_THROTTLED_FRACTION)) return [];
+  // Without a new period, the fraction is NaN, and this is false.
+  const wasThrottled = fraction > MAX_THROTTLED_FRACTION;
+  if (!wasThrottled) return [];
   return [{ code: 'throttled', processors: Number(after.quota.processors.toPrecision(2)) }];
 }
 

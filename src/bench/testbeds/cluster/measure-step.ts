@@ -92,9 +92,10 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
     if (!load.isInterrupted) context.recorder.recordFindings(lateActions(step, load.elapsedMs));
 
-    // An action can replace the leader after the last response.
+    // A planned action can replace the leader after the last response. Without actions, only a change during the load counts.
     const leaders = leadersSoFar();
-    const hasNewLeader = (step.during.length > 0 ? leaders : sent.leaders).length > 1;
+    const leadersOfLoad = step.during.length > 0 ? leaders : sent.leaders;
+    const hasNewLeader = leadersOfLoad.length > 1;
     // For notes in the report: the warm-up has filled fewer keys than the load reads, or keys still have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
     const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
@@ -122,11 +123,11 @@ async function observeAfter(
   const { cluster, otherClients } = context;
   const { settings, before, load, observer, leaders } = sent;
   const state = await readStateAfter(context, step, sent).finally(() => observer.stop());
-  const ofAllClients = await traceSince(cluster, before.status.head);
-  const trace = otherClients === null ? ofAllClients : ownTrace(ofAllClients, [...warmUp, ...load.samples]);
-  const ofOtherClients = otherClients?.changesIn({ step, settings, network: before.network, trace }) ?? [];
+  const traceOfAllClients = await traceSince(cluster, before.status.head);
+  const trace = otherClients === null ? traceOfAllClients : ownTrace(traceOfAllClients, [...warmUp, ...load.samples]);
+  const changesByOtherClients = otherClients?.changesIn({ step, settings, network: before.network, trace }) ?? [];
   const hasNewLeader = leaders.length > 1;
-  const after = hasNewLeader ? state : withChanges(state, ofOtherClients);
+  const after = hasNewLeader ? state : withChanges(state, changesByOtherClients);
   if (!hasNewLeader) warnOfShortTrace(context, step, trace, load);
   // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
   const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
@@ -134,7 +135,10 @@ async function observeAfter(
   return { after, trace, parity: rowParity(context, { load, ...after.readings, traced }) };
 }
 
-/** Returns the requests of the load with their quorums and their staleness. All of this needs the times of the actions. */
+/**
+ * Enters the writes of the load in the ledger. Returns its requests with their quorums and their staleness, the lag of the followers,
+ * and the lost writes. These depend on the times of the actions.
+ */
 async function judgeLoad(
   context: StepContext,
   step: MeasureStep,

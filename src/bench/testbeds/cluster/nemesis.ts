@@ -2,8 +2,8 @@
  * Carries out a schedule of faults on a real cluster and records what became of each. Jepsen calls the process that does this the
  * nemesis.
  *
- * A restarted node can need longer than planned, so faults may meet that the schedule had kept apart. A fault then waits, and is left out
- * in the end, so that never more nodes are away than the schedule allows.
+ * A restarted node can need longer than planned, so two faults may overlap that the schedule had kept apart. The later fault then waits
+ * for up to 2 s, and is skipped after that. This keeps the number of unavailable nodes within the limit of the schedule.
  *
  * An *episode* is one fault of the schedule, with its time and its duration. The fault has an action that begins it, and usually one that
  * ends it. Its *victims* are the nodes that it takes away.
@@ -27,7 +27,7 @@ interface NemesisOptions {
   readonly cluster: ControlledCluster;
   readonly control: ClusterControl;
   readonly schedule: ChaosSchedule;
-  /** The node that leads by the schedule, if another one may have taken over by itself meanwhile; null: the schedule knows who leads. */
+  /** With automatic failover, the leader that the schedule assumes. Null without failover, because the schedule is then always right. */
   readonly plannedLeader: string | null;
   /** Returns the time since the load began, in ms. */
   readonly nowMs: () => number;
@@ -57,10 +57,10 @@ export class Nemesis {
   /** The results of all faults, in the order in which these ended. */
   readonly faults: ChaosFault[] = [];
   /**
-   * Nodes, links like `n2 n3`, and kinds that allow one fault at a time. A fault holds them until it is undone completely. A node
-   * that is cut off is held, too: it runs, but does not count for a majority.
+   * What the faults in force have reserved, so that no other fault uses it: their victims, the links that they cut (like `n2 n3`), and
+   * their kind if it allows only one fault at a time. A node that is cut off is reserved too, because it does not count for a majority.
    */
-  readonly #held = new Set<string>();
+  readonly #reserved = new Set<string>();
   /** The episodes whose faults have begun, and are not undone completely. */
   readonly #inForce = new Set<Episode>();
 
@@ -70,7 +70,7 @@ export class Nemesis {
 
   /** Returns when every fault has ended, but not before `forMs`. Throws if a node did not come back. */
   async run(forMs: number): Promise<void> {
-    const played = await Promise.allSettled(this.#options.schedule.episodes.map((episode) => this.#play(episode)));
+    const played = await Promise.allSettled(this.#options.schedule.episodes.map((episode) => this.#runEpisode(episode)));
     if (this.#options.signal.aborted) return;
     const broken = played.find((each) => each.status === 'rejected');
     if (broken !== undefined) throw broken.reason;
@@ -78,7 +78,7 @@ export class Nemesis {
   }
 
   /** Waits until the fault of an episode is due and possible, injects it, undoes it after its duration, and records the result. */
-  async #play(episode: Episode): Promise<void> {
+  async #runEpisode(episode: Episode): Promise<void> {
     await this.#sleepUntil(episode.atMs);
     const leader = this.#options.cluster.leader.id;
     // After a failover, a fault that was planned for the leader must hit the new leader.
@@ -89,10 +89,10 @@ export class Nemesis {
       this.#record(attempt, obstacle);
       return;
     }
-    const held = [...fault.victims, ...linksOf(fault)];
+    const reservations = [...fault.victims, ...linksOf(fault)];
     // Some kinds of faults may be in force only once at a time.
-    if (TRAITS[fault.kind].isSingle) held.push(fault.kind);
-    for (const name of held) this.#held.add(name);
+    if (TRAITS[fault.kind].isSingle) reservations.push(fault.kind);
+    for (const name of reservations) this.#reserved.add(name);
     this.#inForce.add(episode);
     try {
       await this.#injectAndUndo(attempt);
@@ -102,7 +102,7 @@ export class Nemesis {
       this.#record(attempt, this.#options.signal.aborted ? 'interrupted' : message);
       throw error;
     } finally {
-      for (const name of held) this.#held.delete(name);
+      for (const name of reservations) this.#reserved.delete(name);
       this.#inForce.delete(episode);
     }
   }
@@ -148,10 +148,14 @@ export class Nemesis {
     } else this.faults.push(result);
   }
 
-  /** After a suspension of kvctl, all overdue faults begin at once, and those in force end late. Both prevent other faults. */
+  /**
+   * Returns how long kvctl was suspended since this episode, or an earlier one that is still in force, was due. After a suspension, all
+   * overdue faults begin at once, and those in force end late. Both can prevent this episode.
+   */
   #suspendedMsAround(episode: Episode): number {
     const earliestMs = Math.min(...[episode, ...this.#inForce].map(({ atMs }) => atMs));
-    return stillMsBetween(performance.now() - (this.#options.nowMs() - earliestMs));
+    const agoMs = this.#options.nowMs() - earliestMs;
+    return stillMsBetween(performance.now() - agoMs);
   }
 
   /**
@@ -188,15 +192,15 @@ export class Nemesis {
     const { begin, victims } = fault;
     // `needs` names the node that must be available for this kind of fault: the leader, or the node that it affects.
     const { needs } = TRAITS[begin.kind];
-    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#held.has(id) || control.faults.cannotFollow(id));
+    const away = cluster.nodes.map(({ id }) => id).filter((id) => this.#reserved.has(id) || control.faults.cannotFollow(id));
     const busy = victims.find((id) => away.includes(id));
     if (busy !== undefined) return `left out: ${busy} was not back yet`;
     if (victims.length > 0 && away.length + victims.length > schedule.maxAway) return 'left out: a majority would not be left';
     if (needs === 'its node' && 'nodes' in begin && away.includes(begin.nodes)) return `left out: ${begin.nodes} was away`;
-    // Whichever of the two ended first would also mend the links of the other.
-    const taken = linksOf(fault).find((link) => this.#held.has(link));
+    // Two faults must not cut the same link, because the first heal would end both.
+    const taken = linksOf(fault).find((link) => this.#reserved.has(link));
     if (taken !== undefined) return `left out: the link between ${taken.replace(' ', ' and ')} was cut already`;
-    if (this.#held.has(begin.kind)) return `left out: another fault of the kind ${begin.kind} was in force`;
+    if (this.#reserved.has(begin.kind)) return `left out: another fault of the kind ${begin.kind} was in force`;
     return needs === 'leader' && control.faults.cannotFollow(cluster.leader.id) ? 'left out: the leader was away' : null;
   }
 

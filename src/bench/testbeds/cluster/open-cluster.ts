@@ -44,7 +44,7 @@ export interface ExperimentCluster extends ControlledCluster {
   /** The timeout of an automatic failover; 0 if it is off. */
   readonly failoverMs: number;
   readonly followers: readonly NodeAddress[];
-  /** The cluster as it was found; absent for a temporary one. */
+  /** The state of a running cluster when the run began; absent for a temporary cluster. */
   readonly found?: Cluster;
   /** The beginning of the names of all keys that a load writes. */
   readonly keyPrefix: string;
@@ -96,9 +96,9 @@ export async function openRunningCluster(
 ): Promise<ExperimentCluster> {
   await waitForOtherBenchmark(cluster, signal, onWait);
   const atLeader = createAtLeader(cluster);
-  // `atLeader` finds the leader, and calls a function with it. The *lease* reserves the cluster for this benchmark, and saves the settings
-  // that its release restores.
+  // `atLeader` finds the leader, and calls a function with it.
   const initial = await atLeader(async (target) => target);
+  // The *lease* reserves the cluster for this benchmark, and saves the settings that its release restores.
   const lease = await SettingsLease.acquire(cluster, atLeader);
   // Another benchmark has taken the cluster since the wait.
   if (lease === null) return openRunningCluster(cluster, signal, onWait);
@@ -178,7 +178,8 @@ function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'session'>):
  * whatever requireLeader throws.
  */
 export async function viewRunningCluster(cluster: Cluster, query?: LeaderQuery): Promise<ClusterView> {
-  return createAtLeader(cluster, query)(readView);
+  const atLeader = createAtLeader(cluster, query);
+  return atLeader(readView);
 }
 
 async function readView({ cluster, client, leader }: ClusterWithLeader): Promise<ClusterView> {

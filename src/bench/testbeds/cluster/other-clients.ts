@@ -22,9 +22,9 @@ import { quorums as quorumsText } from '../../report/format.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { RowSettings } from './row-settings.ts';
 
-/** Long enough to see a dashboard write. A slower client is detected during the warm-up. */
+/** How long to watch for writes of other clients, such as the dashboard. A slower client is detected during the warm-up. */
 const WATCH_MS: Ms = 250;
-/** A delay outside these quantiles was drawn from another distribution. */
+/** A delay below this quantile of its distribution, or above 1 minus it, must come from another distribution. */
 const TAIL = 1e-12;
 const ROUNDING_MS: Ms = 0.01;
 
@@ -42,7 +42,7 @@ export class OtherClients {
   readonly #run: PlanRun;
   #writesAtStart = 0;
   #hasWarned = false;
-  /** Stays true, because a report shows one network for all rows. */
+  /** Once true, it stays true for the later rows, because a report shows one network for all rows. */
   #isNetworkChanged = false;
 
   constructor(cluster: ExperimentCluster, lease: SettingsLease, run: PlanRun) {
@@ -119,7 +119,8 @@ export class OtherClients {
 /** Returns the trace without the writes of other clients. A failed write has no version in the samples, so any that failed may be ours. */
 export function ownTrace(trace: readonly WriteTrace[], samples: readonly Sample[]): WriteTrace[] {
   const versions = new Set(samples.filter(({ op }) => op === 'put').map(({ version }) => version));
-  return trace.filter(({ version, acknowledgedMs }) => versions.has(version) || (versions.has(null) && acknowledgedMs === null));
+  const hasFailedWrites = versions.has(null);
+  return trace.filter(({ version, acknowledgedMs }) => versions.has(version) || (hasFailedWrites && acknowledgedMs === null));
 }
 
 function hasOtherDelays(trace: readonly WriteTrace[], { delays }: RowSettings): boolean {

@@ -1,7 +1,7 @@
 /**
  * Prepares a row, of a load or of stale reads, so that it measures neither what the previous row of its sweep has left nor kvctl's own
  * preparation. When `prepareRow` returns:
- * 1. the messages that were queued before the sweep lowered a delay have left;
+ * 1. the messages that were queued before the sweep lowered a delay have been delivered;
  * 2. the followers without a fault have the unmeasured writes of the row;
  * 3. each connection has made a request, unless a fault keeps its node from responding.
  *
@@ -56,16 +56,16 @@ export interface PreparedRow {
 export async function prepareRow(context: StepContext, needs: RowNeeds): Promise<PreparedRow> {
   const { cluster, control } = context;
   const { settings, earlierDelays = [], refill = null, warmUp, connections } = needs;
-  await letOlderMessagesLeave(context, settings, earlierDelays);
-  const obstacle = refill === null ? undefined : await refillKeys(context, settings, refill);
+  await waitForOlderMessages(context, settings, earlierDelays);
+  const whyNotRefilled = refill === null ? undefined : await refillKeys(context, settings, refill);
   const samples = warmUp === undefined ? [] : await sendWarmUp(context, settings, warmUp.load, warmUp.target);
   if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
   // This comes last, because a node closes a connection that is idle for some seconds.
   await openUnlessAborted(connections, context.signal);
-  return { samples, olderValues: refill?.followsOtherSize ? obstacle : undefined };
+  return { samples, olderValues: refill?.followsOtherSize ? whyNotRefilled : undefined };
 }
 
-async function letOlderMessagesLeave(context: StepContext, settings: RowSettings, earlierDelays: readonly Delays[]): Promise<void> {
+async function waitForOlderMessages(context: StepContext, settings: RowSettings, earlierDelays: readonly Delays[]): Promise<void> {
   const longestOf = (delay: Distribution): Ms => quantileOf(delay, 0.9999);
   const isLowered = ([id, earlier]: readonly [string, Distribution]): boolean => {
     const present = settings.up.get(id);
@@ -76,8 +76,12 @@ async function letOlderMessagesLeave(context: StepContext, settings: RowSettings
   context.progress({ phase: 'settling', text: 'waiting for the messages that have the earlier delay' });
   // A database (`hasGateway`) replicates in order, so a message with the old delay holds up all later ones. Some of its messages have no
   // data, and a comparison of the replicas would not show them. So this waits for the longest old delay instead.
-  if (traitsOf(context.cluster.store).hasGateway) await sleep(Math.max(...lowered.map(([, delay]) => longestOf(delay))), context.signal);
-  else await letFollowersCatchUp(context, settings, new Map(lowered));
+  if (traitsOf(context.cluster.store).hasGateway) {
+    const longestMs = Math.max(...lowered.map(([, delay]) => longestOf(delay)));
+    await sleep(longestMs, context.signal);
+  } else {
+    await letFollowersCatchUp(context, settings, new Map(lowered));
+  }
 }
 
 /** Writes each key once in the size of the row. Returns why that was not possible; undefined if it was done. */
@@ -114,7 +118,7 @@ async function sendWarmUp(context: StepContext, settings: RowSettings, load: Loa
   return samples;
 }
 
-/** `delays` are those that the messages on their way have. */
+/** Waits until the reachable followers are in sync. `delays` are those of the messages in transit, and set the timeout. */
 async function letFollowersCatchUp(context: StepContext, settings: RowSettings, delays: Delays = settings.delays): Promise<void> {
   const { cluster, control, signal } = context;
   const unreached = [...settings.delays.keys()].filter((id) => !settings.up.has(id));
@@ -124,7 +128,7 @@ async function letFollowersCatchUp(context: StepContext, settings: RowSettings, 
 
 async function openUnlessAborted(connections: RowConnections, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
-  const cutOff = (): void => void connections.close();
-  signal.addEventListener('abort', cutOff);
-  await connections.open().finally(() => signal.removeEventListener('abort', cutOff));
+  const closeConnections = (): void => void connections.close();
+  signal.addEventListener('abort', closeConnections);
+  await connections.open().finally(() => signal.removeEventListener('abort', closeConnections));
 }

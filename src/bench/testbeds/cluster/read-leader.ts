@@ -44,13 +44,17 @@ export async function readLeader({ cluster, nowMs }: AuditedRun, ledger: WriteLe
 /** Returns true if the leader has what the cluster has. A leader that is not open yet may still collect writes from its followers. */
 export async function hasFinalLeader(context: AuditedRun, ledger: WriteLedger): Promise<boolean> {
   const { cluster, control, signal } = context;
-  const leader = leaderOf(await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal }));
+  const statuses = await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal });
+  const leader = leaderOf(statuses);
   if (leader?.phase !== 'open' || ledger.isOutdated(leader.epoch)) return false;
   if (leader.node !== cluster.leader.id) await findLeader(context);
   return leader.node === cluster.leader.id && (await hasAppliedLog(cluster));
 }
 
-/** A new leader that fails while it gets its settings must not fail the run. The reading that follows then finds no leader. */
+/**
+ * Updates `cluster.leader`. If a new leader fails while it gets its settings, the error is ignored, because it must not fail the run. The
+ * next reading then finds no leader.
+ */
 export async function findLeader({ control }: AuditedRun): Promise<void> {
   try {
     await control.leadership.refresh();

@@ -27,7 +27,8 @@ export function connectToReadNodes({ cluster, control }: StepContext, load: Load
   const connectors = readNodesOf(cluster, load).map(async (node): Promise<Connect> => {
     const connect = await readConnectorOf(cluster, node);
     // Opening a connection to a paused node would delay the whole load.
-    return control.faults.isPaused(node.id) ? () => Object.assign(connect(), { open: async () => {} }) : connect;
+    const connectWithoutOpening: Connect = () => Object.assign(connect(), { open: async () => {} });
+    return control.faults.isPaused(node.id) ? connectWithoutOpening : connect;
   });
   return Promise.all(connectors);
 }

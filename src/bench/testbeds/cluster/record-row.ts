@@ -49,7 +49,7 @@ export interface LoadObservations {
   readonly losses: AuditedLoad['losses'];
 }
 
-/** The phases of a load between two changes of the quorum or the network. Its times count from its own beginning. */
+/** The part of a load between two changes of the quorum or the network. The times of its samples count from `fromMs`. */
 interface LoadSegment extends ChangedSettings, Pick<LoadObservations, 'samples' | 'trace' | 'lag'> {
   readonly row: string;
   readonly value: string;
@@ -112,7 +112,8 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
   // Changes after the last request begin no segment.
   const lastWithRequests = parts.findLastIndex(({ requests }) => requests.length > 0);
   const reached = parts.slice(0, lastWithRequests + 1);
-  if (reached.every(({ settings }) => settings === initial)) return [];
+  const hasChange = reached.some(({ settings }) => settings !== initial);
+  if (!hasChange) return [];
   const startsMs = reached.map(({ fromMs }) => fromMs);
   return reached.map(({ fromMs, doneMs, settings, requests }, index) => {
     const versions = new Set(requests.map(({ version }) => version));

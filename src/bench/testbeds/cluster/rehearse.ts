@@ -12,14 +12,16 @@ import { WriteAudit } from './write-audit.ts';
 
 const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined };
 
-/** Leaves the cluster in the condition in which it was. `earlierWrites` are those of the warm-up so far. */
+/** Runs the rounds, and restores the settings after each. `earlierWrites` counts the writes of the warm-up so far, for the progress. */
 export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
   const before = conditionOf(context);
   const rates: number[] = [];
   const writeFraction = 1 - round.load.readShare;
   let writes = 0;
   const progress = (doing: StepProgress): void => {
-    if ('done' in doing) context.progress({ phase: 'warmup', done: earlierWrites + writes + Math.round(doing.done * writeFraction) });
+    if (!('done' in doing)) return;
+    const writesOfRound = Math.round(doing.done * writeFraction);
+    context.progress({ phase: 'warmup', done: earlierWrites + writes + writesOfRound });
   };
   // The run's own list of acknowledged writes still gets those of each round, as unmeasured writes that fill the keys.
   const keep = async ({ samples = [] }: StepData): Promise<void> => context.audit.addUnmeasured(context, samples, 'fill');

@@ -2,8 +2,9 @@
  * The parity of one measured row: the state of the followers when its last write was acknowledged, and after they had time to catch
  * up.
  *
- * The replicas are read at both moments, because only their data show an unreachable node or a wrong value. The first reading is
- * always late, so the leader's trace replaces its counts where it covers the load.
+ * The replicas are read at both moments, because only their data show an unreachable node or a wrong value. The first reading comes some
+ * time after the last acknowledgement, when the followers may have caught up. So if the leader's trace covers the load, the numbers of
+ * missing and stale keys at that moment are taken from the trace.
  *
  * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. To *settle* is
  * to catch up after the load. `gone` names the nodes that a fault keeps from that, and that are not waited for.
@@ -90,21 +91,22 @@ export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { lo
     return traced === null ? row : applyTrace(row, traced, audit, wentDownAfter(lastAckMs, row.node, marks));
   });
   const totals = parityTotals(atLastAck);
-  const observedMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
+  const observedSettleMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
   const method: RowParity['method'] = {
     source: traced === null ? 'read' : 'trace',
     read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
     waited_ms: final.endedMs - lastAckMs,
   };
   // If the trace lacks an acknowledgement, only the final reading shows by when the followers were in sync.
-  const isSettleBound = traced?.inSyncAfterMs === null && observedMs !== null;
+  const isSettleBound = traced?.inSyncAfterMs === null && observedSettleMs !== null;
+  // If the leader did not respond, there is only its row, and all followers count as unreachable.
+  const responding = totals.match + totals.lag + totals.mismatch + (totals.unknown ?? 0);
   return {
     atLastAck,
     settled: final.rows,
     comparedAtMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final.endedMs },
-    // If the leader did not respond, there is only its row, and all followers count as unreachable.
-    totals: { ...totals, unreachable: cluster.followers.length - totals.match - totals.lag - totals.mismatch - (totals.unknown ?? 0) },
-    settleMs: observedMs === null ? null : (traced?.inSyncAfterMs ?? observedMs),
+    totals: { ...totals, unreachable: cluster.followers.length - responding },
+    settleMs: observedSettleMs === null ? null : (traced?.inSyncAfterMs ?? observedSettleMs),
     reachableSettleMs: reachableCatchUpMs(final.rows, traced),
     method: isSettleBound ? { ...method, is_settle_bound: true } : method,
   };
@@ -128,14 +130,14 @@ function wentDownAfter(atMs: Ms, node: string, marks: readonly Mark[]): boolean 
  * Returns the row with the counts of the trace. A reading that found wrong data stays as it is, and so does that of an unreachable
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
-function applyTrace(row: ParityRow, { lacked, keys }: TraceParity, earlierKeys: WriteAudit, wentDownLater: boolean): ParityRow {
+function applyTrace(row: ParityRow, { lacked, keys }: TraceParity, audit: WriteAudit, wentDownLater: boolean): ParityRow {
   const { why, unverified_keys, ...read } = row;
   const lackedKeys = lacked.get(read.node);
   // A follower that has confirmed every write was up long enough, even if it is unreachable now.
   const wasDown = read.status === 'unreachable' && lackedKeys?.length !== 0 && !wentDownLater;
   if (lackedKeys === undefined || read.status === 'mismatch' || wasDown) return row;
   // A key is missing if the follower has no write of it. If it has one of this load or of an earlier step, the key is only stale.
-  const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !earlierKeys.has(key);
+  const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !audit.has(key);
   const missing = lackedKeys.filter(isMissing).length;
   return {
     ...read,

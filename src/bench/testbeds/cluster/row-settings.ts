@@ -20,7 +20,7 @@ export interface RowSettings {
   readonly facts: ClusterFacts;
   /** The simulated delays of all followers, by node id. */
   readonly delays: Delays;
-  /** The same for the followers that the leader reaches. */
+  /** The simulated delays of only the followers that the leader reaches. */
   readonly up: Delays;
   /** The followers that a partition separates from the leader. */
   readonly cut: readonly string[];
@@ -86,7 +86,7 @@ export async function changesSince(
   network: NetworkResponse,
   down: ReadonlySet<string>,
 ): Promise<Caveat[]> {
-  const [{ quorum: now, up: upNow }, networkNow] = await Promise.all([
+  const [{ quorum: quorumNow, up: upNow }, networkNow] = await Promise.all([
     readRowSettings(cluster, down),
     cluster.client.network(cluster.leader.url),
   ]);
@@ -94,7 +94,7 @@ export async function changesSince(
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   const isSameNetwork = isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network));
   const caveats: Caveat[] = [];
-  if (now !== quorum) caveats.push({ code: 'quorum_changed', from: quorum, to: now });
+  if (quorumNow !== quorum) caveats.push({ code: 'quorum_changed', from: quorum, to: quorumNow });
   if (!isSameNetwork) caveats.push({ code: 'network_changed' });
   if (returned.length > 0) caveats.push({ code: 'followers_returned', nodes: returned });
   if (gone.length > 0) caveats.push({ code: 'followers_left', nodes: gone });

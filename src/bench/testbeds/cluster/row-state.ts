@@ -64,7 +64,7 @@ export async function reseedAndReadState(context: StepContext, settings: RowSett
   return { leader, network, machine, status: await client.status(leader.url) };
 }
 
-/** Asks only nodes that are expected to respond, so that a slow one can be waited for. Of a remote cluster, that is the leader. */
+/** Asks only nodes that are expected to respond, so that the timeout can be long. Of a remote cluster, it asks only the leader. */
 function fetchStatuses({ cluster, control }: StepContext, { up }: RowSettings): Promise<NodeStatus[]> {
   // kvctl does not know where the nodes of a remote cluster (--leader) run.
   const isRemote = cluster.place === 'unknown';
@@ -130,7 +130,10 @@ export function withChanges(after: StateAfter, found: readonly Caveat[]): StateA
   return { ...after, changes: [...after.changes, ...added] };
 }
 
-/** Only the leader knows the partitions that a running cluster had before the run. */
+/**
+ * Returns the followers that are cut off from the leader. A running cluster may have had a partition before the run, which only the
+ * leader's `network` shows. That was read before the load, so it counts only if no action can have changed it.
+ */
 function partitionedFollowers(
   { cluster: { leader, followers }, control: { settings } }: StepContext,
   { during }: MeasureStep,

@@ -33,53 +33,52 @@ const REQUEST_TIMEOUT_MS = 10_000;
 /** Returns a sentence about the results, or null if the run was interrupted. */
 export async function runStaleStep(context: StepContext, step: StaleStep): Promise<string | null> {
   const { cluster, control, plan, signal } = context;
-  // The quorum and the delays that are in force before the step.
-  const found = await readRowSettings(cluster, control.faults.unavailable);
-  const quorum = step.quorum ?? found.quorum;
-  const isOfDatabase = traitsOf(cluster.store).hasGateway;
+  const settingsBefore = await readRowSettings(cluster, control.faults.unavailable);
+  const quorum = step.quorum ?? settingsBefore.quorum;
+  const isDatabase = traitsOf(cluster.store).hasGateway;
   // PostgreSQL has one quorum for all writes.
-  if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(quorum);
+  if (isDatabase && quorum !== settingsBefore.quorum) await control.settings.setQuorum(quorum);
   const clients = Array.from({ length: writerCount(step) }, (_, writerIndex) => createStaleClient(context, step, writerIndex, quorum));
   const connections = {
     open: () => Promise.all(clients.map((client) => client.open())),
     close: () => Promise.all(clients.map((client) => client.close())),
   };
   const reads: StaleRead[] = [];
-  let next = 0;
+  let nextIndex = 0;
   let ended = 0;
   let failed = 0;
-  const write = async (client: StaleClient): Promise<void> => {
-    while (next < step.writes && !signal.aborted) {
-      const readsOfWrite = await client.writeAndRead(next++);
+  const runWriter = async (client: StaleClient): Promise<void> => {
+    while (nextIndex < step.writes && !signal.aborted) {
+      const readsOfWrite = await client.writeAndRead(nextIndex++);
       if (readsOfWrite === null) failed++;
       else reads.push(...readsOfWrite);
       ended++;
       context.progress({ phase: 'load', done: reads.length + ended, writes: ended });
     }
   };
-  const before = await closingAfter(connections, signal, async () => {
-    await prepareRow(context, { settings: found, connections });
+  const statusBefore = await closingAfter(connections, signal, async () => {
+    await prepareRow(context, { settings: settingsBefore, connections });
     await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
     const status = await cluster.client.status(cluster.leader.url);
-    await Promise.all(clients.map(write));
+    await Promise.all(clients.map(runWriter));
     return status;
   });
-  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(found.delays), signal, gone: control.faults.unableToFollow });
-  if (isOfDatabase && quorum !== found.quorum) await control.settings.setQuorum(found.quorum);
-  const trace = isOfDatabase
-    ? reads.map(({ version }) => constantTrace(version, quorum, found.up))
-    : await traceSince(cluster, before.head);
+  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(settingsBefore.delays), signal, gone: control.faults.unableToFollow });
+  if (isDatabase && quorum !== settingsBefore.quorum) await control.settings.setQuorum(settingsBefore.quorum);
+  const trace = isDatabase
+    ? reads.map(({ version }) => constantTrace(version, quorum, settingsBefore.up))
+    : await traceSince(cluster, statusBefore.head);
   await context.keep({ row: step.step, trace, staleReads: reads });
   if (signal.aborted) return null;
-  const points = stalePoints(step, reads, trace, isBeyondModel(context, found));
-  const { facts } = found;
+  const points = stalePoints(step, reads, trace, isBeyondModel(context, settingsBefore));
+  const { facts } = settingsBefore;
   const nodes = readNodes(cluster, step).map(({ id }) => id);
   const measured = {
     name: step.step,
     step: step.scenarioStep,
     quorum,
     followers: facts.followers,
-    delay: formatDelayMap(found.delays),
+    delay: formatDelayMap(settingsBefore.delays),
     ...(nodes.length < cluster.followers.length && { nodes }),
     writes: step.writes,
     failed,
@@ -110,7 +109,7 @@ interface StaleClient {
   close(): Promise<void>;
 }
 
-/** One writer, with a connection to the leader, and to each follower one per read time, because the reads of a write overlap. */
+/** Creates one writer. It has a connection to the leader. The reads of a write overlap, so each follower gets one per read time. */
 function createStaleClient(context: StepContext, step: StaleStep, writerIndex: number, quorum: number): StaleClient {
   const { cluster, control, signal } = context;
   // There are never more writers than keys, so every writer has a key.
@@ -138,9 +137,9 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
       context.audit.addWrite(context, { key, version, quorum, sentMs, node: cluster.leader.id, kind: 'put' });
       if (follower === undefined) return [];
       const judge = new ReadJudge([{ key, version: versionOf(version), acknowledgedMs: endMs }]);
-      const reads = step.afterMs.map(async (afterMs, at): Promise<StaleRead> => {
+      const reads = step.afterMs.map(async (afterMs, timeIndex): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);
-        const read = await (follower.connections[at] as LoadConnection).get(key);
+        const read = await (follower.connections[timeIndex] as LoadConnection).get(key);
         const isStale = read.ok && !signal.aborted ? judge.judge({ ...read, key }).kind === 'stale' : null;
         return { version, follower: follower.id, afterMs, sentMs: read.startMs - endMs, isStale };
       });

@@ -34,7 +34,7 @@ export interface StepContext extends PlanRun {
 const PROMOTION_RETRY_MS = 10_000;
 const POLL_MS = 100;
 
-/** An action has taken effect, and `detail` describes that for people, or it is a promotion that was refused. */
+/** Has `detail` if the action took effect, which describes the effect for people. Has `refusal` if a promotion was refused. */
 type ActionAttempt = { readonly detail: string } | { readonly refusal: Advice };
 
 /**
@@ -77,7 +77,7 @@ async function attempt(context: StepContext, planned: Action, withinMs: Ms, bega
   return { detail };
 }
 
-/** Without a refusal, the node was promoted, and a failover has replaced it at once. */
+/** Says why the candidate does not lead. If it did not refuse, it was promoted, and a failover has replaced it at once. */
 async function explainRefusal({ cluster, control }: StepContext, { nodes: [candidate = ''], refusal }: ActionResult): Promise<Advice> {
   if (refusal === undefined) return { finding: `${cluster.leader.id} has taken over instead`, next: [] };
   return control.faults.explainRefusal(candidate, refusal);
@@ -107,8 +107,8 @@ const HEARTBEATS_NOT_DELAYED = runFinding(
 export function noteBadNetwork({ cluster: { failoverMs, store, followers }, control, recorder }: StepContext): void {
   if (failoverMs === 0 || traitsOf(store).hasGateway) return;
   const links = followers.flatMap(({ id }) => control.settings.current.links.get(id) ?? []);
-  if (links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2))
-    recorder.recordFindings([HEARTBEATS_NOT_DELAYED]);
+  const mightCauseFailover = links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2);
+  if (mightCauseFailover) recorder.recordFindings([HEARTBEATS_NOT_DELAYED]);
 }
 
 /** Returns true if a fault of the plan keeps this follower from the leader. */

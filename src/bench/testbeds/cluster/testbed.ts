@@ -49,7 +49,7 @@ export class ClusterTestbed implements Testbed {
   #rowStart: ClusterCondition | null = null;
   /** The delays before each change that a sweep has made since its last row. */
   readonly #earlierDelays: Delays[] = [];
-  /** What could not be removed of clusters that were replaced. */
+  /** The messages about replaced clusters that could not be removed completely. */
   readonly #failures: string[] = [];
   readonly #audit = new WriteAudit();
 
@@ -91,7 +91,7 @@ export class ClusterTestbed implements Testbed {
     const previousLeader = context.cluster.leader.id;
     await control.leadership.refresh();
     await this.#audit.beforeStep(context, step);
-    const change = control.leadership.describeChange(previousLeader);
+    const leaderChange = control.leadership.describeChange(previousLeader);
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
     const outcome = await this.#runStep(step, context).catch((error: unknown) => {
@@ -102,7 +102,9 @@ export class ClusterTestbed implements Testbed {
       throw new KvctlError(error.code, message + hint, error.detail, error);
     });
     noteBadNetwork(context);
-    return outcome && { ...outcome, detail: [outcome.detail, ...change].filter(Boolean).join('; ') };
+    if (outcome === null) return null;
+    const details = [outcome.detail, ...leaderChange].filter((text) => text !== '');
+    return { ...outcome, detail: details.join('; ') };
   }
 
   /** A failed step may have made writes that the audit lacks, so its count is then only a lower bound. */
@@ -168,7 +170,8 @@ export class ClusterTestbed implements Testbed {
   async close(hasFailed: boolean): Promise<readonly string[]> {
     const cluster = this.#cluster;
     const failures = this.#failures.splice(0);
-    if (cluster !== null && this.isDisposable && (hasFailed || this.#run?.plan.kind === 'chaos')) {
+    const needsLogs = hasFailed || this.#run?.plan.kind === 'chaos';
+    if (cluster !== null && this.isDisposable && needsLogs) {
       const keeping = this.#run?.keepLogs(cluster.name);
       await keeping?.catch((error: Error) => failures.push(`could not keep the logs of the nodes: ${error.message}`));
     }
@@ -196,7 +199,7 @@ export class ClusterTestbed implements Testbed {
   #withFirstLeader(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
     if (!cluster.mayChangeLeader) return prepare();
     const beforeRetry = async (): Promise<void> => {
-      // If it fails because an election is under way, so does `prepare`.
+      // If the promotion fails because an election is under way, `prepare` fails too, and both are tried again.
       if (this.isDisposable) await cluster.client.promote(cluster.leader.url, {}).catch(() => undefined);
       else await this.#control?.leadership.refresh();
     };

@@ -120,6 +120,7 @@ export async function runTimedLoad(
   };
   const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();
+  // A failed request counts only until it was sent, because the rest of its time may be the wait for a timeout.
   const lastMs = outcome.samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
   // The clients of a closed loop may wait for responses until its time is over.
   const activeMs = Math.max(lastMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
@@ -149,8 +150,8 @@ async function performActions(
       await sleep(Math.max(0, beganMs + atMs - context.nowMs()), signal);
       if (signal.aborted) return;
       const nodes = 'nodes' in action ? idsOf(context.cluster, action.nodes) : [];
-      const before = nodes.map((id) => lastActionByNode.get(id));
-      const done = Promise.allSettled(before).then(async () => {
+      const earlierActions = nodes.map((id) => lastActionByNode.get(id));
+      const done = Promise.allSettled(earlierActions).then(async () => {
         if (signal.aborted) return;
         await perform(context, action, beganMs + atMs);
         // A *split* load gets a row for each period between two changes of its settings, so it needs the new ones.

@@ -30,7 +30,7 @@ export const CONNECTIONS_WITH_DELAYS = 32;
 
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
-/** Returns the requests that were made, when all followers have their writes and the delays are as before. */
+/** Sends the warm-up, waits until the followers have its writes, and restores the delays. Returns the requests that were made. */
 export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
   const { plan, signal } = run;
   // `filledKeys` is the number of keys that are written in turn, so that later reads find values. `keepsDelays` is true if the delays must
@@ -81,10 +81,12 @@ interface Rounds {
 async function sendRounds({ client, leader }: ExperimentCluster, { writes, quorum, signal }: Rounds, send: SendWrites): Promise<void> {
   const responding = (await client.replicaStatus(leader.url)).replicas.filter(isResponding).length;
   for (const [index, { delay, waitsForAll }] of ROUNDS.entries()) {
-    const roundWrites = Math.floor(writes / ROUNDS.length) + (index < writes % ROUNDS.length ? 1 : 0);
+    // The first rounds take the remainder: 7 writes are divided into 2, 2, 1, 1 and 1.
+    const extraWrite = index < writes % ROUNDS.length ? 1 : 0;
+    const roundWrites = Math.floor(writes / ROUNDS.length) + extraWrite;
     if (roundWrites === 0 || signal.aborted) return;
     await client.setNetwork(leader.url, { nodes: { '*': { delay, loss: 0 } } });
-    // No write may wait for a follower that is silent.
+    // No write may wait for a follower that does not respond. Null uses the quorum of the cluster.
     const requestQuorum = waitsForAll || responding < quorum ? responding : null;
     await send({ writes: roundWrites, connections: CONNECTIONS, requestQuorum });
   }

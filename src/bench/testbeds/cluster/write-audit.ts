@@ -2,8 +2,13 @@
  * Finds the lost writes of a run on a cluster. It enters each acknowledged write, and each *mark* (an event such as a kill), in the ledger
  * of the cluster (analysis/writes/ledger.ts), and decides when to read the data of the leader, with which the ledger compares the writes.
  *
- * After the leader was killed, restarted or replaced, it is read at the end of the load, before the next step that could overwrite a lost
- * write, when a `get` misses a write, and at the end. While the leader stays the same, it is read only for the `lost` of a load.
+ * After the leader was killed, restarted or replaced, the audit reads the leader's data:
+ * - at the end of the load;
+ * - before the next step that could overwrite a lost write;
+ * - when a `get` misses a write;
+ * - at the end of the run.
+ *
+ * While the leader stays the same, the audit reads it only for the metric `lost` of a load.
  *
  * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
  * the leader collects these.
@@ -43,29 +48,29 @@ export interface StepWrite extends Pick<LedgerWrite, 'key' | 'sentMs' | 'node' |
 }
 
 interface LoadToAudit {
-  /** Each has the quorum that was in force. */
+  /** The requests of the load, each with the quorum that was in force. */
   readonly samples: readonly Sample[];
   readonly beganMs: Ms;
   readonly hasNewLeader: boolean;
 }
 
 export interface AuditedLoad {
-  /** Empty if they were not counted. */
+  /** The lost writes of the load; empty if they were not counted. */
   readonly losses: Pick<RowValues, 'lost' | 'lost_unprotected'>;
-  /** What its reads should see, on the clock of the load. */
+  /** The writes that the reads of the load should see, on the clock of the load. */
   readonly writes: readonly AcknowledgedWrite[];
 }
 
 export class WriteAudit {
-  /** The last is that of the present cluster. */
+  /** One ledger for each cluster of the run. The last one belongs to the present cluster. */
   readonly #ledgers: WriteLedger[] = [];
-  /** The last is the present step. */
+  /** One tally for each step so far. The last one belongs to the present step. */
   readonly #steps: StepTally[] = [];
   /** The entries of the present load's `warmup`. */
   #warmUp: readonly LedgerEntry[] = [];
-  /** The ledger has the marks until this time. */
-  #markedMs: Ms = 0;
-  /** Failovers between two steps, which the run does not mark. */
+  /** The ledger has all marks up to this time of the run. */
+  #marksEnteredUntilMs: Ms = 0;
+  /** The failovers between two steps. They are not among the marks of the run. */
   readonly #takeovers: Mark[] = [];
   readonly #contradictions = new Map<string, Contradiction>();
   /** True if the present cluster takes a snapshot at each promotion. */
@@ -86,8 +91,8 @@ export class WriteAudit {
   async open(context: AuditedRun): Promise<void> {
     const { cluster, nowMs } = context;
     this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
-    if (this.#steps.length > 0) this.#markedMs = nowMs();
-    this.#hasSnapshots = countsLossTotal(context) && (await turnSnapshotsOn(context));
+    if (this.#steps.length > 0) this.#marksEnteredUntilMs = nowMs();
+    this.#hasSnapshots = needsLossTotal(context) && (await turnSnapshotsOn(context));
   }
 
   /** Returns true if a write of this key was acknowledged on the present cluster. */
@@ -97,10 +102,10 @@ export class WriteAudit {
 
   /** Call it when `context` has the present leader. It does not wait for a leader, because the step may be meant to find none. */
   async beforeStep(context: AuditedRun, step: Step): Promise<void> {
-    this.#noteMarks(context);
+    this.#enterNewMarks(context);
     // An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss.
-    const mayHideLoss =
-      step.kind === 'put' || step.kind === 'del' ? this.has(step.key) : ['measure', 'stale-reads', 'undo'].includes(step.kind);
+    const isSingleWrite = step.kind === 'put' || step.kind === 'del';
+    const mayHideLoss = isSingleWrite ? this.has(step.key) : ['measure', 'stale-reads', 'undo'].includes(step.kind);
     if (mayHideLoss) await this.#settle(context);
     // What an `undo` does to the leader belongs to the row that it ends.
     if (step.kind === 'undo') return;
@@ -111,14 +116,14 @@ export class WriteAudit {
 
   /** Call it right before a load, whose reads depend on what the leader has now. */
   async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
-    this.#noteMarks(context);
+    this.#enterNewMarks(context);
     if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, load.readShare > 0));
   }
 
   /** Enters requests that are not measured. They have a clock of their own, and that of the run begins only with its first step. */
   addUnmeasured({ cluster, nowMs }: AuditedRun, samples: readonly Sample[], kind: 'warmup' | 'fill'): void {
     const atMs = this.#steps.length === 0 ? 0 : nowMs();
-    const writes = writesAmong(samples, cluster.leader.id, 0).map((write) => ({ ...write, kind, sentMs: atMs, acknowledgedMs: atMs }));
+    const writes = toLedgerWrites(samples, cluster.leader.id, 0).map((write) => ({ ...write, kind, sentMs: atMs, acknowledgedMs: atMs }));
     const entries = this.#ledger.add(writes, this.#step);
     if (kind === 'warmup') this.#warmUp = entries;
   }
@@ -127,17 +132,18 @@ export class WriteAudit {
   async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs, hasNewLeader }: LoadToAudit): Promise<AuditedLoad> {
     const ledger = this.#ledger;
     const earlier = earlierWrites(ledger, beganMs);
-    const own = ledger.add(writesAmong(samples, ledger.history.leader, beganMs), this.#step);
-    this.#noteMarks(context);
-    const isCounted = countsLost(context, step, hasNewLeader);
+    const own = ledger.add(toLedgerWrites(samples, ledger.history.leader, beganMs), this.#step);
+    this.#enterNewMarks(context);
+    const isLostMeasured = hasLostMetric(context, step, hasNewLeader);
     const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
     // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale.
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
-    const needsProof = isCounted || mayMissLoss || ledger.needsReading;
-    const proof = needsProof ? ledger.judge(await this.#read(context, isCounted || mayMissLoss)) : null;
+    const needsProof = isLostMeasured || mayMissLoss || ledger.needsReading;
+    const acceptsNonFinal = isLostMeasured || mayMissLoss;
+    const proof = needsProof ? ledger.judge(await this.#read(context, acceptsNonFinal)) : null;
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
-    const losses = proof !== null && isCounted ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
-    if (!countsLossTotal(context)) ledger.forgetOverwritten();
+    const losses = proof !== null && isLostMeasured ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
+    if (!needsLossTotal(context)) ledger.forgetOverwritten();
     return { losses, writes };
   }
 
@@ -172,18 +178,18 @@ export class WriteAudit {
     if (contradiction !== null) this.#contradictions.set(step, contradiction);
   }
 
-  /** Call it after the last step on a cluster. */
+  /** Waits for a leader, and judges the remaining writes by its data. Call it after the last step on a cluster. */
   async close(context: AuditedRun): Promise<void> {
-    if (!countsLossTotal(context)) return;
+    if (!needsLossTotal(context)) return;
     const { signal } = context;
     await findLeader(context);
-    this.#noteMarks(context);
+    this.#enterNewMarks(context);
     const isSettled = async (): Promise<true | null> => {
       if (this.#ledger.isCountPending) await this.#settle(context);
       return this.#ledger.isCountPending ? null : true;
     };
     await until(isSettled, { withinMs: leaderTimeoutMs(context), everyMs: POLL_MS, signal });
-    // Ctrl-C has ended the wait, so there may be a leader.
+    // If Ctrl-C has ended the wait, that does not show that the cluster lacks a leader.
     if (signal.aborted || !this.#ledger.isCountPending) return;
     await this.#collectSnapshots(context);
     this.#ledger.closeLost(this.#ledger.judge(null));
@@ -210,10 +216,10 @@ export class WriteAudit {
   }
 
   /** Passes the marks since the last call to the ledger. */
-  #noteMarks({ cluster, recorder, nowMs }: AuditedRun): void {
+  #enterNewMarks({ cluster, recorder, nowMs }: AuditedRun): void {
     const ledger = this.#ledger;
     const untilMs = nowMs();
-    const marks = recorder.marks.list(untilMs).filter((mark) => mark.at_ms > this.#markedMs);
+    const marks = recorder.marks.list(untilMs).filter((mark) => mark.at_ms > this.#marksEnteredUntilMs);
     for (const mark of marks.sort((a, b) => beginningOf(a) - beginningOf(b))) ledger.addMark(mark, this.#step);
     const { id } = cluster.leader;
     if (id !== ledger.history.leader) {
@@ -221,7 +227,7 @@ export class WriteAudit {
       this.#takeovers.push(takeover);
       ledger.addMark(takeover, this.#step);
     }
-    this.#markedMs = untilMs;
+    this.#marksEnteredUntilMs = untilMs;
     this.#isDisturbed ||= ledger.isCountPending;
   }
 
@@ -235,11 +241,11 @@ export class WriteAudit {
   async #read(context: AuditedRun, acceptsNonFinal: boolean): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
     // Even without a change, a final reading saves the next one from judging the same writes again.
-    const maySettle = ledger.needsReading || (acceptsNonFinal && countsLossTotal(context));
+    const maySettle = ledger.needsReading || (acceptsNonFinal && needsLossTotal(context));
     const isFinal = maySettle && (await hasFinalLeader(context, ledger));
     if (!isFinal && !acceptsNonFinal) return null;
-    // The search may have found another leader.
-    this.#noteMarks(context);
+    // `hasFinalLeader` may have found another leader.
+    this.#enterNewMarks(context);
     const reading = await readLeader(context, ledger, isFinal);
     await this.#collectSnapshots(context);
     return reading;
@@ -252,11 +258,12 @@ export class WriteAudit {
 }
 
 /** Returns the successful writes in the order of their acknowledgements. `originMs` is the beginning of their clock. */
-function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): LedgerWrite[] {
+function toLedgerWrites(samples: readonly Sample[], leader: string, originMs: Ms): LedgerWrite[] {
   const writes: LedgerWrite[] = [];
   for (const { op, ok, key, version, node = leader, quorum, startMs, endMs } of samples) {
     if (op !== 'put' || !ok || version === null) continue;
-    const [sentMs, acknowledgedMs] = [originMs + startMs, originMs + endMs];
+    const sentMs = originMs + startMs;
+    const acknowledgedMs = originMs + endMs;
     writes.push({ key, version: versionOf(version), sentMs, acknowledgedMs, node, quorum: quorum === 0 ? 'none' : 'full', kind: 'put' });
   }
   return writes.sort((a, b) => a.acknowledgedMs - b.acknowledgedMs);
@@ -266,13 +273,13 @@ function writesAmong(samples: readonly Sample[], leader: string, originMs: Ms): 
  * Returns true if the ledger keeps all writes, for the total of lost writes. Only a scenario has that total. If nothing can happen to its
  * leader, the writes of a long run would only fill the memory.
  */
-function countsLossTotal({ plan, cluster }: AuditedRun): boolean {
+function needsLossTotal({ plan, cluster }: AuditedRun): boolean {
   const mayChangeLeader = cluster.mayChangeLeader || electsLeader(cluster) || plan.steps.some(mayLoseWrites);
   return isScenario(plan) && mayChangeLeader;
 }
 
 /** Returns true if the load gets the metric `lost`, which can fail the run. */
-function countsLost({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
+function hasLostMetric({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
   // A fault can lose a write whose key is written again later. Only the versions of kvctl's own nodes show that.
   if (step.during.length > 0 || hasNewLeader) return !traitsOf(cluster.store).hasGateway;
   // On a load without a fault, `lost==0` would seem to be about a later fault, which this count does not cover.
@@ -284,7 +291,7 @@ function hasThresholdOnLost({ expectations }: ExperimentPlan, { step: name }: Me
   return ofStep.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
 }
 
-/** The other rows of a sweep repeat its experiment, and do not count. */
+/** Returns true if a later step can lose writes. Other rows of the same sweep only repeat the experiment, and do not count. */
 function mayLoseLater({ steps }: ExperimentPlan, own: MeasureStep): boolean {
   const later = steps.slice(steps.findIndex(({ step }) => step === own.step) + 1);
   return later.some((step) => (step.kind !== 'measure' || step.sweep !== own.sweep) && mayLoseWrites(step));

@@ -38,14 +38,15 @@ export function estimate(input: EstimateInput, { quorum, replicas }: Setting): S
   if (untimed !== undefined && (quorum > 0 || alwaysWaits)) return unknownLatency(untimed);
   if (writes.length === 0) return unknownLatency('too few of these replicas acknowledged the writes');
 
-  const meanAmong = (ids: readonly string[]): Ms => mean(writes.map((write) => latencyOf(write.sample) + waitAmong(ids, write, quorum)));
-  const ms = meanAmong(replicas);
+  const meanLatencyWith = (ids: readonly string[]): Ms =>
+    mean(writes.map((write) => latencyOf(write.sample) + waitAmong(ids, write, quorum)));
+  const ms = meanLatencyWith(replicas);
   const doubts = replicas.map((id) => doubtAboutReplica(id, { ...input, writes }));
   const firstDoubt = doubts.find((doubt) => doubt !== undefined);
   if (firstDoubt === undefined) return { ms };
   // The times of some replicas are in doubt. The estimate still holds if the other replicas alone would give nearly the same latency.
   const trustedReplicas = replicas.filter((_, index) => doubts[index] === undefined);
-  return meanAmong(trustedReplicas) <= MAX_SLOWDOWN * ms ? { ms } : unknownLatency(firstDoubt);
+  return meanLatencyWith(trustedReplicas) <= MAX_SLOWDOWN * ms ? { ms } : unknownLatency(firstDoubt);
 }
 
 function unknownLatency(reason: string): SettingLatency {
@@ -66,16 +67,16 @@ function doubtAboutReplica(id: string, { database, writes, isConcurrent }: Estim
     if (lagMs !== null) times.push({ lagMs, totalMs: latencyOf(write.sample) + lagMs });
   }
   if (times.length === 0) return undefined;
-  const shortestMs = times.map(({ lagMs }) => lagMs).reduce((a, b) => Math.min(a, b));
+  const shortestLagMs = times.map(({ lagMs }) => lagMs).reduce((a, b) => Math.min(a, b));
   // With PostgreSQL's `recovery_min_apply_delay` at 300 ms, a replica applies each write 300 ms after its commit began. The lag counts
   // from the end of the commit, so it is 299 ms after a commit of 1 ms, but 100 ms after a slow one of 200 ms. Beside that one short lag,
   // all others would look like stalls. So a stall must also show in the total of commit and lag, which is 300 ms in both cases.
   const shortestTotalMs = times.map(({ totalMs }) => totalMs).reduce((a, b) => Math.min(a, b));
-  const stalls = times.filter(({ lagMs, totalMs }) => lagMs > shortestMs + STALL.ms && totalMs > shortestTotalMs + STALL.ms).length;
+  const stalls = times.filter(({ lagMs, totalMs }) => lagMs > shortestLagMs + STALL.ms && totalMs > shortestTotalMs + STALL.ms).length;
   // A stall holds up all writes behind it, so its effect on a mean depends on how many there are.
   const hasStalled = stalls >= Math.max(STALL.writes, STALL.fraction * times.length);
   const stalling = hasStalled ? `${id} stalled at times, so the mean depends on the pace of the writes` : undefined;
-  return database.doubtAbout?.(id, shortestMs, isConcurrent) ?? stalling;
+  return database.doubtAbout?.(id, shortestLagMs, isConcurrent) ?? stalling;
 }
 
 /** Returns the row with its numbers of requests, and without any value that follows from their times (`isUntimed`). */

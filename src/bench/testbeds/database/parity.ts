@@ -67,12 +67,14 @@ export function parityAfterLoad(
 ): DatabaseParity {
   const match = Math.min(acks ?? quorum, replicas.length);
   const others = replicas.length - match;
-  const settled = replicas.map((replica) => settledRow(replica, others === 0 || isKnownToHaveStored(replica, lags), applyLags));
+  const haveAllStored = others === 0;
+  const settled = replicas.map((replica) => settledRow(replica, haveAllStored || isKnownToHaveStored(replica, lags), applyLags));
   const isInSync = settled.every(({ status }) => status === 'match');
-  const rest = acks === null && others > 0 ? { unknown: others } : { lag: others };
-  const settleMs = others === 0 && applyLags === undefined ? 0 : waitedMs;
+  // If the server did not count its acknowledgements, the replicas beyond the quorum may or may not have had the last write.
+  const rest = acks === null && !haveAllStored ? { unknown: others } : { lag: others };
+  const settleMs = haveAllStored && applyLags === undefined ? 0 : waitedMs;
   return {
-    atLastAck: replicas.map((replica) => positionRow(replica, others === 0 ? 'match' : 'unknown')),
+    atLastAck: replicas.map((replica) => positionRow(replica, haveAllStored ? 'match' : 'unknown')),
     settled,
     totals: { ...parityTotals([]), match, ...rest },
     settleMs: isInSync ? settleMs : null,

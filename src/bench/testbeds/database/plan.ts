@@ -56,7 +56,8 @@ export function planDatabase({ found, rows, levels, load: wanted, seed, initialW
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
   const quorumSteps = rows.map(({ quorum, method }): DatabaseStep => {
-    const [step, label] = [`quorum=${quorum}`, `quorum ${quorum}`];
+    const step = `quorum=${quorum}`;
+    const label = `quorum ${quorum}`;
     const title = method === 'forecast' ? `${label}, estimated from the same writes` : label;
     return {
       ...common,
@@ -100,7 +101,11 @@ export function isOneByOne({ concurrency, rate, readShare }: LoadOptions): boole
 export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
   const present = topology?.present;
   if (present === undefined) return 'commits';
-  if (alwaysWaits) return quorum === present.quorum && replicas.every(({ id }) => present.replicas.includes(id)) ? 'commits' : 'none';
+  // If the server makes every write wait, only its present setting can be measured.
+  if (alwaysWaits) {
+    const isPresentSetting = quorum === present.quorum && replicas.every(({ id }) => present.replicas.includes(id));
+    return isPresentSetting ? 'commits' : 'none';
+  }
   if (quorum === 0) return 'commits';
   return untimed === undefined ? 'lags' : 'none';
 }
@@ -126,7 +131,7 @@ export function subjectsOf(
   };
   const subjects = steps.filter(isSubject);
   if (subjects.length > 0) return subjects.map(({ step }) => step);
-  // A limit without any row would look like a success.
+  // A threshold that applies to no row would look like a success, so it then applies to the rows of all quorums.
   return steps.filter(({ method }) => method !== 'level').map(({ step }) => step);
 }
 

@@ -62,13 +62,12 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Da
   const candidates = storing ?? database.replicas.map(({ id }) => id);
   const isWorking = (id: string): boolean => !review.stopped.some((stopped) => stopped.id === id) && !review.notStoring?.includes(id);
   const workingReplicas = candidates.filter(isWorking).length;
-  const revised = (row: Row): Row => ({
-    ...(rows.get(row.quorum)?.ms === null ? withoutTimes(row) : row),
-    value: row.value,
-    load: row.load,
-    conditions: row.conditions,
-    may_be_away: Math.max(0, workingReplicas - row.quorum),
-  });
+  const revised = (row: Row): Row => {
+    const isEstimateWithheld = rows.get(row.quorum)?.ms === null;
+    const values = isEstimateWithheld ? withoutTimes(row) : row;
+    const mayBeAway = Math.max(0, workingReplicas - row.quorum);
+    return { ...values, value: row.value, load: row.load, conditions: row.conditions, may_be_away: mayBeAway };
+  };
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
   return { ...result, sweeps, database };
 }
@@ -138,8 +137,8 @@ function topologyFields(
 function estimateSettings(settings: readonly Setting[], observed: DatabaseObservations): NonNullable<DatabaseResult['estimates']> {
   const { database, rows, isConcurrent } = observed;
   const latencyOfSetting = (setting: Setting): SettingLatency => {
-    const isOfAll = database.found.replicas.every(({ id }) => setting.replicas.includes(id));
-    const row = setting.quorum === 0 || isOfAll ? rows.get(setting.quorum) : undefined;
+    const namesAllReplicas = database.found.replicas.every(({ id }) => setting.replicas.includes(id));
+    const row = setting.quorum === 0 || namesAllReplicas ? rows.get(setting.quorum) : undefined;
     if (row !== undefined) return row;
     const single = estimate(observed, setting);
     return isConcurrent && single.ms !== null
@@ -159,8 +158,8 @@ function completeTopology(
   const observedState = (id: string): Partial<TopologyReplica> => {
     if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
     // kvctl times its writes only at the replicas of `found`. For any other receiver of the log, only the review shows whether it stores.
-    const isFollowed = database.found.replicas.some((each) => each.id === id);
-    const isSilent = isFollowed ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id);
+    const isTimedByKvctl = database.found.replicas.some((each) => each.id === id);
+    const isSilent = isTimedByKvctl ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id);
     if (isSilent) return { is_silent: true };
     return review.notApplying?.includes(id) ? { condition: 'not applying' } : {};
   };

@@ -52,11 +52,11 @@ export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite
   const row = { samples, trace: traceFromLag(timedWrites(found, writes)), load: sequentialLoad(samples) };
   if (isTimed) return { ...row, parity: parityOfLastWrite(found.replicas, observed, quorum) };
   const { lags, applyLags } = observed.at(-1) ?? {};
-  const waitedMs = Math.max(0, ...[...(lags?.values() ?? []), ...(applyLags?.values() ?? [])].map(Number));
-  return {
-    ...row,
-    parity: parityAfterLoad(found.replicas, { quorum: samples.at(-1)?.ok ? quorum : 0, acks: null, lags, applyLags, waitedMs }),
-  };
+  // Without times of the replicas, the parity is computed as after a load.
+  const lastLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
+  const waitedMs = Math.max(0, ...lastLags.map((ms) => ms ?? 0));
+  const reachedQuorum = samples.at(-1)?.ok ? quorum : 0;
+  return { ...row, parity: parityAfterLoad(found.replicas, { quorum: reachedQuorum, acks: null, lags, applyLags, waitedMs }) };
 }
 
 /**
@@ -97,9 +97,10 @@ export function summarizeDatabaseRow(
     othersBusy,
   });
   const waitMs = meanReplicaWaitMs(circumstances, step.quorum);
-  const isInflated = (othersBusy ?? 0) > BUSY_FRACTION && (waitMs ?? 0) < WAITING_FRACTION * (row.avg_latency_ms ?? 0);
+  const isMachineBusy = (othersBusy ?? 0) > BUSY_FRACTION;
+  const dependsOnMachine = (waitMs ?? 0) < WAITING_FRACTION * (row.avg_latency_ms ?? 0);
   const withModel = { ...row, model_ms: waitMs };
-  if (isInflated && row.verdict === 'ok') return { ...withModel, ...reliabilityOf([{ code: 'machine_busy' }]) };
+  if (isMachineBusy && dependsOnMachine && row.verdict === 'ok') return { ...withModel, ...reliabilityOf([{ code: 'machine_busy' }]) };
   return withModel;
 }
 

@@ -52,7 +52,7 @@ export class DatabaseTestbed implements Testbed {
   #observedStallMs: Ms = 0;
   readonly #latencyByQuorum = new Map<number, SettingLatency>();
   /** The replicas that stored the last write for which kvctl waited at all replicas; null until it has waited for one. */
-  #storing: readonly string[] | null = null;
+  #storingReplicas: readonly string[] | null = null;
   /** The check that the replicas still replicate, which `close` makes. Null until the run may have written, so that none is needed. */
   #review: Review | null = null;
   #machineAtStart: MachineTimes | null = null;
@@ -98,22 +98,28 @@ export class DatabaseTestbed implements Testbed {
   }
 
   complete(result: RunResult): RunResult {
-    const found = { levels: this.#levels, rows: this.#latencyByQuorum, storing: this.#storing, review: this.#review ?? { stopped: [] } };
-    return withDatabase(result, this.#plan, { ...this.#observation(), database: this.#database, ...found });
+    const found = {
+      levels: this.#levels,
+      rows: this.#latencyByQuorum,
+      storing: this.#storingReplicas,
+      review: this.#review ?? { stopped: [] },
+    };
+    return withDatabase(result, this.#plan, { ...this.#estimateInput(), database: this.#database, ...found });
   }
 
   async close(): Promise<readonly string[]> {
     if (!this.#isOpen) return [];
     this.#isOpen = false;
-    this.#review &&= await this.#database.review(this.#signal).catch(
-      ({ message }: Error): Review => ({
+    if (this.#review !== null) {
+      const failedReview = ({ message }: Error): Review => ({
         stopped: [{ text: `could not check that replication still runs (${message}): check the replicas` }],
-      }),
-    );
+      });
+      this.#review = await this.#database.review(this.#signal).catch(failedReview);
+    }
     return [...(this.#review?.stopped ?? []).map(({ text }) => text), ...(await this.#database.close())];
   }
 
-  #observation(): EstimateInput {
+  #estimateInput(): EstimateInput {
     const isConcurrent = this.#plan.steps.some(({ load }) => load.concurrency > 1 || isOpenLoop(load));
     return { database: this.#database, writes: this.#observedWrites, isConcurrent };
   }
@@ -131,7 +137,9 @@ export class DatabaseTestbed implements Testbed {
     switch (step.method) {
       case 'single':
         // What was measured before an error is a result, too.
-        return this.#observeSingleWrites(context).finally(() => this.#observedWrites.length > 0 && recordForecast());
+        return this.#observeSingleWrites(context).finally(async () => {
+          if (this.#observedWrites.length > 0) await recordForecast();
+        });
       case 'forecast':
         return recordForecast();
       case 'observed':
@@ -155,8 +163,9 @@ export class DatabaseTestbed implements Testbed {
         let lags: Lags = new Map();
         let levelLags: Lags | undefined;
         if (sample.ok) [lags, levelLags] = await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]);
-        if (sample.phase === 'load' && !signal.aborted)
-          observed.push({ sample, lags, levelLags, applyLags: database.applyLags && new Map() });
+        // Only the last write gets times in `applyLags`, below.
+        const applyLags = database.applyLags === undefined ? undefined : new Map();
+        if (sample.phase === 'load' && !signal.aborted) observed.push({ sample, lags, levelLags, applyLags });
       }
     } finally {
       this.#observedStallMs = endStallMeasurement();
@@ -172,14 +181,14 @@ export class DatabaseTestbed implements Testbed {
   async #awaitAllReplicas(): Promise<Lags> {
     if (this.#database.lags === undefined) return new Map();
     const lags = await this.#database.lags(this.#signal);
-    if (!this.#signal.aborted) this.#storing = [...lags.keys()].filter((id) => lags.get(id) !== null);
+    if (!this.#signal.aborted) this.#storingReplicas = [...lags.keys()].filter((id) => lags.get(id) !== null);
     return lags;
   }
 
   /** Returns how long the replicas that have stored the last write took to apply it; empty if that is unknown. */
   async #awaitApplied(): Promise<Lags | undefined> {
     if (this.#database.applyLags === undefined) return undefined;
-    const lags = this.#signal.aborted ? null : await this.#database.applyLags(this.#signal, this.#storing ?? []).catch(() => null);
+    const lags = this.#signal.aborted ? null : await this.#database.applyLags(this.#signal, this.#storingReplicas ?? []).catch(() => null);
     return lags === null || this.#signal.aborted ? new Map() : lags;
   }
 
@@ -269,7 +278,8 @@ export class DatabaseTestbed implements Testbed {
     };
     const singles: Sample[] = [];
     let consecutiveFailures = 0;
-    for await (const sample of writeOneByOne(isOneByOne(step.load) ? context : withWrites(context, 1), connect())) {
+    const singlesContext = isOneByOne(step.load) ? context : withWrites(context, 1);
+    for await (const sample of writeOneByOne(singlesContext, connect())) {
       // Failures of the warm-up count too: without its synchronous standbys, the server fails every write, and the load never begins.
       if (sample.phase === 'load' || !sample.ok) singles.push({ ...sample, phase: 'load' });
       consecutiveFailures = sample.ok ? 0 : consecutiveFailures + 1;
@@ -282,7 +292,8 @@ export class DatabaseTestbed implements Testbed {
   async #recordRow({ step, run }: DatabaseStepContext, data: RowData, ownStallMs: Ms = 0): Promise<void> {
     const { samples, trace, parity } = data;
     const { found, unreplicated } = this.#database;
-    if (unreplicated !== undefined || (this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok))) {
+    const wasStoppedBeforeAnyAck = this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok);
+    if (unreplicated !== undefined || wasStoppedBeforeAnyAck) {
       await run.keep({ row: step.step, samples, trace });
       return;
     }
@@ -290,7 +301,8 @@ export class DatabaseTestbed implements Testbed {
     const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
     // The latency of this quorum comes from real `commits`, from the `lags` of the replicas, or from nothing (`none`).
     const basis = basisOf(found, quorum);
-    const estimated = basis === 'commits' ? null : estimate(this.#observation(), { quorum, replicas: found.replicas.map(({ id }) => id) });
+    const estimated =
+      basis === 'commits' ? null : estimate(this.#estimateInput(), { quorum, replicas: found.replicas.map(({ id }) => id) });
     const isWithheld = estimated?.ms === null && summary.successes > 0;
     this.#latencyByQuorum.set(quorum, isWithheld ? estimated : { ms: summary.avg_latency_ms });
     // An estimate is *withheld* if its method does not hold, as when a replica stalls. The row keeps its times until `complete` removes

@@ -41,9 +41,9 @@ export function withWrites(context: DatabaseStepContext, writes: number): Databa
 /** Yields each write, those of the warm-up first, and sends the next one only when the caller continues. Closes the writer. */
 export async function* writeOneByOne({ plan, step, run, signal }: DatabaseStepContext, writer: LoadClient): AsyncGenerator<Sample> {
   const { load } = step;
+  // The limit ends a load whose samples would not fit into memory.
   const limit = requestLimitOf(run, step);
-  // The mix chooses the key and the value of each request. `limit` ends a load whose samples would not fit into memory.
-  // The label is only a part of each value. `q0` means quorum 0, as in the values of the load generator.
+  // The mix chooses the key and the value of each request. Its label becomes a part of each value; `q0` means quorum 0.
   const mix = new RequestMix({ label: 'q0', keys: load.keys, valueBytes: load.valueBytes, readShare: 0 }, new Prng(plan.seed).fork('load'));
   const stop = () => void writer.close();
   signal.addEventListener('abort', stop);
@@ -78,7 +78,7 @@ export async function* writeOneByOne({ plan, step, run, signal }: DatabaseStepCo
 }
 
 export function sendLoad(
-  { plan, step, run, database, signal: ofRun }: DatabaseStepContext,
+  { plan, step, run, database, signal: runSignal }: DatabaseStepContext,
   connect: () => LoadClient,
 ): Promise<LoadOutcome> {
   const { load, quorum } = step;
@@ -94,11 +94,12 @@ export function sendLoad(
     readShare: load.readShare,
   } as const;
   const onSample = (done: number, dropped: number, writes: number) => run.progress({ phase: 'load', done, dropped, writes });
-  return withHealthChecks(database, quorum, ofRun, async (signal) => {
+  return withHealthChecks(database, quorum, runSignal, async (signal) => {
     const { samples } = await runLoad(warmUp, connect, { signal });
     run.recorder.recordWarmUp(Math.min(samples.length, plan.initialWarmUp));
-    // A write that has to open its connection would include the login, so there are twice as many as usually needed.
-    const latencyMs = Math.max(ASSUMED_LATENCY_MS, 2 * (summarise(samples.filter(({ ok }) => ok).map(latencyOf))?.median ?? 0));
+    // A write that has to open its connection would include the login. Doubling the latency opens twice as many connections in advance.
+    const medianMs = summarise(samples.filter(({ ok }) => ok).map(latencyOf))?.median ?? 0;
+    const latencyMs = Math.max(ASSUMED_LATENCY_MS, 2 * medianMs);
     return runLoad({ ...measured, connections: connectionsOf(load, latencyMs) }, connect, { signal, onSample });
   });
 }

@@ -44,7 +44,10 @@ export async function findCause(lab: Lab, quorum: number | null, signal: AbortSi
 
   for (const key of spaced) {
     await writer.write({ key, value: key });
-    const hasArrived = async () => (await Promise.all(followers.map((node) => api.read(node, key)))).every((each) => shows(each, key));
+    const hasArrived = async (): Promise<boolean> => {
+      const reads = await Promise.all(followers.map((node) => api.read(node, key)));
+      return reads.every((read) => shows(read, key));
+    };
     await until(hasArrived, { withinMs: arrivalMs, everyMs: TRANSIT_MS / 2, signal });
   }
   const once = concurrent.map((key) => ({ key, value: key }));

@@ -16,7 +16,7 @@ export interface ComparedReplicas {
   readonly rows: readonly ParityRow[];
   /** The differences of all followers that could be read. */
   readonly differences: readonly (KeyDifference & { readonly node: string })[];
-  /** The first of them, with the writes of its key; null if there is none. */
+  /** The first difference, with the writes of its key; null if there is none. */
   readonly example: Omit<LabResult['differences'][number], 'row'> | null;
 }
 
@@ -116,7 +116,7 @@ function toParityRow(node: LabNode, readings: readonly LabRead[], differences: r
 
 function describeKeyHistory(node: string, { key, values: [leader, follower] }: KeyDifference, writes: readonly LabWrite[]) {
   const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
-  // The follower's value can be a much older one.
+  // Lists the last writes of the key, and also the write of the follower's value, which can be much older.
   const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MAX_WRITES);
   const originMs = last[0]?.sentMs ?? 0;
   return {

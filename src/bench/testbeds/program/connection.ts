@@ -31,23 +31,23 @@ export class LabConnection implements LoadClient {
       this.lastReply = await this.#api.write(this.#leader, this.#nameOf(key), value);
       return this.lastReply;
     };
-    return this.#answer(write(), ({ outcome }) => outcome === 'success');
+    return this.#toLoadResponse(write(), ({ outcome }) => outcome === 'success');
   }
 
   async get(key: string): Promise<LoadResponse> {
     const isRead = ({ outcome }: LabRead) => outcome === 'value' || outcome === 'absent';
-    return this.#answer(this.#api.read(this.#leader, this.#nameOf(key)), isRead);
+    return this.#toLoadResponse(this.#api.read(this.#leader, this.#nameOf(key)), isRead);
   }
 
   async close(): Promise<void> {
     this.#ending.abort();
   }
 
-  async #answer<T extends Reply | LabRead>(asked: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadResponse> {
+  async #toLoadResponse<T extends Reply | LabRead>(request: Promise<T>, isSuccess: (answer: T) => boolean): Promise<LoadResponse> {
     const startMs = performance.now();
     const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
     try {
-      const answer = await asked;
+      const answer = await request;
       const { status, sentMs, endMs } = answer;
       const failure = status === null ? 'unreachable' : `http_${status}`;
       const error = isSuccess(answer) ? null : failure;

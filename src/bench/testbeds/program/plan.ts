@@ -42,13 +42,15 @@ const START_MS = 20_000;
 
 export function planLab({ name, isSubmission, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
   const delays = followers.map(() => delay ?? NO_DELAY);
-  const singleAt = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
+  const quorumOfSingleWrites = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
   const steps = quorums.map((quorum): MeasureStep => {
     // The mean time until `quorum` followers have a write, by their delays alone.
     const modelMs = expectedKth(delays, quorum);
-    const writesInTurn = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency) + (quorum === singleAt ? SINGLE_WRITES : 0);
-    // The warm-up and the single writes, and the wait for the slowest follower after the last write.
-    const unmeasuredMs = writesInTurn * (WRITE_MS + modelMs) + expectedKth(delays, delays.length) - modelMs;
+    // The warm-up and the single writes are not measured, and neither is the wait for the slowest follower after the last write.
+    const warmUpWritesPerClient = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency);
+    const singleWrites = quorum === quorumOfSingleWrites ? SINGLE_WRITES : 0;
+    const slowestFollowerMs = expectedKth(delays, delays.length);
+    const unmeasuredMs = (warmUpWritesPerClient + singleWrites) * (WRITE_MS + modelMs) + slowestFollowerMs - modelMs;
     return {
       kind: 'measure',
       step: `quorum=${quorum}`,

@@ -37,18 +37,21 @@ export async function settle(
   const lastAckMs = lastAckOf(writes);
   // Holds only the first and the latest reading.
   const readings: TimedComparison[] = [];
-  // With `isSettled`, a difference counts as wrong data instead of lag. The times leave out `stillMsBetween`: when the machine slept.
+  // With `isSettled`, a difference counts as wrong data instead of lag.
   const read = async (isSettled: boolean): Promise<TimedComparison> => {
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
+    // The time during which kvctl was suspended does not count.
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
     const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
     const before = readings.at(-1);
-    const reading = { ...replicas, afterMs, state, sinceMs: before?.state === state ? before.sinceMs : afterMs };
+    const unchangedSinceMs = before?.state === state ? before.unchangedSinceMs : afterMs;
+    const reading = { ...replicas, afterMs, state, unchangedSinceMs };
     if (readings.length === 2) readings.pop();
     readings.push(reading);
     return reading;
   };
-  const hasStoppedChanging = ({ afterMs, sinceMs }: TimedComparison): boolean => afterMs - sinceMs > QUIET_MS + 2 * lab.longestDelayMs;
+  const hasStoppedChanging = ({ afterMs, unchangedSinceMs }: TimedComparison): boolean =>
+    afterMs - unchangedSinceMs > QUIET_MS + 2 * lab.longestDelayMs;
   const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
     const isOver = (reading: TimedComparison): boolean => areInSync(reading) || hasStoppedChanging(reading);
@@ -77,7 +80,7 @@ interface TimedComparison extends ComparedReplicas {
   /** Equal for readings that found the same. */
   readonly state: string;
   /** When this state was first read. */
-  readonly sinceMs: Ms;
+  readonly unchangedSinceMs: Ms;
 }
 
 /** Returns the time of the last acknowledgement, or of the last response if no write was acknowledged. */

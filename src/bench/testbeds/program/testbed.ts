@@ -118,11 +118,13 @@ export class LabTestbed implements Testbed {
   /** Makes the writes that explain a row. They come after its load and its comparison, so that they change neither. */
   async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: PlanRun): Promise<void> {
     try {
-      if (this.#singleWrites === undefined && quorum > 0 && this.#lab.delay !== null && plan.steps.length >= MIN_ROWS) {
+      const canFitCurve = this.#lab.delay !== null && plan.steps.length >= MIN_ROWS;
+      if (this.#singleWrites === undefined && quorum > 0 && canFitCurve) {
         progress({ phase: 'acting', text: 'making single writes' });
         this.#singleWrites = await repeatAfterSuspension(() => writeSingly(this.#lab, quorum, signal));
       }
-      if (this.#differences.at(-1)?.row === step && this.#needsExperiment(quorum)) {
+      const hasDifferences = this.#differences.at(-1)?.row === step;
+      if (hasDifferences && this.#needsExperiment(quorum)) {
         progress({ phase: 'acting', text: 'looking for the cause of the differences' });
         this.#experiments.push(await repeatAfterSuspension(() => findCause(this.#lab, quorum, signal)));
       }
@@ -137,10 +139,12 @@ export class LabTestbed implements Testbed {
    */
   #needsExperiment(quorum: number): boolean {
     const { length: followers } = this.#lab.servers.followers;
-    // A second experiment is made if the first had the full quorum, or if it found missing writes and this is the full quorum.
     const [first, second] = this.#experiments;
     if (first === undefined) return true;
-    return second === undefined && (first.quorum === followers || (quorum === followers && foundMissing(first)));
+    if (second !== undefined) return false;
+    const wasFirstAtFullQuorum = first.quorum === followers;
+    const isFullQuorum = quorum === followers;
+    return wasFirstAtFullQuorum || (isFullQuorum && foundMissing(first));
   }
 
   async #measure(step: MeasureStep, run: PlanRun): Promise<RowValues | null> {
