@@ -12,7 +12,7 @@ import { sharedConditions } from './conditions.ts';
 import { totalOf } from './loads.ts';
 import { reliabilityOf } from './rows/caveats.ts';
 import { NO_PERCENTILES } from './rows/row-reliability.ts';
-import { isFragment } from './rows/row-values.ts';
+import { isInterruptedRow } from './rows/row-values.ts';
 import { type BenchResult, INTERRUPTED, type ReadResult, type Row, type RunResult } from './schemas/result-schema.ts';
 
 export interface PooledRuns {
@@ -71,7 +71,7 @@ export function poolRuns(all: readonly RunResult[]): PooledRuns {
 export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
   const runs = results.map((result) => {
     const isInterrupted = (name: string): boolean => result.steps.some(({ step, detail }) => step === name && detail === INTERRUPTED);
-    const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isFragment(row) }));
+    const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isInterruptedRow(row) }));
     const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isInterrupted(row) }));
     return [...ofSweeps, ...ofLevels];
   });

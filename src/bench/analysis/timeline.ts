@@ -16,7 +16,7 @@ import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
 import { meanInterval95, summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
-import { withAway } from './followers/away-followers.ts';
+import { withAwayReason } from './followers/away-followers.ts';
 import { greatestLag, type LagSamples, lagInPart, peakLags } from './followers/lag.ts';
 import { countStale, countUnjudged } from './followers/staleness.ts';
 import { type Load, withLoads } from './loads.ts';
@@ -59,7 +59,7 @@ export function cutLoad<Cut extends { readonly fromMs: Ms }>(
 }
 
 /** Adds `byMs` to the times of a request. Stored times count from the beginning of a row, which can be later than that of its load. */
-export function shifted(sample: Sample, byMs: Ms): Sample {
+export function shiftTimes(sample: Sample, byMs: Ms): Sample {
   if (byMs === 0) return sample;
   return { ...sample, intendedMs: sample.intendedMs + byMs, startMs: sample.startMs + byMs, endMs: sample.endMs + byMs };
 }
@@ -104,7 +104,7 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
     const period = { fromMs: originMs + cut.fromMs, toMs: phaseEndMs, leader: state.leader };
     const values = { ...phase, ...state, ...summarizePhase(cut.requests, untilMs) };
     if (greatest === undefined) return judgePhase(values, overheadMs);
-    return judgePhase({ ...values, lag: withAway(greatest, marks, period) }, overheadMs);
+    return judgePhase({ ...values, lag: withAwayReason(greatest, marks, period) }, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
   return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
@@ -153,7 +153,7 @@ function eventsOf(marks: readonly Mark[]): Phase['events'] {
 }
 
 function shiftedLoadRequests(samples: readonly Sample[], offsetMs: Ms): Sample[] {
-  return samples.filter(({ phase }) => phase === 'load').map((sample) => shifted(sample, offsetMs));
+  return samples.filter(({ phase }) => phase === 'load').map((sample) => shiftTimes(sample, offsetMs));
 }
 
 /** Returns when an event began. For a failover, that is the time at which kvctl detected it. */

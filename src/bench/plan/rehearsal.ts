@@ -55,7 +55,7 @@ export function isSteady(rates: readonly number[]): boolean {
 }
 
 /** Returns the words before the number of a warm-up's writes; none if it cannot end early. */
-export function describeEnd(rehearsals: readonly (Rehearsal | null)[]): string {
+export function describeEarlyEnd(rehearsals: readonly (Rehearsal | null)[]): string {
   return rehearsals.some((each) => each !== null && each.maxRounds > STEADY_ROUNDS) ? 'until the rate is steady, at most ' : '';
 }
 

@@ -19,7 +19,7 @@ import {
   rowsOf,
   storeOfCluster,
 } from './plan.ts';
-import { describeEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
+import { describeEarlyEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
 
 export interface WarmUpPlan {
   readonly writes: number;
@@ -151,7 +151,7 @@ export function expectedRehearsalMs(plan: ClusterExperiment): Ms {
 /** Returns the title of the first warm-up in the progress of a run; none if it has no writes. */
 export function warmUpTitles(plan: ClusterExperiment): string[] {
   const { maxWrites, rehearsal } = warmUpOf(plan);
-  return maxWrites === 0 ? [] : [`warm-up: ${describeEnd([rehearsal])}${count(maxWrites, 'write')}`];
+  return maxWrites === 0 ? [] : [`warm-up: ${describeEarlyEnd([rehearsal])}${count(maxWrites, 'write')}`];
 }
 
 /** Returns the line of a printed plan. */
@@ -160,7 +160,7 @@ export function describeWarmUp(plan: ClusterExperiment, runs = 1): string {
   const sizes = [...new Set(warmUps.map(({ maxWrites }) => maxWrites))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
   if (most === 0) return 'warm-up   none';
-  const condition = describeEnd(warmUps.map(({ rehearsal }) => rehearsal));
+  const condition = describeEarlyEnd(warmUps.map(({ rehearsal }) => rehearsal));
   const amount = [...sizes, count(most, 'unmeasured write')].join(' or ');
   const scope = warmUps.length === 1 ? '' : ' per cluster';
   const refills = rowsOf(plan).some((row) => needsRefill(plan, row)) ? ', and the keys again in each value size' : '';

@@ -5,7 +5,7 @@
  * nor prevent the cluster from being removed.
  */
 
-import { openFindings } from '../../bench/analysis/verdict/decide.ts';
+import { unacceptedFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent } from '../../bench/execute/execute-plan.ts';
 import { type ExperimentPlan, isOnCluster } from '../../bench/plan/plan.ts';
 import { warmUpTitles } from '../../bench/plan/warm-up.ts';
@@ -146,7 +146,7 @@ function endingOf({ step, text, result }: Extract<ExperimentEvent, { kind: 'fini
   const sweep = step.kind === 'measure' && step.sweep !== null ? result.sweeps[step.sweep] : undefined;
   const row = sweep?.results.find((each) => each.row === step.step);
   if (step.kind === 'measure' && row !== undefined) {
-    const isUnexpected = openFindings(result.findings ?? []).some((each) => each.kind === 'failed_writes' && each.row === row.row);
+    const isUnexpected = unacceptedFindings(result.findings ?? []).some((each) => each.kind === 'failed_writes' && each.row === row.row);
     const hasFailed = row.successes === 0 && isUnexpected;
     return { title: summaryOf(sweepPrefix(step, plan) + step.label, row), status: hasFailed ? 'failed' : 'done' };
   }

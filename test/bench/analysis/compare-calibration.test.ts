@@ -71,9 +71,9 @@ test.each<[string, Partial<Row>, Partial<LatencyDoubt>]>([
   ['faults on a busy machine', { others_busy: 0.7, overhead_ms: null }, {}],
   ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 0.5 }],
   ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 1 }],
-  ['failed writes', { caveats: [{ code: 'failed_writes' }] }, { isOpenAbove: true }],
+  ['failed writes', { caveats: [{ code: 'failed_writes' }] }, { mayBeSlower: true }],
   ['an older reason that its figures explain', { leader_busy: 0.9, caveats: RECORDED }, { overheadFraction: 1 }],
-  ['another older reason', { caveats: RECORDED }, { isOpenAbove: true, isOpenBelow: true }],
+  ['another older reason', { caveats: RECORDED }, { mayBeSlower: true, mayBeFaster: true }],
 ])('a row with %s has the range that the manual states', (_, row, doubt) => {
   expect(latencyDoubtOf({ ...ROW, ...row })).toEqual({ ...NO_DOUBT, ...doubt });
 });

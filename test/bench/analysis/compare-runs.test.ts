@@ -58,7 +58,7 @@ goldenTests(import.meta, () => ({ commands: { compare, 'fail-on': failOn }, chec
 test('a change in an unreliable row is not called insignificant', () => {
   const [a, b] = [rowsOf({}), rowsOf({ overheadMs: 43 })];
   const unreliable = (rows: readonly ComparedRowData[], ...names: readonly string[]) =>
-    rows.map((row) => (names.includes(row.row) ? { ...row, doubt: { ...row.doubt, overheadFraction: 1, isMarked: true } } : row));
+    rows.map((row) => (names.includes(row.row) ? { ...row, doubt: { ...row.doubt, overheadFraction: 1, isMeanUnreliable: true } } : row));
   expect(comparisonSentence(compareRuns([a], [unreliable(b, 'quorum=1', 'quorum=3')], 0.01))).toBe(
     'The mean latency has no verdict, because run b is unreliable.',
   );
@@ -90,12 +90,15 @@ test.each(['failed', 'lost_safely'])('a run b with %s at 0 meets every limit on 
 });
 
 test.each([
-  { isMarked: true, atMost: 15 },
-  { isMarked: false, atMost: 0 },
-])('as in the manual, a busy run a with isMarked=$isMarked lets an equal run be up to $atMost ms slower', ({ isMarked, atMost }) => {
-  const writes = Array.from({ length: 100 }, () => ({ latencyMs: 115, delayMs: 100 }));
-  const idle = { row: 'quorum=1', writes, shares: {}, doubt: NO_DOUBT };
-  const busy = { ...idle, doubt: { ...NO_DOUBT, overheadFraction: 1, isMarked } };
-  const mean = compareRuns([[busy]], [[idle]], 0.01).find(({ figure }) => figure === 'mean');
-  expect(mean?.at_most).toBeCloseTo(atMost);
-});
+  { isMeanUnreliable: true, atMost: 15 },
+  { isMeanUnreliable: false, atMost: 0 },
+])(
+  'as in the manual, a busy run a with isMeanUnreliable=$isMeanUnreliable lets an equal run be up to $atMost ms slower',
+  ({ isMeanUnreliable, atMost }) => {
+    const writes = Array.from({ length: 100 }, () => ({ latencyMs: 115, delayMs: 100 }));
+    const idle = { row: 'quorum=1', writes, shares: {}, doubt: NO_DOUBT };
+    const busy = { ...idle, doubt: { ...NO_DOUBT, overheadFraction: 1, isMeanUnreliable } };
+    const mean = compareRuns([[busy]], [[idle]], 0.01).find(({ figure }) => figure === 'mean');
+    expect(mean?.at_most).toBeCloseTo(atMost);
+  },
+);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { forecast, heldAt, type ObservedWrite, traceFromLag } from '../../../src/bench/analysis/quorums/forecast-from-lag.ts';
+import { forecast, type ObservedWrite, storedFractionsAt, traceFromLag } from '../../../src/bench/analysis/quorums/forecast-from-lag.ts';
 import { responseTime } from '../../../src/cluster/model/write-trace.ts';
 
 /** A write that took 2 ms alone, and these times to reach n2 and n3. */
@@ -37,7 +37,7 @@ test('a write that too few replicas got fails at the quorums that need more', ()
 test('each replica has the share of the writes that it had stored when they were acknowledged', () => {
   const writes = [noted(0, 20, 60), noted(1, 90, 50), noted(2, 20, null), noted(3, null, null)];
   // The last write was never acknowledged at quorum 1, and the third one not at quorum 2.
-  expect([0, 1, 2].map((quorum) => Object.fromEntries(heldAt(writes, quorum)))).toEqual([
+  expect([0, 1, 2].map((quorum) => Object.fromEntries(storedFractionsAt(writes, quorum)))).toEqual([
     { n2: 0, n3: 0 },
     { n2: 2 / 3, n3: 1 / 3 },
     { n2: 1, n3: 1 },

@@ -9,21 +9,21 @@
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
-import { judgeRow, MANY_OTHERS } from '../rows/row-reliability.ts';
+import { BUSY_MACHINE_FRACTION, judgeRow } from '../rows/row-reliability.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
 export interface LatencyDoubt {
   /** The part of each write's time above its floor that another run might not have, from 0 to 1. */
   readonly overheadFraction: number;
   /** True if the true latencies may be higher by any amount, for example because the slowest writes are missing. */
-  readonly isOpenAbove: boolean;
+  readonly mayBeSlower: boolean;
   /** True if they may be lower by any amount, because the row was measured under other conditions. */
-  readonly isOpenBelow: boolean;
+  readonly mayBeFaster: boolean;
   /** True if the run itself reported the mean of the row as unreliable. */
-  readonly isMarked: boolean;
+  readonly isMeanUnreliable: boolean;
 }
 
-export const NO_DOUBT: LatencyDoubt = { overheadFraction: 0, isOpenAbove: false, isOpenBelow: false, isMarked: false };
+export const NO_DOUBT: LatencyDoubt = { overheadFraction: 0, mayBeSlower: false, mayBeFaster: false, isMeanUnreliable: false };
 
 /**
  * How a caveat affects the measured latencies.
@@ -61,14 +61,14 @@ export function latencyDoubtOf(row: Row): LatencyDoubt {
   const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
   return {
     overheadFraction: overheadFractionInDoubt(row, effects),
-    isOpenAbove: effects.has('writes missing') || effects.has('other conditions'),
-    isOpenBelow: effects.has('other conditions'),
-    isMarked: row.verdict === 'inconclusive',
+    mayBeSlower: effects.has('writes missing') || effects.has('other conditions'),
+    mayBeFaster: effects.has('other conditions'),
+    isMeanUnreliable: row.verdict === 'inconclusive',
   };
 }
 
 export function hadBusyMachine(row: Row): boolean {
-  return (row.others_busy ?? 0) > MANY_OTHERS;
+  return (row.others_busy ?? 0) > BUSY_MACHINE_FRACTION;
 }
 
 /** Returns the `overheadFraction` of a row. */

@@ -88,15 +88,15 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
     const [, largest] = withFastestA[i] ?? measured;
     const ci95: Interval = [Math.min(smallest, measured[0]), Math.max(largest, measured[1])];
     const bounds = withOpenEnds(ci95, a, b);
-    const [, atMost] = a.isMarked ? bounds : withOpenEnds(measured, a, b);
+    const [, atMost] = a.isMeanUnreliable ? bounds : withOpenEnds(measured, a, b);
     return { ...values, ci95, bounds, atMost };
   });
 }
 
 /** If a side may be slower or faster by any amount, b minus a has no bound in that direction. */
 function withOpenEnds([low, high]: Interval, a: SideLatencies, b: SideLatencies): Interval {
-  const mayBeLower = a.isOpenAbove || b.isOpenBelow;
-  const mayBeHigher = a.isOpenBelow || b.isOpenAbove;
+  const mayBeLower = a.mayBeSlower || b.mayBeFaster;
+  const mayBeHigher = a.mayBeFaster || b.mayBeSlower;
   return [mayBeLower ? -Infinity : low, mayBeHigher ? Infinity : high];
 }
 
@@ -110,9 +110,9 @@ function collectLatencies(runs: readonly TimedRow[]): SideLatencies {
   return {
     measured,
     fastest: timed.some(({ doubt }) => doubt.overheadFraction > 0) ? timed.map(fastestLatencies) : null,
-    isOpenAbove: timed.length < runs.length || runs.some(({ doubt }) => doubt.isOpenAbove),
-    isOpenBelow: runs.some(({ doubt }) => doubt.isOpenBelow),
-    isMarked: runs.some(({ doubt }) => doubt.isMarked),
+    mayBeSlower: timed.length < runs.length || runs.some(({ doubt }) => doubt.mayBeSlower),
+    mayBeFaster: runs.some(({ doubt }) => doubt.mayBeFaster),
+    isMeanUnreliable: runs.some(({ doubt }) => doubt.isMeanUnreliable),
   };
 }
 

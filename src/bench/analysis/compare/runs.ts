@@ -137,9 +137,9 @@ function toChange(
 }
 
 function unreliableSide(a: readonly TimedRow[], b: readonly TimedRow[]): MetricComparison['doubted_run'] {
-  const isMarked = ({ doubt }: TimedRow): boolean => doubt.isMarked;
-  if (a.some(isMarked)) return b.some(isMarked) ? 'both' : 'a';
-  return b.some(isMarked) ? 'b' : null;
+  const isMeanUnreliable = ({ doubt }: TimedRow): boolean => doubt.isMeanUnreliable;
+  if (a.some(isMeanUnreliable)) return b.some(isMeanUnreliable) ? 'both' : 'a';
+  return b.some(isMeanUnreliable) ? 'b' : null;
 }
 
 function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): MetricDifference[] {

@@ -14,7 +14,7 @@ interface LeaderPeriod {
 }
 
 /** Adds `away` if a fault kept the follower from the leader at some time of the period. */
-export function withAway(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
+export function withAwayReason(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
   // A mark with an `until_ms` is a fault that lasted from `at_ms` until then.
   const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
   const kindsAtFollower = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
@@ -31,7 +31,7 @@ export function addAwayFollowers(result: RunResult): RunResult {
     // A follower of a running cluster may have been down before the run. The condition is a text like `n2, n3 and n4`.
     const downAtStart = row.conditions.down?.split(/, | and /) ?? [];
     const lag = row.lag.map((peak): PeakLag => {
-      const withFaults = withAway(peak, result.marks, period);
+      const withFaults = withAwayReason(peak, result.marks, period);
       if (withFaults.away === 'paused') return withFaults;
       return downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : withFaults;
     });

@@ -42,7 +42,7 @@ export function peakLags(samples: readonly LagSample[]): PeakLag[] {
   return byNode.map(([node, ofNode]) => {
     const peak = {
       node,
-      max_ms: knownByLag(ofNode).at(-1)?.lagMs ?? null,
+      max_ms: sortKnownLags(ofNode).at(-1)?.lagMs ?? null,
       has_gaps: ofNode.some(({ lagMs, isBound }) => lagMs === null || isBound),
     };
     const pollMs = ofNode[0]?.pollMs;
@@ -78,7 +78,7 @@ export function thinLag(samples: readonly LagSample[], eventsMs: readonly Ms[]):
   const startsMs = [0, ...eventsMs].sort((a, b) => a - b);
   const groups = Map.groupBy(samples, ({ node, atMs }) => `${node} ${Math.floor(atMs / intervalMs)} ${partAt(startsMs, atMs)}`);
   const extremes = [...groups.values()].flatMap((group) => {
-    const known = knownByLag(group);
+    const known = sortKnownLags(group);
     return [known.at(0), known.at(-1), group.find(({ lagMs }) => lagMs === null)];
   });
   const kept = new Set(extremes);
@@ -86,7 +86,7 @@ export function thinLag(samples: readonly LagSample[], eventsMs: readonly Ms[]):
 }
 
 /** Returns the samples outside the gaps, from the least lag to the greatest. */
-export function knownByLag(samples: readonly LagSample[]): (LagSample & { readonly lagMs: Ms })[] {
+export function sortKnownLags(samples: readonly LagSample[]): (LagSample & { readonly lagMs: Ms })[] {
   const known = samples.filter((sample): sample is LagSample & { lagMs: Ms } => sample.lagMs !== null);
   return known.sort((a, b) => a.lagMs - b.lagMs);
 }

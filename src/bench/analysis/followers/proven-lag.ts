@@ -12,7 +12,7 @@
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { knownByLag, type LagSample, lagInPart } from './lag.ts';
+import { type LagSample, lagInPart, sortKnownLags } from './lag.ts';
 import type { AcknowledgedWrite } from './staleness.ts';
 
 export interface LagPoll extends LagSample {
@@ -73,7 +73,7 @@ export function provenLag({ polls, pollMs, missedByReads, traced, writes, starts
       const endMs = Math.min(lastPollMs, Math.ceil(nextStartMs) - 1);
       const peak = peakBetween(Math.ceil(startMs), endMs, missed);
       const pollsOfPhase = lagInPart(polled, startsMs, phase);
-      const greatestPolledMs = knownByLag(pollsOfPhase).at(-1)?.lagMs ?? 0;
+      const greatestPolledMs = sortKnownLags(pollsOfPhase).at(-1)?.lagMs ?? 0;
       return peak.lagMs > greatestPolledMs ? [{ node, ...peak }] : [];
     });
     return [...polled, ...peaks];

@@ -30,7 +30,7 @@ const FALSE_POSITIVE_RATE = 0.02;
  * Returns the `z` for comparing each of so many measurements with every other one. Each further pair is another chance of a false
  * difference.
  */
-export function zAmong(measurements: number): number {
+export function zForAllPairs(measurements: number): number {
   const pairs = Math.max(1, (measurements * (measurements - 1)) / 2);
   return normalQuantile(1 - FALSE_POSITIVE_RATE / pairs / 2);
 }

@@ -36,15 +36,15 @@ export interface ReportedMetric extends RowMetric {
   /** Its name in the observations of `compare`; absent if it has none there. */
   readonly observedAs?: string;
   /** True if any value above 0 is a failure for the clients, as for lost writes or an outage. */
-  readonly isHarm?: true;
+  readonly isClientFailure?: true;
   /** Returns null if it was not measured. */
   readonly read: (measurement: Measurement) => ReadValue;
   /** Returns true if `high` exceeds `low` by more than noise. `z` standard errors count as chance. Bounds are ignored. */
   readonly isBeyondNoise: (high: MetricValue, low: MetricValue, z: number) => boolean;
   /** Returns true if the metric adds nothing to another metric or a setting: under a fixed rate, the throughput is that rate. */
-  readonly isMirror?: (measurements: Measurements) => boolean;
+  readonly isRedundant?: (measurements: Measurements) => boolean;
   /** Returns true if the run was set up to measure it, so that equal values are a result, too. */
-  readonly isAsked?: (measurements: Measurements) => boolean;
+  readonly isPurposeOfRun?: (measurements: Measurements) => boolean;
 }
 
 const LOST_LOWER_BOUND: Bound = {
@@ -57,8 +57,14 @@ const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage l
 const LONG_LAG_MS = 500;
 const LONG_LAG_RATIO = 10;
 
-const FAILURE_FRACTION = { unit: 'share', isHarm: true, isBeyondNoise: isHigherFraction } as const;
-const RATE = { noun: 'throughput', subject: 'the throughput', title: 'Throughput', isBeyondNoise: isHigherRate, isAsked: () => true };
+const FAILURE_FRACTION = { unit: 'share', isClientFailure: true, isBeyondNoise: isHigherFraction } as const;
+const RATE = {
+  noun: 'throughput',
+  subject: 'the throughput',
+  title: 'Throughput',
+  isBeyondNoise: isHigherRate,
+  isPurposeOfRun: () => true,
+};
 
 /** In the order of a headline, which begins with the gravest failure. */
 const ENTRIES = {
@@ -79,7 +85,7 @@ const ENTRIES = {
     title: 'Lost acknowledged writes',
     axis: 'lost writes',
     observedAs: 'lost',
-    isHarm: true,
+    isClientFailure: true,
     read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
     isBeyondNoise: () => true,
   },
@@ -96,7 +102,7 @@ const ENTRIES = {
     axis: 'writes that failed, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
     read: failedWrites,
-    isMirror: (measurements) => measurements.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
+    isRedundant: (measurements) => measurements.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
   },
   outage: {
     names: ['gap'],
@@ -112,7 +118,7 @@ const ENTRIES = {
     subject: 'the longest outage of writes',
     title: 'Longest time without a successful write',
     axis: 'longest time without a successful write, ms',
-    isHarm: true,
+    isClientFailure: true,
     read: ({ outage }) => (outage == null ? null : { value: outage.ms, bound: outage.is_over ? null : OUTAGE_LOWER_BOUND }),
     // One outage does not show how much the next one would differ.
     isBeyondNoise: () => false,
@@ -147,7 +153,7 @@ const ENTRIES = {
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} ${hits === 1 ? 'was' : 'were'} stale`,
     observedAs: 'reads_stale',
     read: staleReads,
-    isAsked: readAtFollowers,
+    isPurposeOfRun: readAtFollowers,
   },
   throughput: {
     names: ['rate'],
@@ -165,7 +171,7 @@ const ENTRIES = {
     axis: 'acknowledged writes per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
     // With a fixed number of clients, the throughput follows from the latency, and with a fixed rate it equals that rate.
-    isMirror: (measurements) => !variesRateOrConcurrency(measurements) || areOnlyReads(measurements),
+    isRedundant: (measurements) => !variesRateOrConcurrency(measurements) || areOnlyReads(measurements),
   },
   // Only reports show this metric. Thresholds and CSV do not have it.
   requests: {
@@ -176,7 +182,7 @@ const ENTRIES = {
     unit: 'requests/s',
     axis: 'successful writes and reads per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(requestsPerSecond(row), row.is_ramp_down)),
-    isMirror: (measurements) => !needsReadsInThroughput(measurements),
+    isRedundant: (measurements) => !needsReadsInThroughput(measurements),
   },
   latency: {
     names: ['mean', 'avg'],
@@ -195,7 +201,7 @@ const ENTRIES = {
     axis: 'mean latency of a write, ms',
     read: (measurement) => exact(measurement.mean_ms, measurement.isMeanUnreliable),
     isBeyondNoise: isHigherLatency,
-    isAsked: () => true,
+    isPurposeOfRun: () => true,
   },
   lag: {
     names: ['lag_max'],
@@ -218,7 +224,7 @@ const ENTRIES = {
     observedAs: 'lag_max',
     read: ({ lag }) => (lag?.max_ms == null ? null : { value: lag.max_ms, bound: lagBound(lag) }),
     isBeyondNoise: isHigherLag,
-    isAsked: (measurements) => readAtFollowers(measurements) || measurements.some(hasLongLag),
+    isPurposeOfRun: (measurements) => readAtFollowers(measurements) || measurements.some(hasLongLag),
   },
   readLatency: {
     names: ['reads_mean'],
@@ -235,7 +241,7 @@ const ENTRIES = {
     axis: 'mean latency of a read, ms',
     read: ({ wholeRow, writes, isMeanUnreliable }) => exact(wholeRow?.reads?.avg_latency_ms, writes === 0 && isMeanUnreliable),
     isBeyondNoise: isHigherReadLatency,
-    isAsked: (measurements) => areOnlyReads(measurements) || varies(measurements, 'read_share') || varies(measurements, 'read_from'),
+    isPurposeOfRun: (measurements) => areOnlyReads(measurements) || varies(measurements, 'read_share') || varies(measurements, 'read_from'),
   },
 } satisfies Record<string, ReportedMetric>;
 

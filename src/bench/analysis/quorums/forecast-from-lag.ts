@@ -65,7 +65,7 @@ export function storedAndAckedAt(write: Omit<ObservedWrite, 'sample'>, k: number
 }
 
 /** Returns, for each replica by its id, the fraction of the writes that it had stored when quorum k acknowledged them. */
-export function heldAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
+export function storedFractionsAt(writes: readonly ObservedWrite[], k: number): ReadonlyMap<string, number> {
   const acknowledged = writes.flatMap(({ sample, lags, levelLags }) => {
     const waitMs = sample.ok ? storedAndAckedAt({ lags, levelLags }, k) : null;
     return waitMs === null ? [] : [{ lags, waitMs }];

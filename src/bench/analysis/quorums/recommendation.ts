@@ -23,7 +23,7 @@ export interface Recommendation {
 const NEGLIGIBLE_INCREASE = 0.05;
 
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
-export function quorumAgainstZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
+export function minQuorumOutsideZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
   if (zone === undefined) return 0;
   // `zone.followers` counts the followers in the leader's zone. If that zone fails, the other followers must be able to elect a leader.
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
@@ -52,7 +52,7 @@ export function recommend(answer: QuorumTradeoffs): Recommendation | null {
 /** Returns the measured quorums that tolerate the most failures, in ascending order. Those that reach another zone take precedence. */
 function mostTolerant(answer: QuorumTradeoffs): MeasuredQuorum[] {
   const measured = answer.quorums.filter((each): each is MeasuredQuorum => each.quorum > 0 && each.ms != null);
-  const reachingOtherZone = measured.filter(({ quorum }) => quorum >= quorumAgainstZone(answer));
+  const reachingOtherZone = measured.filter(({ quorum }) => quorum >= minQuorumOutsideZone(answer));
   const candidates = reachingOtherZone.length > 0 ? reachingOtherZone : measured;
   const most = Math.max(...candidates.map(({ quorum }) => toleratedFailures(answer, quorum)));
   return candidates.filter(({ quorum }) => toleratedFailures(answer, quorum) === most);

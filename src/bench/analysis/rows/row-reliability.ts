@@ -18,7 +18,7 @@ const MIN_WAIT_PER_OVERHEAD = 5;
 /** Largest fraction of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
 const MAX_BUSY = 0.8;
 /** The machine counts as busy if other programs use more than this fraction of its processors. */
-export const MANY_OTHERS = 0.2;
+export const BUSY_MACHINE_FRACTION = 0.2;
 /** A busy machine delays the load generator by some ms, or some hundred; a longer pause means that kvctl was suspended. */
 const SUSPENSION_MS = 1_000;
 /** Largest fraction of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
@@ -67,7 +67,7 @@ function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat
   const isOverheadHigh = hasHighOverhead(row);
   const isGeneratorBusy = row.generator_busy > MAX_BUSY;
   const isLeaderBusy = (row.leader_busy ?? 0) > MAX_BUSY;
-  const isMachineBusy = (row.others_busy ?? 0) > MANY_OTHERS;
+  const isMachineBusy = (row.others_busy ?? 0) > BUSY_MACHINE_FRACTION;
   const diskCaveats = isOverheadHigh && slowDisk !== null ? [slowDisk] : [];
   if (wasSuspended) return [{ code: 'generator_stalled' }, ...diskCaveats];
   if (isMachineBusy) return isOverheadHigh || isGeneratorBusy || isLeaderBusy ? [{ code: 'machine_busy' }, ...diskCaveats] : [];

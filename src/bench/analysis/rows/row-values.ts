@@ -19,7 +19,7 @@ export function hasOnlyReads({ requests, reads }: RowValues): boolean {
 }
 
 /** Returns true if Ctrl-C ended the load of this row early, so that its slowest writes may be missing. */
-export function isFragment({ caveats }: Pick<RowValues, 'caveats'>): boolean {
+export function isInterruptedRow({ caveats }: Pick<RowValues, 'caveats'>): boolean {
   return caveats.some(({ code }) => code === 'interrupted');
 }
 

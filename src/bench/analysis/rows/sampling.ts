@@ -6,7 +6,7 @@ import { listDelays, recordedDelays } from '../../../lib/delay-plan.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import { mean } from '../../stats/statistics.ts';
 import type { Row } from '../schemas/result-schema.ts';
-import { followersOf, isFragment } from './row-values.ts';
+import { followersOf, isInterruptedRow } from './row-values.ts';
 
 /** The number of evenly spaced quantiles that stand for the distribution. They give its spread within 1 % for uniform delays. */
 const QUANTILES = 100;
@@ -15,7 +15,7 @@ const MIN_DISTANCE_MS = 0.01;
 
 /** The writes that failed, or that Ctrl-C cut off, are those with the longest delays. The others are then short, but not by chance. */
 export function lacksSlowWrites(row: Row): boolean {
-  return row.fails > 0 || isFragment(row);
+  return row.fails > 0 || isInterruptedRow(row);
 }
 
 /** Returns by how many standard errors `floor_ms` differs from `model_ms`; 0 without a model, or if the slowest writes are missing. */

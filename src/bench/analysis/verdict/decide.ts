@@ -99,13 +99,13 @@ export function decide(found: readonly Finding[], policy: Policy): Decision {
 }
 
 /** Returns the findings that keep a run from passing, the worst first. */
-export function openFindings(findings: readonly Finding[]): Finding[] {
+export function unacceptedFindings(findings: readonly Finding[]): Finding[] {
   return findings.filter(({ kind, accepted_by: rule }) => rule === undefined && CONSEQUENCES[kind].verdict !== 'ok').sort(worstFirst);
 }
 
-/** Returns the open findings of the worst kind. */
+/** Returns the unaccepted findings of the worst kind. */
 export function decidingFindings(findings: readonly Finding[]): Finding[] {
-  const open = openFindings(findings);
+  const open = unacceptedFindings(findings);
   return open.filter(({ kind }) => kind === open[0]?.kind);
 }
 

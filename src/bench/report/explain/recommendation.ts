@@ -8,7 +8,13 @@
  */
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';
-import { isSlower, quorumAgainstZone, type Recommendation, recommend, toleratedFailures } from '../../analysis/quorums/recommendation.ts';
+import {
+  isSlower,
+  minQuorumOutsideZone,
+  type Recommendation,
+  recommend,
+  toleratedFailures,
+} from '../../analysis/quorums/recommendation.ts';
 import type { BenchResult, QuorumTradeoffs, Row } from '../../analysis/schemas/result-schema.ts';
 import type { Headline } from '../document.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
@@ -86,7 +92,7 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   // `alike` are the lower quorums that survive as many failures as the chosen quorum, and are hardly faster. So the first of them is the
   // lowest quorum that gives the chosen protection.
   const lowestSufficient = (alike[0] ?? chosen).quorum;
-  const isChosenForZone = zone !== undefined && quorumAgainstZone(answer) > safest && lowestSufficient >= quorumAgainstZone(answer);
+  const isChosenForZone = zone !== undefined && minQuorumOutsideZone(answer) > safest && lowestSufficient >= minQuorumOutsideZone(answer);
   if (isChosenForZone) return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
 
   const didAllWritesFail = answer.quorums.some(({ quorum, ms: mean }) => quorum === safest && mean == null);

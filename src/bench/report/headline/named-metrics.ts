@@ -83,7 +83,7 @@ function findGravestFailure(experiments: readonly LoadExperiment[]): LoadExperim
   );
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The metrics are listed with the gravest failure first.
-  const failureMetrics = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isHarm);
+  const failureMetrics = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isClientFailure);
   const withOtherFailures = failureMetrics.flatMap((name) => findWorst(name, experiments) ?? []);
   return withUnendedOutage ?? withLoss ?? withOtherFailures[0];
 }
@@ -95,7 +95,7 @@ export function findWorst(name: ReportedMetricName, experiments: readonly LoadEx
   let greatest = 0;
   for (const experiment of experiments) {
     // A mirror is a metric that only repeats another one here, as failed writes do in a load with an outage.
-    if (metric.isMirror?.(experiment.measurements)) continue;
+    if (metric.isRedundant?.(experiment.measurements)) continue;
     const highest = Math.max(0, ...readMetricValues(metric, experiment.measurements).map(({ value }) => value));
     if (highest > greatest) {
       worst = experiment;

@@ -7,7 +7,7 @@
  */
 
 import type { Measurement, MetricValue } from '../../analysis/metrics/measurement.ts';
-import { withContinuityCorrection, zAmong } from '../../analysis/metrics/noise.ts';
+import { withContinuityCorrection, zForAllPairs } from '../../analysis/metrics/noise.ts';
 import {
   REPORTED_METRIC_NAMES,
   REPORTED_METRICS,
@@ -30,15 +30,15 @@ export interface ComparedMetric<Source extends Measurement> {
 export function notableMetrics<Source extends Measurement>(measurements: readonly Source[]): ComparedMetric<Source>[] {
   const notable: ComparedMetric<Source>[] = [];
   for (const name of REPORTED_METRIC_NAMES) {
-    // `isAsked` is true if the run was set up to measure the metric, as it is for stale reads if a load reads at followers. Equal values
-    // are then a result, too. `isMirror` is true if the metric only repeats another one or a setting: under a fixed rate, the throughput is
-    // that rate.
-    const { isMirror, isAsked } = REPORTED_METRICS[name];
+    // `isPurposeOfRun` is true if the run was set up to measure the metric, as it is for stale reads if a load reads at followers. Equal
+    // values are then a result, too. `isRedundant` is true if the metric only repeats another one or a setting: under a fixed rate, the
+    // throughput is that rate.
+    const { isRedundant, isPurposeOfRun } = REPORTED_METRICS[name];
     const metric = compareMeasurements(name, measurements);
     const withValue = metric.values.map(({ measurement }) => measurement);
     // A metric that no measurement has is never notable, and neither is a mirror.
-    if (withValue.length === 0 || isMirror?.(withValue)) continue;
-    if (metric.hasBadValue || metric.isDiffering || isAsked?.(measurements)) notable.push(metric);
+    if (withValue.length === 0 || isRedundant?.(withValue)) continue;
+    if (metric.hasBadValue || metric.isDiffering || isPurposeOfRun?.(measurements)) notable.push(metric);
   }
   return notable;
 }
@@ -47,11 +47,11 @@ export function compareMeasurements<Source extends Measurement>(
   name: ReportedMetricName,
   measurements: readonly Source[],
 ): ComparedMetric<Source> {
-  const { isHarm = false, isBeyondNoise } = REPORTED_METRICS[name];
+  const { isClientFailure = false, isBeyondNoise } = REPORTED_METRICS[name];
   const values = readMetricValues(REPORTED_METRICS[name], measurements);
   // The number of standard errors that chance can explain. It grows with the number of values, because each further pair is another chance
   // of a false difference.
-  const standardErrors = zAmong(values.length);
+  const standardErrors = zForAllPairs(values.length);
   const exceeds = (high: MetricValue, low: MetricValue): boolean => {
     const highestPossible = atMost(low);
     if (high.value <= highestPossible.value) return false;
@@ -62,7 +62,7 @@ export function compareMeasurements<Source extends Measurement>(
   return {
     name,
     values,
-    hasBadValue: isHarm && values.some(({ value }) => value > 0),
+    hasBadValue: isClientFailure && values.some(({ value }) => value > 0),
     isDiffering: values.some((high) => values.some((low) => exceeds(high, low))),
     exceeds,
   };

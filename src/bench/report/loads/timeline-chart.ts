@@ -6,7 +6,7 @@
  * its reads at each node, and the latency of its reads.
  */
 
-import { greatestLag, knownByLag, type LagSample, type LagSamples, peakLags } from '../../analysis/followers/lag.ts';
+import { greatestLag, type LagSample, type LagSamples, peakLags, sortKnownLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
@@ -117,7 +117,7 @@ function loadRecording(load: LabelledLoad, byRow: ReadonlyMap<string, readonly R
 function sharedAxes(recordings: readonly LoadRecording[]): Axes {
   const writes = recordings.flatMap((recording) => recording.writes);
   const reads = recordings.flatMap((recording) => recording.reads);
-  const lagging = knownByLag(recordings.flatMap((recording) => recording.lag)).filter(({ lagMs }) => lagMs > 0);
+  const lagging = sortKnownLags(recordings.flatMap((recording) => recording.lag)).filter(({ lagMs }) => lagMs > 0);
   const times = [
     ...recordings.map(({ load }) => load.timeline?.phases.at(-1)?.from_ms ?? 0),
     ...[...writes, ...reads].map((request) => request.at_ms),

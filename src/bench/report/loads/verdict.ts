@@ -8,7 +8,7 @@
 import type { Run } from '../../analysis/loads.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { Row, RunResult } from '../../analysis/schemas/result-schema.ts';
-import { openFindings } from '../../analysis/verdict/decide.ts';
+import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import { WHOLE_RUN } from '../../analysis/verdict/finding.ts';
 import { explainGot } from '../../analysis/verdict/run-verdict.ts';
 import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
@@ -45,13 +45,13 @@ export function mayShowClaim({ verdict, findings, is_changed: isChanged }: RunRe
   if (findings === undefined) return verdict === 'ok';
   // `accept_inconclusive` changes the exit code, but removes no doubt.
   const tolerated = findings.filter((finding) => finding.accepted_by === 'accept_inconclusive');
-  const doubts = [...openFindings(findings), ...tolerated];
+  const doubts = [...unacceptedFindings(findings), ...tolerated];
   return doubts.every(({ kind }) => kind === 'unreliable_mean');
 }
 
 /** If lost writes have failed the run, returns the advice how the scenario file can expect them. */
 export function lossAdvice(result: RunResult): string[] {
-  const losses = openFindings(result.findings ?? []).filter(({ kind }) => kind === 'lost_writes');
+  const losses = unacceptedFindings(result.findings ?? []).filter(({ kind }) => kind === 'lost_writes');
   return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];
 }
 

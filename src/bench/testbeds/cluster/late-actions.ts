@@ -13,13 +13,13 @@ function isFault({ action }: TimedAction): boolean {
   return TRAITS[action.kind].endedBy.length > 0;
 }
 
-export function lateFaults(during: readonly TimedAction[], elapsedMs: Ms): Caveat[] {
+export function lateFaultCaveats(during: readonly TimedAction[], elapsedMs: Ms): Caveat[] {
   const late = during.filter((each) => each.atMs > elapsedMs && isFault(each));
   return late.map(({ atMs, action }) => ({ code: 'late_fault', action: describeAction(action), late_ms: atMs - elapsedMs }));
 }
 
 /** An action that is not a fault may come late on purpose, to repair the cluster. */
-export function lateActions({ step, during }: Pick<MeasureStep, 'step' | 'during'>, elapsedMs: Ms): Finding[] {
+export function lateActionFindings({ step, during }: Pick<MeasureStep, 'step' | 'during'>, elapsedMs: Ms): Finding[] {
   const late = during.filter((each) => each.atMs > elapsedMs && !isFault(each));
   return late.map(({ atMs, action }) =>
     findingAt(wholeStep(step), 'unchecked', `the load had ended before "${describeAction(action)}" at ${formatMs(atMs)}`),

@@ -17,7 +17,7 @@ import type { LoadConnections } from '../../workload/load-connections.ts';
 import { connectToLeader, readSettingsWhenConnected } from './connect-to-leader.ts';
 import { measureFollowers } from './follower-metrics.ts';
 import { LagObserver } from './lag-observer.ts';
-import { lateActions } from './late-actions.ts';
+import { lateActionFindings } from './late-actions.ts';
 import { withObservedFaults } from './observed-faults.ts';
 import { ownTrace } from './other-clients.ts';
 import { prepareRow } from './prepare-row.ts';
@@ -90,7 +90,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
       throw error;
     });
     const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
-    if (!load.isInterrupted) context.recorder.recordFindings(lateActions(step, load.elapsedMs));
+    if (!load.isInterrupted) context.recorder.recordFindings(lateActionFindings(step, load.elapsedMs));
 
     // A planned action can replace the leader after the last response. Without actions, only a change during the load counts.
     const leaders = leadersSoFar();

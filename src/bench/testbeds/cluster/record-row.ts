@@ -18,12 +18,12 @@ import { type LagSample, lagInPart } from '../../analysis/followers/lag.ts';
 import type { RowEvidence } from '../../analysis/metrics/row-metric.ts';
 import { summarizeRow, withFloors } from '../../analysis/rows/summarize-row.ts';
 import type { RowValues } from '../../analysis/schemas/result-schema.ts';
-import { cutLoad, shifted } from '../../analysis/timeline.ts';
+import { cutLoad, shiftTimes } from '../../analysis/timeline.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import type { RowMeasurements } from '../../execute/recorder.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
-import { lateFaults } from './late-actions.ts';
+import { lateFaultCaveats } from './late-actions.ts';
 import type { RowParity } from './row-parity.ts';
 import { type RowSettings, settingsFor } from './row-settings.ts';
 import type { StateAfter } from './row-state.ts';
@@ -76,7 +76,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     elapsedMs: load.elapsedMs,
     offeredMs: load.offeredMs,
     dropped: load.dropped,
-    changes: [...after.changes, ...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+    changes: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     losses: observed.losses,
   });
   const { atLastAck, settled, comparedAtMs } = parity;
@@ -123,7 +123,7 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
       fromMs,
       doneMs,
       toMs: reached[index + 1]?.fromMs ?? load.elapsedMs,
-      samples: requests.map((request) => shifted(request, -fromMs)),
+      samples: requests.map((request) => shiftTimes(request, -fromMs)),
       lag: lagInPart(lag, startsMs, index),
       trace: trace.filter(({ version }) => versions.has(version)),
     };
@@ -143,7 +143,7 @@ function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservatio
     actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
     trace,
     lag,
-    changes: [...after.throttling, ...lateFaults(step.during, load.elapsedMs)],
+    changes: [...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     elapsedMs: toMs - fromMs,
     offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
     dropped: isLast ? load.dropped : 0,

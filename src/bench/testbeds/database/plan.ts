@@ -98,7 +98,7 @@ export function isOneByOne({ concurrency, rate, readShare }: LoadOptions): boole
 }
 
 /** Returns where the latencies of a quorum come from: from writes that really wait for it, from the times of the replicas, or nowhere. */
-export function basisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
+export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
   const present = topology?.present;
   if (present === undefined) return 'commits';
   // If the server makes every write wait, only its present setting can be measured.
@@ -127,7 +127,7 @@ export function subjectsOf(
   const present = found.topology?.present;
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
     if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && needsOnlyCommits;
-    return named.includes(quorum) || basisOf(found, quorum) !== 'none' || needsOnlyCounts;
+    return named.includes(quorum) || latencyBasisOf(found, quorum) !== 'none' || needsOnlyCounts;
   };
   const subjects = steps.filter(isSubject);
   if (subjects.length > 0) return subjects.map(({ step }) => step);

@@ -14,7 +14,7 @@ import { Prng } from '../../../lib/prng.ts';
 import { percentile } from '../../../lib/quantile.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
-import { heldAt } from '../../analysis/quorums/forecast-from-lag.ts';
+import { storedFractionsAt } from '../../analysis/quorums/forecast-from-lag.ts';
 import type { DatabaseResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
@@ -101,7 +101,9 @@ function summarizeReplicas({ database, writes, review, storing }: DatabaseObserv
   const isTimed = database.found.untimed === undefined;
   const timedWrites = isTimed ? writes : [];
   const stages = isTimed ? database.stages : undefined;
-  const heldByQuorum = quorums.filter((quorum) => quorum > 0).map((quorum) => ({ quorum, fractions: heldAt(timedWrites, quorum) }));
+  const heldByQuorum = quorums
+    .filter((quorum) => quorum > 0)
+    .map((quorum) => ({ quorum, fractions: storedFractionsAt(timedWrites, quorum) }));
   return database.found.replicas.map(({ id, name, state }) => {
     const isNotApplying = review.notApplying?.includes(id) && storing?.includes(id);
     const lags = sorted(timedWrites.map((write) => write.lags.get(id)).filter((ms) => ms != null));

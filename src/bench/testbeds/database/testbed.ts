@@ -25,7 +25,7 @@ import type { LoadOutcome } from '../../workload/load-generator.ts';
 import { type MachineTimes, othersBusyBetween, readMachineTimes } from '../cluster/machine-load.ts';
 import { type EstimateInput, estimate, withoutTimes } from './estimate.ts';
 import { type DatabaseParity, parityAfterLoad } from './parity.ts';
-import { basisOf, type DatabasePlan, type DatabaseStep, forecastsFromLag, isOneByOne, OBSERVED_WRITES } from './plan.ts';
+import { type DatabasePlan, type DatabaseStep, forecastsFromLag, isOneByOne, latencyBasisOf, OBSERVED_WRITES } from './plan.ts';
 import { type CommitLevelResult, summarizeLevel, withDatabase } from './result.ts';
 import {
   type Circumstances,
@@ -300,7 +300,7 @@ export class DatabaseTestbed implements Testbed {
     const { quorum } = step;
     const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
     // The latency of this quorum comes from real `commits`, from the `lags` of the replicas, or from nothing (`none`).
-    const basis = basisOf(found, quorum);
+    const basis = latencyBasisOf(found, quorum);
     const estimated =
       basis === 'commits' ? null : estimate(this.#estimateInput(), { quorum, replicas: found.replicas.map(({ id }) => id) });
     const isWithheld = estimated?.ms === null && summary.successes > 0;
