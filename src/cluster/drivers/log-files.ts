@@ -81,16 +81,29 @@ export async function followLogs(
   }
 }
 
-function readAppended(position: { source: NodeLogFile; size: number; partialLine: Buffer }): LogLine[] {
+interface ReadPosition {
+  readonly source: NodeLogFile;
+  /** The number of bytes that were read. */
+  size: number;
+  /** The bytes that were read after the last line feed. */
+  partialLine: Buffer;
+}
+
+function rewind(position: ReadPosition): void {
+  position.size = 0;
+  position.partialLine = Buffer.alloc(0);
+}
+
+function readAppended(position: ReadPosition): LogLine[] {
   const file = openLog(position.source.log);
   if (file === null) {
     // A new file may be longer than the removed one by the next poll.
-    position.size = 0;
+    rewind(position);
     return [];
   }
   try {
     const { size } = fstatSync(file);
-    if (size < position.size) position.size = 0;
+    if (size < position.size) rewind(position);
     if (size === position.size) return [];
     const text = Buffer.concat([position.partialLine, readAt(file, position.size, size - position.size)]);
     position.size = size;

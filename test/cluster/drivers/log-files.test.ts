@@ -75,4 +75,18 @@ describe('the end of a log', () => {
     await following;
     expect(seen).toEqual(['new', 'ä', 'a']);
   });
+
+  test('the unfinished line of a file that was truncated does not begin its next line', async () => {
+    const source = { id: 'n1', log: join(makeHome(), 'n1.log') };
+    writeFileSync(source.log, 'whole\nunfinished');
+    const seen: string[] = [];
+    const stop = new AbortController();
+    const following = followLogs([source], new Map(), (lines) => seen.push(...lines.map(({ text }) => text)), stop.signal);
+    await until('the whole line is read', () => seen.length === 1);
+    writeFileSync(source.log, 'next\n');
+    await until('the new file is read', () => seen.length === 2);
+    stop.abort();
+    await following;
+    expect(seen).toEqual(['whole', 'next']);
+  });
 });
