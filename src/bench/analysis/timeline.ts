@@ -182,6 +182,8 @@ function summarizePhase(
   const { put: writes = [], get: reads = [] } = Object.groupBy(requests, ({ op }) => op);
   const latencies = writes.filter(({ ok }) => ok).map(latencyOf);
   const latency = summarise(latencies);
+  // The mean leaves out failed writes. If a write fails after a longer time than the mean, as at a timeout, the mean is too low. A write
+  // that fails only after the phase has ended does not count, because the next event, such as a kill, may have caused its failure.
   const longFailures = writes.filter((write) => !write.ok && latency !== null && latencyOf(write) > latency.mean);
   const timedOut = longFailures.filter(({ endMs }) => endMs < untilMs).length;
   const stale = countStale(reads);

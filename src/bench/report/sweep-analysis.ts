@@ -1,8 +1,8 @@
 /**
- * What the latencies of a sweep show. Charts, headings and sentences all take their conclusions from here, so that the title of a chart never
- * contradicts the text beside it.
+ * What the latencies of a sweep show. Charts, headings and sentences all take their conclusions from here, so that the title of a chart
+ * never contradicts the text beside it.
  *
- * A rise or a fall is claimed only if it is larger than the noise of the two means that are compared.
+ * A rise or a fall from the first row to the last is claimed only if it is larger than the noise of these two means.
  *
  * A *sweep* has one row for each value of a parameter, usually the quorum. The *noise* is the 95 % interval of a difference. The *model* is
  * the mean latency that the simulated delays predict. A row whose `verdict` is not `ok` has an unreliable mean.
@@ -73,11 +73,10 @@ export function analyseSweep(result: BenchResult): SweepFacts {
   const measured = rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
   const trusted = measured.filter((row) => row.verdict === 'ok');
   const compared = trusted.length >= 2 ? trusted : measured;
-  const change = changeAcross(measured);
-  const trend = quorumTrend(change);
-  const dependsOnUnreliableRow = quorumTrend(changeAcross(compared)) !== trend;
+  const trend = quorumTrend(measured);
+  const dependsOnUnreliableRow = quorumTrend(compared) !== trend;
   return {
-    ...change,
+    ...changeAcross(measured),
     result,
     isQuorumSweep: parameter === 'quorum',
     followers: Math.max(result.cluster.followers, ...rows.map(followersOf)),
@@ -91,20 +90,21 @@ export function analyseSweep(result: BenchResult): SweepFacts {
   };
 }
 
-type LatencyChange = Pick<SweepFacts, 'compared' | 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
+type LatencyChange = Pick<SweepFacts, 'changeMs' | 'noiseMs' | 'expectedChangeMs' | 'expectsRise' | 'ends'>;
 
-function changeAcross(compared: readonly MeasuredRow[]): LatencyChange {
-  const ends = outerRows(compared);
+function changeAcross(rows: readonly MeasuredRow[]): LatencyChange {
+  const ends = outerRows(rows);
   const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
   const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseBetween(...ends);
   const expectedChangeMs = ends === null ? null : expectedChange(...ends);
   const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
-  return { compared, ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
+  return { ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
 }
 
-function quorumTrend({ compared, changeMs, noiseMs, expectedChangeMs, expectsRise }: LatencyChange): Trend {
-  if (compared.length === 0) return 'none';
-  if (compared.length === 1) return 'single';
+function quorumTrend(rows: readonly MeasuredRow[]): Trend {
+  if (rows.length === 0) return 'none';
+  if (rows.length === 1) return 'single';
+  const { changeMs, noiseMs, expectedChangeMs, expectsRise } = changeAcross(rows);
   if (changeMs < -noiseMs) return 'falling';
   if (changeMs > noiseMs) {
     const isFarBelowExpected = expectsRise && expectedChangeMs !== null && changeMs < MIN_FRACTION_OF_EXPECTED * expectedChangeMs;
@@ -131,6 +131,7 @@ function findException(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['
 function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
   const changeMs = to.avg_latency_ms - from.avg_latency_ms;
   if (Math.abs(changeMs) <= MIN_EXCEPTION * from.avg_latency_ms) return false;
+  // A step against a rise or a fall is visible in the table, so it is an exception even if it may be noise.
   if (trend === 'rising') return changeMs < 0;
   if (trend === 'falling') return changeMs > 0;
   return trend === 'flat' && Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);

@@ -1,4 +1,11 @@
-/** The metrics of the steps `stale-reads`, `parity` and `wait`, and of a whole scenario. metric.ts explains the fields of an entry. */
+/**
+ * The metrics of the steps `stale-reads`, `parity` and `wait`, and of a whole scenario.
+ *
+ * Besides its names and its value, an entry says how a threshold on the metric affects the verdict of a run:
+ * - `covers` names the problem that a met threshold makes acceptable. Failed writes do not fail a run that meets `failed<5`.
+ * - `omitsFailed` says that the value leaves out failed requests, so that a met threshold must not hide these failures.
+ * - `whenSlow` says in which direction a slow machine moves the value, and `ideal` is the value on a machine that takes no time.
+ */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
@@ -21,7 +28,7 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
     omitsFailed: 'reads',
     value: ({ reads, stale }) => (reads === 0 ? null : stale),
   },
-  // A read that is sent late is less often stale.
+  // A slow machine sends a read late, when the follower more often has the write. On a faster machine, up to all reads could be stale.
   {
     names: ['share'],
     headings: ['share'],

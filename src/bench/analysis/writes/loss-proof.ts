@@ -43,8 +43,9 @@ export class LossProof {
   readonly #lastWriteByVersion: ReadonlyMap<string, LedgerWrite>;
   readonly #firstSeqsOfRows: FirstSeqs = new Map();
   /**
-   * The same for the recent writes. A store that is not durable may begin its numbers again at each restart, so the writes are grouped by
-   * the time of the next restart, which is Infinity for the last group.
+   * The same for the recent writes, in one group for each period between two restarts. A store that is not durable may begin its numbers
+   * again at a restart, so the numbers of two periods must not be mixed. The key of a group is the time of the restart that ends its
+   * period. With restarts at 5 s and 9 s, the keys are 5000, 9000 and Infinity. A durable store has only the group Infinity.
    */
   readonly #firstSeqsUntilRestart = new Map<Ms, FirstSeqs>();
   /** Caches `#firstReusedSeq`, which is the same for many writes. */
@@ -105,30 +106,42 @@ export class LossProof {
     return last !== undefined && last !== write;
   }
 
-  /** Returns the lowest sequence number of the write's epoch that a later leader has given out again; Infinity if there is none. */
+  /**
+   * Returns the lowest sequence number of the write's epoch that a later leader has given out again; Infinity if there is none. The writes
+   * of the epoch with this number or a higher one are lost.
+   */
   #firstReusedSeq({ version: { epoch }, acknowledgedMs }: LedgerWrite, isRecent: boolean): number {
     const { traits, history } = this.#evidence;
-    // Nodes that have all lost their data begin with epoch 1 again. An epoch 2 from before that restart did not follow the new epoch 1.
+    // Nodes that have all lost their data begin with epoch 1 again. An epoch 2 from before that restart did not follow the new epoch 1, so
+    // only the writes since the last restart before this write are evidence.
     const previousRestart = traits.isDurable ? undefined : history.restartBefore(acknowledgedMs);
     const sinceMs = previousRestart?.at_ms ?? Number.NEGATIVE_INFINITY;
     const cacheKey = `${epoch} ${sinceMs} ${isRecent}`;
     const cached = this.#firstReusedSeqs.get(cacheKey);
     if (cached !== undefined) return cached;
 
-    const ofRecentWrites = this.#firstSeqsSince(sinceMs);
-    let firstReused = Number.POSITIVE_INFINITY;
-    // Only kvctl's own nodes continue their numbers in a new epoch. A database (`hasGateway`) does not show where a later epoch began.
-    if (!traits.hasGateway) {
-      for (const [otherEpoch, seq] of [...this.#firstSeqsOfRows, ...ofRecentWrites])
-        if (otherEpoch > epoch) firstReused = Math.min(firstReused, seq);
-    }
-    // This write is older than all recent writes, so those of its epoch should have higher numbers. If one has the same or a lower number,
-    // a leader has given that number out again.
-    if (!isRecent) {
-      for (const [otherEpoch, seq] of ofRecentWrites) if (otherEpoch === epoch) firstReused = Math.min(firstReused, seq);
-    }
+    const inLaterEpoch = this.#firstSeqOfLaterEpochs(epoch, sinceMs);
+    // A recent write is not compared with its own epoch, because the earlier recent writes of the epoch rightly have lower numbers.
+    const inSameEpoch = isRecent ? Number.POSITIVE_INFINITY : this.#firstRecentSeqOfEpoch(epoch, sinceMs);
+    const firstReused = Math.min(inLaterEpoch, inSameEpoch);
     this.#firstReusedSeqs.set(cacheKey, firstReused);
     return firstReused;
+  }
+
+  /** If epoch 2 has a write 2.15, its leader had only the writes up to 1.14. The result for epoch 1 is then 15. */
+  #firstSeqOfLaterEpochs(epoch: number, sinceMs: Ms): number {
+    // Only kvctl's own nodes continue their numbers in a new epoch. A database (`hasGateway`) does not show where a later epoch began.
+    if (this.#evidence.traits.hasGateway) return Number.POSITIVE_INFINITY;
+    const firstSeqs = [...this.#firstSeqsOfRows, ...this.#firstSeqsSince(sinceMs)];
+    return lowestSeq(firstSeqs.filter(([otherEpoch]) => otherEpoch > epoch));
+  }
+
+  /**
+   * Recent writes should have higher numbers than all older writes of their epoch. If 1.17 is an older write, and a recent write has the
+   * version 1.12, a leader has given out the numbers from 12 again. The result is then 12.
+   */
+  #firstRecentSeqOfEpoch(epoch: number, sinceMs: Ms): number {
+    return lowestSeq(this.#firstSeqsSince(sinceMs).filter(([otherEpoch]) => otherEpoch === epoch));
   }
 
   /** Returns the first sequence numbers of the recent writes since a restart. An epoch can occur once for each later restart. */
@@ -136,6 +149,11 @@ export class LossProof {
     const groups = [...this.#firstSeqsUntilRestart].filter(([restartMs]) => restartMs > sinceMs);
     return groups.flatMap(([, firstSeqs]) => [...firstSeqs]);
   }
+}
+
+/** Returns Infinity for an empty list. */
+function lowestSeq(firstSeqs: readonly [epoch: number, seq: number][]): number {
+  return Math.min(...firstSeqs.map(([, seq]) => seq));
 }
 
 function noteVersion(firstSeqs: FirstSeqs, { epoch, seq }: Version): void {

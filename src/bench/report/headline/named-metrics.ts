@@ -94,7 +94,7 @@ export function findWorst(name: ReportedMetricName, experiments: readonly LoadEx
   let worst: LoadExperiment | undefined;
   let greatest = 0;
   for (const experiment of experiments) {
-    // A mirror is a metric that only repeats another one here, as failed writes do in a load with an outage.
+    // A redundant metric only repeats another one here, as failed writes do in a load with an outage.
     if (metric.isRedundant?.(experiment.measurements)) continue;
     const highest = Math.max(0, ...readMetricValues(metric, experiment.measurements).map(({ value }) => value));
     if (highest > greatest) {

@@ -66,7 +66,7 @@ function isReadBeforeWrite({ value, end }: ShownOperation, operations: readonly 
 
 /**
  * Returns the interval in which the value was written; it has no end if the write may still take effect. Returns null if the interval is
- * unknown: several operations, a compare-and-set or no operation may have written the value.
+ * unknown: several operations or a compare-and-set may have written the value, or no operation has written a value other than `null`.
  */
 function findWriteInterval(value: string, operations: readonly ShownOperation[]): { readonly call: number; readonly end: number } | null {
   const writers = operations.filter((each) => each.f !== 'read' && each.value === value);

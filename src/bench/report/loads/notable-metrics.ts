@@ -36,7 +36,7 @@ export function notableMetrics<Source extends Measurement>(measurements: readonl
     const { isRedundant, isPurposeOfRun } = REPORTED_METRICS[name];
     const metric = compareMeasurements(name, measurements);
     const withValue = metric.values.map(({ measurement }) => measurement);
-    // A metric that no measurement has is never notable, and neither is a mirror.
+    // A metric that no measurement has is never notable, and neither is a redundant metric.
     if (withValue.length === 0 || isRedundant?.(withValue)) continue;
     if (metric.hasBadValue || metric.isDiffering || isPurposeOfRun?.(measurements)) notable.push(metric);
   }

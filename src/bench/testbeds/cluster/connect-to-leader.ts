@@ -48,7 +48,9 @@ export async function connectToLeader(
 ): Promise<LeaderConnection> {
   const { cluster, control, recorder } = context;
   const hasActions = step.during.length > 0;
-  // A client of Redis asks for the quorum itself, so it must follow an action that changes it.
+  // A connection to a database needs two settings. A client of Redis asks for the quorum itself, so it must follow an action that changes
+  // the quorum. From the delays, the connection computes the floor of each write, which is the latency that the delays alone cause. An
+  // action or a new leader can change the delays, so they are then left out, and the floor is unknown.
   const currentSettings = {
     get quorum(): number {
       return hasActions ? control.settings.quorum : quorum;
