@@ -50,12 +50,12 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
   // A name that no running cluster has is the documented way to get a temporary cluster, so no other cluster was meant.
   if (worksOn.temporary && context.isNameTyped) return withoutRunning(state);
   const { findRunningProjects } = await import('./compose-target.ts');
-  const { filterProjects: fitting, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
+  const { filterProjects, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
   const { noteRunningClusters } = await import('./other-clusters.ts');
   const projects = await findRunningProjects(context);
   const candidates = context.isClusterNamed ? [] : projects;
   const stopped = state === null || candidates.some((project) => usesPortOf(project, state)) ? null : state;
-  const usable = fitting(candidates, worksOn.containers);
+  const usable = filterProjects(candidates, worksOn.containers);
   const keepsStopped = stopped !== null && worksOn.stopped === true;
   if (usable.length > 0 && !keepsStopped) return { kind: 'containers', projects: usable, stopped };
 

@@ -19,12 +19,8 @@ export async function run(context: Context, _options: object, selectors: readonl
   const name = context.clusterName;
   const { state } = await selectLocalCluster(context);
   const ids = await resolveNodes(state, selectors.join(','));
-  const leavesStopped = namesGroup(selectors.join(','));
-  const outcomes = await context.out.change(
-    `pausing ${ids.join(', ')}`,
-    () => pause(name, ids, { skipsStopped: leavesStopped }),
-    hasChangedAny,
-  );
+  const skipsStopped = namesGroup(selectors.join(','));
+  const outcomes = await context.out.change(`pausing ${ids.join(', ')}`, () => pause(name, ids, { skipsStopped }), hasChangedAny);
   const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
   const result = faultResult(name, outcomes);
   if (paused.length > 0) return reportFault(context, state, result, { kind: 'resume', nodes: paused });

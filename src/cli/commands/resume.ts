@@ -20,12 +20,8 @@ export async function run(context: Context, _options: object, selectors: readonl
   const name = context.clusterName;
   const { state } = await selectLocalCluster(context);
   const ids = await resolveNodes(state, selectors.join(','));
-  const leavesStopped = namesGroup(selectors.join(','));
-  const outcomes = await context.out.change(
-    `resuming ${ids.join(', ')}`,
-    () => resume(name, ids, { skipsStopped: leavesStopped }),
-    hasChangedAny,
-  );
+  const skipsStopped = namesGroup(selectors.join(','));
+  const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resume(name, ids, { skipsStopped }), hasChangedAny);
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
   const result = faultResult(name, outcomes);
   if (stopped.length > 0) await reportFault(context, state, result, { kind: 'restart', nodes: stopped });

@@ -82,9 +82,12 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
   };
   const isFinal = ({ state, status, trouble }: Examination): boolean => {
     if (trouble === null) return true;
-    const step = trouble.next[0]?.[0]?.kind;
-    const areFollowersConnecting = step === 'status' && status.nodes.some((row) => row.is_connecting);
-    if (step === 'wait' || areFollowersConnecting) return false;
+    // The first step of the first plan shows whether the user must act. It is `wait` while the nodes elect a leader, and `status` if the
+    // diagnosis has no remedy but to look again. Any other step, such as `restart`, is needed even after all followers have connected.
+    const firstStep = trouble.next[0]?.[0]?.kind;
+    const isElectingLeader = firstStep === 'wait';
+    const isOnlyConnecting = firstStep === 'status' && status.nodes.some((row) => row.is_connecting);
+    if (isElectingLeader || isOnlyConnecting) return false;
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
     return (
       needsAdministrator(status, trouble) ||

@@ -88,6 +88,7 @@ export class Writer {
     const { leadership, engine, quorums, network } = this.#context;
     const { roles, quorum: clusterQuorum } = leadership;
     const isSameEpoch = (): boolean => roles.epoch === leadership.roles.epoch;
+    // If the cluster's quorum is lowered while this write waits, `quorums` lowers `pending.lowest`, too.
     const pending = { lowest: this.#lowestQuorumInForce(node) };
     const traceEnd = this.trace.begin(write.quorum, () => this.#tracedFollowers(node));
     let outcome: WriteOutcome | undefined;
@@ -128,7 +129,7 @@ export class Writer {
     if (drifts.length === 0 || write.quorum === 0) return outcome;
     const setting = drifts.find((drift) => !isExternalReplica(drift));
     if (setting !== undefined) return this.#asUnreplicated(outcome, setting);
-    if (outcome.failureReason !== null) return { ...outcome, acks: readings.effectiveQuorum(outcome.acks) };
+    if (outcome.failureReason !== null) return { ...outcome, acks: this.#certainCopies(outcome) };
     // Only an external replica weakens the quorum, so the gateway counts the copies on its own replicas.
     const acks = await this.#copies.count(incarnation, write.quorum, deadline);
     if (acks >= write.quorum) return { ...outcome, acks };
@@ -138,9 +139,17 @@ export class Writer {
 
   #asUnreplicated(outcome: WriteOutcome, { name, value }: SettingDrift): WriteOutcome {
     if (outcome.failureReason !== null && !outcome.isUnreplicated) return outcome;
-    const { servers, readings } = this.#context;
+    const { servers } = this.#context;
     const failureReason = `${servers.title} has committed it with ${name} = ${value}, which weakens the quorum`;
-    return { seq: outcome.seq, acks: readings.effectiveQuorum(outcome.acks), isUnreplicated: true, failureReason };
+    return { seq: outcome.seq, acks: this.#certainCopies(outcome), isUnreplicated: true, failureReason };
+  }
+
+  /**
+   * Returns how many replicas of the cluster certainly have the write. If the server has counted two acknowledgements, and one external
+   * replica is attached, the result is 1.
+   */
+  #certainCopies({ acks }: WriteOutcome): number {
+    return this.#context.readings.effectiveQuorum(acks);
   }
 
   /** Returns the cluster's quorum, or a lower one that the server's setting may have during and after a change. */
@@ -149,7 +158,9 @@ export class Writer {
     if (engine.setQuorum === undefined) return leadership.quorum;
     const role = reconciler.roleOf(node);
     const isSettingKnown = role?.name === 'primary' && leadership.change?.kind !== 'quorum';
-    return Math.min(leadership.quorum, isSettingKnown ? role.quorum : quorums.recent);
+    if (isSettingKnown) return Math.min(leadership.quorum, role.quorum);
+    // The server may still have an earlier setting. `quorums.recent` is the lowest quorum with which it may still accept a write.
+    return Math.min(leadership.quorum, quorums.recent);
   }
 
   /**
