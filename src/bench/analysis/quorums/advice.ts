@@ -84,6 +84,7 @@ function simulatedLatency(rows: QuorumTradeoffs['quorums'], { nodes, leader, del
 export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Advice | undefined {
   const descriptor = descriptorOf(sweep.cluster.store);
   const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
+  // `isAlike` lets the advice choose a higher quorum that is certainly as fast as a lower one. That is never claimed for this database.
   const costs = { quorums: quorums.toSorted((a, b) => a - b), latency: existingLatency(database, sweep), isAlike: () => false };
   return descriptor === null ? undefined : advise(descriptor, database.topology ?? NOT_RECORDED, costs);
 }
@@ -103,6 +104,8 @@ export function existingLatency(database: DatabaseResult, { results }: BenchResu
     const matchesServer = hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0);
     if (matchesServer) {
       const commits = levels.find(({ level }) => level === measuredLevelOf(setting));
+      // If this level was not measured, the row of quorum 0 stands in for a commit that waits only for the primary's flush. A commit at
+      // the level `off` does not even wait for that.
       const waitsOnlyForPrimary = awaitedCount(setting) === 0 && setting.level !== 'off';
       return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
     }

@@ -34,9 +34,11 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
   const rows = sweeps.flatMap(rowsInRunOrder);
   const entries = seriesSpread(pooled).map((spread): SeriesEntry => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
+  // Lines for levels of `synchronous_commit` are entries in addition to the rows, and a quorum cannot label them.
   const isByQuorum = isOneQuorumSweep(sweeps) && entries.length === rows.length;
   const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
+  // The table of a series takes only the failed writes and the reads from the common columns. The three other flags do not affect those.
   const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
   const chosenColumns = chooseColumns('series', facts);
   const countColumns = chosenColumns.flatMap((column) =>
