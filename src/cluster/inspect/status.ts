@@ -153,7 +153,8 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
-  // The containers of Compose all publish their ports, so a leader that does not respond there is down.
+  // The leader of a remote cluster may run although kvctl cannot reach it, so the reports of its followers count. Containers of Compose
+  // are an exception: they all publish their ports, so a leader that does not respond there is down.
   const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
   const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
   const responses: ClusterResponses = { cluster, statuses, leader, reported, cutFromLeader };
@@ -405,7 +406,8 @@ type PartialNodeRow = Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_roll
 function toNodeRow(node: InspectedNode, report: NodeReport, leader: NodeStatus | null): PartialNodeRow {
   const { status, failure, cutFrom } = report;
   const link = leader?.replicas.find((replica) => replica.node === node.id);
-  const isLeader = status !== null && status.node === leader?.node && !status.is_outdated;
+  // A leader has no lag, unless it is outdated: it has then lost writes that a follower may still have.
+  const isIntactLeader = status !== null && status.node === leader?.node && !status.is_outdated;
   // For a node that does not respond, the leader has the position from their last contact.
   const lastContact = status === null && link !== undefined && knownLagMs(link) !== null ? link : undefined;
   return omitUndefined<PartialNodeRow>({
@@ -419,14 +421,14 @@ function toNodeRow(node: InspectedNode, report: NodeReport, leader: NodeStatus |
     epoch: status?.epoch ?? null,
     head: status?.head ?? null,
     watermark: (status ?? lastContact)?.watermark ?? null,
-    lag_records: isLeader ? 0 : (link?.lag_records ?? null),
+    lag_records: isIntactLeader ? 0 : (link?.lag_records ?? null),
     is_behind: trueOrAbsent(link?.is_behind),
     stuck: stuckReport(status, link),
     is_empty: trueOrAbsent(status?.is_empty),
     has_diverged: trueOrAbsent(status?.has_diverged),
     log_position: status?.log_position,
     is_blocked: trueOrAbsent(status?.is_blocked),
-    lag_ms: isLeader ? 0 : (link?.lag_ms ?? null),
+    lag_ms: isIntactLeader ? 0 : (link?.lag_ms ?? null),
     silent_ms: lastContact?.silent_ms ?? undefined,
     cut_from: cutFrom,
     is_disconnected: trueOrAbsent(node.isDisconnected),
@@ -447,6 +449,7 @@ function linkState(link: ReplicaStatus | undefined): NodeRow['link'] {
 }
 
 function stuckReport(status: NodeStatus | null, link: ReplicaStatus | undefined): NodeRow['stuck'] {
+  // A replica whose replay is blocked by a session is reported as blocked, and not also as stuck.
   if (status === null || status.is_blocked) return undefined;
   // The replica may have got stuck after its own response, and before that of the leader.
   return status.stuck ?? link?.stuck;
@@ -476,11 +479,15 @@ export function conditionOfRow({
   is_connecting: isConnecting,
   is_disconnected: isDisconnected,
 }: NodeRow): NodeCondition {
+  // `buildNodeRow` marks a running node whose link is down as connecting, unless a partition explains that.
+  const isPartitioned = state === 'running' && link === 'down' && !isConnecting;
+  // Only the leader has to reach a follower, so a follower that streams counts even if it does not respond to kvctl.
+  const isReachedOnlyByLeader = state === 'unreachable' && link === 'stream';
   return conditionOf({
     process: state === 'paused' || state === 'stopped' ? state : 'running',
-    isCut: isDisconnected === true || (state === 'running' && link === 'down' && !isConnecting),
+    isCut: isDisconnected === true || isPartitioned,
     isConnecting: isConnecting === true,
-    isAnswering: state === 'running' || (state === 'unreachable' && link === 'stream'),
+    isAnswering: state === 'running' || isReachedOnlyByLeader,
     isStuck: stuck !== undefined,
     isStreaming: link === null || link === 'stream',
   });

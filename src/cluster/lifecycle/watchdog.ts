@@ -25,14 +25,17 @@ export function startWatchdog(name: string): () => Promise<void> {
   const watchdog = execa(process.execPath, [resolveEntry('cluster/watchdog'), ...down], {
     detached: true,
     cwd: '/',
-    // A project's NODE_OPTIONS may name packages that are found only in its directory.
     env: {
       KVCTL_HOME: stateHome(),
       [OWNER]: `${pid} ${startTime}`,
+      // This is the pid of the owner's wrapper process, with which the owner ends. It does not apply to `kvctl down`.
       KVCTL_WRAPPER: undefined,
+      // Like --leader, this names a remote cluster, but `kvctl down` is meant for the temporary one.
       KVCTL_LEADER: undefined,
+      // A project's NODE_OPTIONS may name packages that are found only in its directory.
       NODE_OPTIONS: undefined,
     },
+    // The watchdog detects the end of the owner when the pipe to its stdin closes.
     stdio: ['pipe', 'ignore', 'ignore'],
     reject: false,
   });

@@ -185,6 +185,7 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
     const isCutOff = cutFrom(referenceNode).includes(id);
     // A `heal` that names two nodes leaves the link between them cut, and a candidate needs it.
     const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(referenceNode).includes(other));
+    // `isCut` does not repeat the condition `cut off`. It makes `bringBack` heal all links, instead of those of the named nodes.
     if (isAvailable({ condition }) || condition === 'cut off')
       return { id, condition: isCutOff ? 'cut off' : condition, isCut: isCutFromPeer };
     // A node that returns does not need its links to nodes that are cut off themselves.
@@ -321,6 +322,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
   // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
   const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
+  // The same can happen at any moment if the followers that are cut off can elect a leader by themselves.
   const mayElect = hasFailover(cluster) && canElect(cluster);
   const needed = needsAll || mayBeReplaced || mayElect ? unavailable : unavailable.slice(0, quorum - available);
   const recoverySteps = recoverFollowers(needed, nodes);
@@ -371,13 +373,19 @@ function needsRepair(node: SeenNode): boolean {
   return isStuck(node) || node.repair !== undefined;
 }
 
-/** A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. */
+/**
+ * A stuck replica is repaired only under a leader, because its restart could otherwise discard the only copy of a write. So it counts as
+ * available while there is no leader. Its `repair` is always set, even to an empty list, so that `needsRepair` still detects it.
+ */
 function withStuckAsAvailable(cluster: SeenCluster): SeenCluster {
   const asAvailable = (node: SeenNode): SeenNode => ({ ...node, condition: 'catching up', repair: node.repair ?? [] });
   return { ...cluster, nodes: cluster.nodes.map((node) => (isStuck(node) ? asAvailable(node) : node)) };
 }
 
-/** A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. */
+/**
+ * A leader that is paused or does not respond may still have every write, so force is advised only once it is known to be gone. At the
+ * first start, all plans are replaced, because the first leader needs every node and no promotion.
+ */
 function withoutPrematurePromotion(diagnosis: Diagnosis, { nodes, lastLeader, isFirstStart }: SeenCluster): Diagnosis {
   // If the last leader is unknown, it may be any node.
   const possibleLeaders = lastLeader === null ? nodes : nodes.filter(({ id }) => id === lastLeader);
@@ -482,6 +490,7 @@ function plansWithPromotion(cluster: SeenCluster, step: Promotion, lastLeaderPla
   return [afterTheirReturn, promotionPlan(cluster, step, [], refilled)];
 }
 
+/** The memory store keeps no data on disk, so its nodes lose their data when they stop. */
 function returnsWithData(node: SeenNode, store: StoreName): boolean {
   return !node.isBlank && !node.needsCopy && (store !== 'memory' || node.condition !== 'stopped');
 }
@@ -499,10 +508,10 @@ function promotionPlan(
   nodesWithData: readonly SeenNode[],
   refilled: readonly SeenNode[],
 ): NextStep[] {
-  const retired = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
+  // With PostgreSQL and MySQL, the old primary follows the new one only after a restart, like a replica that is stuck.
+  const oldLeaderNeedingCopy = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
   const others = cluster.nodes.filter((node) => isAvailable(node) && !step.nodes.includes(node.id));
-  // The old primary of PostgreSQL follows the new one only after a restart, like a replica that is stuck.
-  const unableToFollow = others.filter((node) => node.id === retired || needsRepair(node));
+  const unableToFollow = others.filter((node) => node.id === oldLeaderNeedingCopy || needsRepair(node));
   const stuck = unableToFollow.map((node): SeenNode => ({ ...node, condition: 'stuck' }));
   const followers = others.length - stuck.length;
   const lackingFollowers = Math.max(0, cluster.quorum - followers);
@@ -559,7 +568,10 @@ function plansForDamage({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluste
   return [accept, refill].filter((plan) => plan.length > 0);
 }
 
-/** Without force, `restart --purge` needs a leader, and a majority that keeps its data; see inspect/data-loss-check.ts. */
+/**
+ * Without force, `restart --purge` needs a leader, and a majority that keeps its data (inspect/data-loss-check.ts). A cluster of two nodes
+ * needs no such majority, because it never has one when its only follower is purged.
+ */
 function purgeSteps(nodes: readonly SeenNode[], hasLeader: boolean): readonly NextStep[] {
   const kept = nodes.filter((node) => !isDamaged(node) && !node.isBlank).length;
   const isForced = !hasLeader || (kept < majorityOf(nodes.length) && nodes.length > 2);
@@ -637,7 +649,8 @@ export function bringBack(unavailable: readonly Availability[]): Recovery[] {
 export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans {
   const recovery = bringBack(nodes.filter((node) => !isAvailable(node) && !isStuck(node)));
   const others = plans.filter((steps) => steps.some(({ kind }) => kind !== 'restart'));
-  const lacksNodes = others.length < plans.length || plans.flat().some((step) => step.kind === 'quorum' && step.isForced);
+  const hasPlainRestart = others.length < plans.length;
+  const lacksNodes = hasPlainRestart || plans.flat().some((step) => step.kind === 'quorum' && step.isForced);
   return lacksNodes && recovery.length > 0 ? [recovery, ...others] : plans;
 }
 

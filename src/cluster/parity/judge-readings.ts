@@ -46,7 +46,9 @@ export function judgeReadings(readings: ParityReadings): ParityJudgement {
     const judged = judgeFollower(follower, readings);
     const isWritten = ({ key, leader }: JudgedKey): boolean =>
       inPlaceWrites(key).wasWrittenInPlace === true || !isSameRow(leader, second.leader.get(key));
-    hasNewerWrites ||= second.followers.has(follower.node) && judged.some(isWritten);
+    // If no follower was read again, neither was the leader. `second.leader` is then empty, and its missing rows would look like writes.
+    const wasReadAgain = second.followers.has(follower.node);
+    hasNewerWrites ||= wasReadAgain && judged.some(isWritten);
     mayBeRestored ||= judged.some(({ verdict }) => verdict === 'wrong unless restored');
     const row = judgedRow({ ...follower, leaderKeys: first.checkpoint.count, judged });
     const failure = second.failures.get(follower.node);
@@ -72,10 +74,11 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
     // With too few followers, a commit may still wait for its quorum. The leader then hides it, while this follower shows it.
     mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(secondRows),
   };
-  // A node of kvctl's store that has lost its data since the wait has a lower watermark again.
-  const isUsable = secondRows !== undefined && (hasGateway || !isNewer(head, versionOf(secondRows.watermark)));
+  // A follower of kvctl's store is read again after it has reached the checkpoint. If its watermark is below the checkpoint now, it has
+  // lost its data meanwhile, and the second reading is ignored.
+  const isSecondReadingUsable = secondRows !== undefined && (hasGateway || !isNewer(head, versionOf(secondRows.watermark)));
   return [...differences].map(([key, pair]) => {
-    const secondPair = isUsable ? { leader: second.leader.get(key), follower: secondRows.rows.get(key) } : null;
+    const secondPair = isSecondReadingUsable ? { leader: second.leader.get(key), follower: secondRows.rows.get(key) } : null;
     const verdict = judgeKey({ first: pair, second: secondPair, ...inPlaceWrites(key) }, circumstances);
     return { key, ...pair, verdict };
   });

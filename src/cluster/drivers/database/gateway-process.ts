@@ -20,10 +20,13 @@ const GATEWAY_GRACE_MS = 2_000;
 const POLL_MS = 10;
 const LAST_LINES = 10;
 
-/** Returns null if the gateway runs already. Throws `io` if it is not known which node is the primary. */
+/**
+ * Returns null if the gateway runs already. Throws `io` if it is not known which node is the primary.
+ * @param allNodes the plans of all nodes of the cluster, including those that are not being started
+ */
 export async function startGateway(
   state: ClusterState,
-  all: NodeStartOptions['nodes'],
+  allNodes: NodeStartOptions['nodes'],
   paths: NodeStartOptions['paths'],
   onStarted: NodeStartOptions['onStarted'],
 ): Promise<StartedNode | null> {
@@ -32,12 +35,12 @@ export async function startGateway(
   requireTerm(state, paths);
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
   const { stateFile, directory, logRoot } = paths;
-  const portsOf = (name: string) => all.map(({ environment }) => environment[name]).join(',');
+  const portsOf = (name: string) => allNodes.map(({ environment }) => environment[name]).join(',');
   // Applications connect to the two role ports, of which one leads to the primary and the other to a replica.
   const rolePorts = rolePortsOf({ nodes });
   const environment = {
     ENGINE: spec.store,
-    NODES: all.map(({ id, url }) => `${id}=${url}`).join(','),
+    NODES: allNodes.map(({ id, url }) => `${id}=${url}`).join(','),
     ENGINE_PORTS: portsOf('PORT'),
     LINK_PORTS: portsOf('LINK_PORT'),
     PEER_PORTS: portsOf('PEER_PORT'),
