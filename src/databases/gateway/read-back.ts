@@ -8,6 +8,7 @@ import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 /** Returns false, and records nothing, if the gateway was changing the server meanwhile. Throws if the server does not respond. */
 export async function readBack(context: GatewayContext, node: number): Promise<boolean> {
   const { engine, leadership, reconciler, readings, quorums, servers, tracker, time, log } = context;
+  // An engine lacks this method if its settings cannot change while the server runs, so there is no drift to detect.
   if (engine.readSettings === undefined) return true;
   const { phase, roles } = leadership;
   const role = reconciler.roleOf(node);
@@ -19,7 +20,9 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
   tracker.recordContact(node, time.now());
   // The incarnation identifies one start of the server. A reading counts only for that start.
   const incarnation = await servers.incarnationOf(node);
-  if (!isUnchanged() || (quorum !== null && incarnation !== phase.incarnation)) return false;
+  // Only the primary has a quorum, and `phase.incarnation` is the start of the primary that was opened.
+  const hasPrimaryRestarted = quorum !== null && incarnation !== phase.incarnation;
+  if (!isUnchanged() || hasPrimaryRestarted) return false;
   const known = readings.of(node).drifts;
   readings.record(node, { ...reading, epoch: roles.epoch, incarnation });
   for (const { name, value, expected } of reading.drifts) {
@@ -28,7 +31,7 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
   }
   // `quorums` records the lowest quorums with which writes may have been acknowledged, because they decide whether a promotion is safe.
   // `recent` is the lowest one since kvctl last raised the quorum, and `willUse` lowers it. A drift can lower the server's quorum, and
-  // nobody knows when it began. So the lower quorum is recorded for all writes since that raise.
+  // the gateway cannot tell when it began. So the lower quorum is recorded for all writes since that raise.
   const effective = readings.effectiveQuorum(leadership.quorum);
   if (effective < quorums.recent) quorums.willUse(effective);
   return true;

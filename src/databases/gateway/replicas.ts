@@ -145,13 +145,16 @@ export class Replicas {
     if (this.mayHaveDiverged(node)) this.#diverged.save(this.#diverged.value.filter((other) => other !== node));
   }
 
-  /** Records that the replica or the primary has started, perhaps with other data. */
+  /** Records that the replica or the primary has started, perhaps with other data. A replica stays `ahead` until it is compared again. */
   invalidateComparison(node: number): void {
     this.#stranded.delete(node);
     if (this.#relations.get(node) !== 'ahead') this.#relations.delete(node);
   }
 
-  /** Records a promotion. It discards all comparisons and divergences, because they were relative to the old primary. */
+  /**
+   * Records a promotion. It discards all comparisons and divergences, because they were relative to the old primary. A replica that rolls
+   * back by itself gets the relation `unknown`, with which it may follow at once. Any other replica must be compared first.
+   */
   recordPromotion(primary: number): void {
     this.#stranded.clear();
     this.#relations.clear();

@@ -53,10 +53,12 @@ export class Sampler {
   #hasNewTraffic(): boolean {
     const { links, network } = this.#context;
     const before = this.#traffic;
+    // The sum has no unit, because only its change matters. `seeding.writes` counts the writes since the seed of the delays was set.
     this.#traffic = links.reduce((sum, { chunks }) => sum + chunks, network.seeding.writes);
     return this.#traffic !== before;
   }
 
+  /** Returns the pause before the next sample. Together with the wait for the next `tick`, it lasts up to about a second. */
   async #samplePrimaryUntilIdle(): Promise<Ms> {
     const { servers, tracker, leadership, engine, time } = this.#context;
     const { phase } = leadership;
