@@ -78,7 +78,7 @@ export class Planner {
   #rowStart: { readonly condition: ClusterCondition; readonly isLeaderKnown: boolean } | null = null;
   readonly #warnings: string[] = [];
   #store: MeasuredStore;
-  /** The number of steps that only prepare the first cluster; null if that cluster must be started as it is. */
+  /** The number of steps when `endSetup` was called, which only prepare the first cluster. Null before that, and after a `rebuild`. */
   #setupSteps: number | null = null;
   /**
    * The election timeout that the plan began with. It is set only if `rebuild` has replaced the first cluster by one with another timeout,
@@ -186,13 +186,14 @@ export class Planner {
   #estimateRow({ load, during }: Pick<MeasureStep, 'load' | 'during'>, delayMs: Ms, earlierSettlingMs: Ms): { loadMs: Ms; expectedMs: Ms } {
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
-    const settlingMs = Math.max(0, this.settlingMs() - delayMs);
-    const warmUpMs = load.warmup === 0 ? 0 : (load.warmup / load.concurrency) * latencyMs + settlingMs;
+    // After the last write is acknowledged, the slowest follower still needs the rest of its settling time.
+    const catchUpMs = Math.max(0, this.settlingMs() - delayMs);
+    const warmUpMs = load.warmup === 0 ? 0 : (load.warmup / load.concurrency) * latencyMs + catchUpMs;
     const untilLastActionMs = Math.max(loadMs, ...during.map(({ atMs }) => atMs));
     // The replication of a database keeps its order, so after a lower delay is set, a row waits for the messages with the old one.
     const waitsForOlderMessages = traitsOf(this.#store).hasGateway && this.settlingMs() < earlierSettlingMs;
     const olderMessagesMs = waitsForOlderMessages ? earlierSettlingMs : 0;
-    return { loadMs, expectedMs: ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + settlingMs };
+    return { loadMs, expectedMs: ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + catchUpMs };
   }
 
   /** Adds a step with the name `step` that performs the action. `expected` is the outcome that a scenario expects of a promotion. */

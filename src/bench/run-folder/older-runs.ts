@@ -53,6 +53,7 @@ export function upgradeRun(stored: StoredRun, spec: unknown = null): RunResult {
   const actions = new Map(plannedSteps.map(({ step, during }) => [step, during]));
   const sweeps = stored.sweeps.map((sweep) => upgradeSweep(sweep, stored, actions));
   const staleReads = stored.stale_reads.map((reads) => ({ ...reads, step: reads.step ?? reads.name.replace(/ quorum=\d+$/, '') }));
+  // `bench` with several engines is stored like a scenario, with one sweep for each engine. Older runs show that only in these names.
   const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
   const durability = upgradeDurability(stored.durability, spec);
   const upgraded = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
@@ -80,6 +81,7 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
     caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(parseCaveat),
   }));
   const upgraded = { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
+  // A user's own program gets no advice, because its rules are not known.
   if (stored.answer === undefined || run.lab !== undefined) return upgraded;
   return { ...upgraded, answer: upgradeAnswer(stored.answer, upgraded, placementOf(upgraded, run.database)) };
 }
@@ -89,9 +91,11 @@ function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResul
   const store = stored.store ?? cluster.store;
   // `successor` is `any` if the store can promote a follower without a majority.
   const { successor, withoutQuorum } = traitsOf(store);
+  // `without_quorum` says what happens to a write that misses its quorum. It is absent if such a write simply fails.
   const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
   const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };
-  const lacksAdvice = answer.advice === undefined && descriptorOf(store) !== null;
+  const isDatabase = descriptorOf(store) !== null;
+  const lacksAdvice = isDatabase && answer.advice === undefined;
   if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
   const quorums = answer.quorums.map((tradeoff) => {
     const row = results.find(({ quorum }) => quorum === tradeoff.quorum);

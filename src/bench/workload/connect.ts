@@ -74,6 +74,7 @@ async function databaseConnectorOf(
   // Returns true if the server at a port is the one that kvctl has started for this cluster.
   const isStartedByKvctl = ownersIn(clusterPaths(name).stateFile);
   const isManagedServer = (index: number) => isStartedByKvctl(index, ports[index] as number);
+  // `linkPorts` are the ports through which replicas replicate. A connection that only reads and writes keys does not need them.
   const options = { ports, linkPorts: [], password: access.token ?? '', session, isManagedServer };
   return () => new DatabaseConnection(new DatabaseEngine(options), server, settings, opening);
 }
@@ -160,6 +161,7 @@ class DatabaseConnection implements LoadClient {
    */
   async open(): Promise<void> {
     if (this.#engine.signIn !== undefined) return this.#signIn();
+    // A value of null deletes the key, and quorum 0 waits for no replica.
     const isResponding = this.#settings.onlyReads || (await this.put('', null, 0)).ok;
     if (isResponding) await this.get('');
   }
@@ -187,6 +189,7 @@ class DatabaseConnection implements LoadClient {
 
   get(key: string): Promise<LoadResponse> {
     return this.#timeRequest(async () => {
+      // Only etcd uses `primary`: it makes a read at that member linearizable.
       const row = await this.#engine.read(this.#server, key, { primary: this.#server });
       return { error: null, ...NO_RESULT, version: row === null ? null : formatSeq(row.seq) };
     });

@@ -18,6 +18,7 @@ const MIN_DELAY_RATIO = 1.5;
  */
 export function slowFollower(quorum: number, delay: DelayPlan, ids: readonly string[]): string | null {
   const means = delaysOf(delay, ids).map(meanOf);
+  // `delaysOf` leaves out the followers whose delay is unknown, and without it the followers cannot be ranked.
   if (means.length !== ids.length) return null;
   const order = ids.map((id, i) => ({ id, ms: means[i] as number })).sort((a, b) => a.ms - b.ms);
   const awaited = order[quorum - 1];
@@ -49,6 +50,7 @@ export function awaitedFollower(trace: readonly WriteTrace[], quorum: number): s
 /** Returns the slow follower by the delays, unless the trace of the row shows that its writes did not wait for that one. */
 export function observedSlowFollower({ quorum, delay, waited_for: observed }: Row, ids: readonly string[]): string | null {
   const expected = slowFollower(quorum, recordedDelays(delay), ids);
+  // `observed` is absent if the row has no trace, and null if no single follower usually completed the quorum.
   return observed === undefined || observed === expected ? expected : null;
 }
 

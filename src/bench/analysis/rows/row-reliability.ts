@@ -128,6 +128,7 @@ export function thinFields(percentiles: Readonly<Record<string, number>>, n = 0)
  */
 export function overlappingQuorums(rows: readonly Pick<Row, 'quorum' | 'ci95_ms' | 'batch_ci95_ms'>[]): (readonly [number, number])[] {
   const known = rows.flatMap((row) => {
+    // If the latencies correlate, `ci95_ms` is null, and the row has only the interval of ten batches of its writes.
     const interval = row.batch_ci95_ms ?? row.ci95_ms;
     return interval === null ? [] : [{ quorum: row.quorum, ci95_ms: interval }];
   });

@@ -43,12 +43,12 @@ const METHOD: Terms = {
 export function seriesDocument(input: SeriesInput): ReportDocument {
   const { pooled, verdict, reason } = input;
   const { results, sweeps } = pooled;
-  const runs = results.flatMap(measuredSweeps);
+  const sweepsOfRuns = results.flatMap(measuredSweeps);
   const findings = seriesHeadline(pooled);
   const caption = seriesCaption(input);
   const [first, ...others] = sweeps;
   const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
-  const plotted = { runs, staleIntervals, caption: caption.join(' · ') };
+  const plotted = { runs: sweepsOfRuns, staleIntervals, caption: caption.join(' · ') };
   const plot = first && seriesChart({ ...plotted, sweeps: [first, ...others] }, findings.text.replace(/\.$/, ''));
   const latencies = first === undefined ? null : seriesTable(pooled);
   const isViolation = verdict === 'violation';
@@ -71,6 +71,8 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
   const planned = count(plannedRuns, 'run');
   const runs = measured.length < plannedRuns ? `${measured.length} of ${planned}` : planned;
   const rows = measured.flatMap((result) => result.sweeps.flatMap((sweep) => sweep.results));
+  // Each row, such as quorum 3, is compared with itself in the other runs. A condition that differs gives a text like `n4 down`. The seed
+  // is left out, because it differs in every run, and the caption names the first one.
   const runsOfEachRow = [...Map.groupBy(rows, ({ row }) => row).values()];
   const changes = new Set(runsOfEachRow.flatMap((ofRow) => [...groupByDifferingConditions(ofRow, () => ['seed']).keys()]));
   const estimates = estimateNotes(results).map((note) => note.replace(/\.$/, ''));

@@ -27,7 +27,8 @@ const LINE_HEIGHT = 15;
 /** The room above a plot for the time axis of the previous plot, and for the heading. */
 const HEADING_HEIGHT = 42;
 const FONT_SIZE = 11.5;
-const MAX_LANES = 8;
+/** The most lines on which the labels of the events are stacked. */
+const MAX_LABEL_LINES = 8;
 /** A load has up to four strips. Browsers and viewers do not show a much higher picture. */
 const MAX_LOADS = 10;
 const MAX_LABEL_LENGTH = 50;
@@ -80,8 +81,9 @@ export function timelineChart(
   if (all.length === 0) return null;
   const axes = sharedAxes(recordings);
   const strips = recordings.flatMap((recording) => {
-    const phases = recording.load.timeline?.phases.slice(1) ?? [];
-    const events = phases.map((phase) => ({ s: phase.from_ms / 1000, text: eventsText(phase) }));
+    // The first phase begins with the load. Each later phase begins with an event, such as a kill.
+    const laterPhases = recording.load.timeline?.phases.slice(1) ?? [];
+    const events = laterPhases.map((phase) => ({ s: phase.from_ms / 1000, text: eventsText(phase) }));
     // Only the first strip of a load names its events.
     return loadStrips(recording, axes).map((strip, index) => ({ ...strip, events, named: index === 0 ? events : [] }));
   });
@@ -142,6 +144,7 @@ function loadStrips({ load, writes, reads, lag }: LoadRecording, axes: Axes): St
   const colorOf = (node: string): string => lineColor(Math.max(0, nodes.indexOf(node)));
   const strips: Strip[] = [];
   if (writes.length > 0) {
+    // `later` counts the writes of this load that were lost in a step after its sweep.
     const lost = lostClause([lostIn(load.lastRow), load.lastRow.lost_writes?.later]);
     const heading = addScaleRemark(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
     strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most }) });
@@ -153,6 +156,7 @@ function loadStrips({ load, writes, reads, lag }: LoadRecording, axes: Axes): St
   if (reads.length === 0) return strips;
   const { workload } = load.sweep;
   const stale = countStale(reads) ?? 0;
+  // A lane shows the reads at one node. Reads that all go to the leader get that strip only to show stale reads.
   const hasLanes = workload.read_from !== AT_LEADER || stale > 0;
   if (hasLanes) {
     const heading = `${label}: Reads at each node; ${staleText(stale, countUnjudged(reads))} stale (rings), which missed an acknowledged write`;
@@ -178,7 +182,7 @@ function headerView(heading: string, events: readonly { readonly s: number; read
     return { text, from, to: from, labelWidth: widthOf(text, FONT_SIZE) };
   });
   // A label may reach beyond the plot, so that it is always to the right of its line.
-  const places = assignLanes(spans, Number.POSITIVE_INFINITY, MAX_LANES);
+  const places = assignLanes(spans, Number.POSITIVE_INFINITY, MAX_LABEL_LINES);
   const labels = spans.flatMap(({ text, from }, index) => {
     const lane = places[index]?.lane ?? null;
     return lane === null ? [] : { text, left: from, top: HEADING_HEIGHT + lane * LINE_HEIGHT };

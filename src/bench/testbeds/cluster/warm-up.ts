@@ -25,7 +25,7 @@ const ROUNDS = [
 ];
 /** V8 optimises a function after a number of calls, and a node handles all writes of a batch in one call. So few in flight are better. */
 const CONNECTIONS = 10;
-/** With the delays of the cluster each write takes longer, so more of them are in flight. */
+/** The least number of connections of a warm-up that keeps the delays of the cluster. */
 export const CONNECTIONS_WITH_DELAYS = 32;
 
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
@@ -41,7 +41,9 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, wa
   const { concurrency, valueBytes } = warmUp.load;
   const { client, leader, keyPrefix } = cluster;
   const { delays, quorum } = await readRowSettings(cluster);
-  const before = withoutPartitions(await client.network(leader.url));
+  // Only the seed, the delays and the losses are restored. Partitions stay as they are, because the warm-up does not change them.
+  const networkBefore = withoutPartitions(await client.network(leader.url));
+  // A connection to a database uses `delays` only to predict the least latency of a write, which a warm-up does not need.
   const connect = await connectorOf(cluster, { quorum, delays: [] });
   let samples: readonly Sample[] = [];
   const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });
@@ -60,11 +62,12 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, wa
     samples = samples.concat(sent.samples);
   };
   try {
+    // With quorum 0, the writes do not wait for the delays that stay in force.
     if (keepsDelays) await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
     else await sendRounds(cluster, { writes, quorum, signal }, send);
     await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal });
   } finally {
-    if (!keepsDelays) await client.setNetwork(leader.url, before);
+    if (!keepsDelays) await client.setNetwork(leader.url, networkBefore);
   }
   return samples;
 }
