@@ -45,6 +45,8 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
   if (failover !== null) changed['FAILOVER_MS'] = `${failover.timeout_ms}`;
   for (const { name, value } of leaderLast) changed[name] = value;
 
+  // A node may well run if kvctl reaches neither it nor its leader (`unknown`), or if another machine has started it (`elsewhere`).
+  const down = nodes.filter(({ state }) => !['running', 'unknown', 'elsewhere'].includes(state)).map(({ node }) => node);
   const stopped = nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node);
   return omitUndefined<SettingsInForce>({
     quorum: status.effective_quorum ?? status.write_quorum,
@@ -52,7 +54,7 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
     cuts: cutsOf(nodes),
     slow_disks: slowDisksOf(nodes),
     is_held: status.is_held === true,
-    down: nodes.filter(({ state }) => !['running', 'unknown', 'elsewhere'].includes(state)).map(({ node }) => node),
+    down,
     stopped: stopped.length > 0 ? stopped : undefined,
     changed,
   });

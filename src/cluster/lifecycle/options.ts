@@ -30,8 +30,8 @@ export const DEFAULT_WAIT_MS = 30_000;
 const MIN_STEP_MS = 5_000;
 
 /**
- * Returns the timeout of each step before the start that waits for other nodes; undefined if each has its default. A very short
- * --wait-timeout only means not to wait for readiness, so it must not fail these steps.
+ * Before a node starts, some steps wait for other nodes, such as the check that one of them can refill it. Returns the timeout of each such
+ * step; undefined if each has its default. A very short --wait-timeout only means not to wait for readiness, so it must not fail them.
  */
 export function stepTimeoutOf({ waitTimeoutMs }: LaunchOptions): number | undefined {
   return waitTimeoutMs === undefined ? undefined : Math.max(waitTimeoutMs, MIN_STEP_MS);

@@ -39,6 +39,7 @@ export async function startNodes(
   const nodes = plan.nodes
     .filter(({ id }) => wanted.includes(id))
     .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
+  // With a timeout of 0, a port that is taken fails the start at once.
   await requireFreePorts(listeningPorts(planned, nodes), 0, portHint(planned));
   onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
   const onStarted = (id: string, identity: ProcessIdentity) => {

@@ -4,6 +4,9 @@
  * The *spec* is the set of options that the user has asked for. In the state file, `born_at` is null until the cluster has been ready once,
  * and `owner` names the command to which a temporary cluster belongs. A leader is *open* when it accepts writes.
  *
+ * The wait for nodes ignores the responses that the leader got before `stoppedAt`, because they came from earlier processes. With null, it
+ * ignores none.
+ *
  * Invariant: a first start that fails leaves no data, because the first start needs every node to be empty.
  */
 
@@ -61,7 +64,9 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
   const deadlineMs = deadlineOf(options);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
     const existing = readState(paths);
-    if (existing !== null && options.owner !== undefined)
+    // A temporary cluster is removed afterwards with its data, so it must never take over an existing cluster.
+    const isTemporary = options.owner !== undefined;
+    if (existing !== null && isTemporary)
       throw new KvctlError('cluster_differs', `a cluster "${spec.name}" exists already: run the command again`, {
         name: spec.name,
       });

@@ -46,10 +46,10 @@ export interface ClusterLine {
   readonly cluster: ShownCluster | null;
 }
 
-/** What was never seen of a cluster is 0 or null, and what is not seen now stays as it was last. */
+/** A value that cannot be read now, such as the epoch while there is no leader, stays as it was. If it was never read, it is 0 or null. */
 export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFirstStart' | 'isStarting' | 'isUnreplicated'>> {
   readonly name: string;
-  /** Present if some node may still lack a write of this lower quorum. */
+  /** The smallest quorum among the writes that some node may still lack. Present only if it is lower than `quorum`. */
   readonly kMin?: number;
   /** Present if it has replaced another cluster of this name: when that was seen. Earlier lines are not its history. */
   readonly replacedMs?: Ms;
