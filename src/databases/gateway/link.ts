@@ -241,7 +241,8 @@ class ProxiedConnection {
       this.#queue.push({ data, leaveAt });
       this.#delayedUntil = Math.max(this.#delayedUntil, leaveAt);
       this.#queuedBytes += data.length;
-      // A primary whose data pile up closes the connection, which would end a hold.
+      // During a hold, the link reads beyond its limit. Otherwise the data would pile up in the primary, which would close the connection
+      // and so end the hold.
       if (this.#queuedBytes > MAX_QUEUED_BYTES && !this.#isHeld) this.#primary.pause();
       if (this.#queue.length === 1) this.#forwardDueChunks();
     });
@@ -301,6 +302,7 @@ class ProxiedConnection {
       const [next] = this.#queue;
       if (next === undefined) return;
       if (next.leaveAt > performance.now()) {
+        // The first time is kept precisely. The second one is for a wake-up that may be late, which a link does not need.
         this.#clock.arm(next.leaveAt, Number.POSITIVE_INFINITY);
         return;
       }

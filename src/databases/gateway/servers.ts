@@ -7,6 +7,7 @@
  * - `leadership.phase` is the state of the primary, which takes writes only while it is `open`.
  * - `refills` knows which replicas have caught up since their last start.
  * - `rewinds` detects that the position of a running primary has gone backwards. Its `log` is the primary's present log.
+ *   `isUnrecorded` is true from such a rewind until opening.ts has discarded the comparisons with the earlier log.
  * - `replicas` knows whose log fits that of the primary.
  * - `tracker` keeps the positions from which the lag is computed.
  */
@@ -124,8 +125,10 @@ export class Servers {
     const isPrimary = node === roles.primary;
     const isCutOff = state.network.isCut(node, roles.primary);
     state.tracker.recordObservation(node, status, time.now());
+    // The history of the primary's positions is usually filled by `samplePrimary`. An engine without `sampleLog` gets them from here.
     if (isPrimary && engine.sampleLog === undefined) state.tracker.history.record(`${node} ${incarnation}`, status, time.now());
     if (!isPrimary && !isCutOff) state.tracker.recordContactWithPrimary(node, roles.primary);
+    // `#connects` measures how long a replica waits for its connection. A partition explains that wait, so it does not count.
     if (status.isStreaming || isCutOff) this.#connects.forget(node);
     else this.#connects.recordWaiting(node, { phase, incarnation, position: status.position }, time.now());
   }
