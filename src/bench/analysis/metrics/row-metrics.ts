@@ -1,6 +1,12 @@
 /**
- * The metrics of a row of a load, in the order of their columns. metric.ts explains the fields of an entry. The entries of the metrics
- * that reports show are in reported-metrics.ts.
+ * The metrics of a row of a load, in the order of their columns. The entries of the metrics that reports show are in reported-metrics.ts.
+ *
+ * Thresholds use the `names` of an entry. These fields need an explanation (metric.ts and row-metric.ts declare all fields):
+ * - `source` is set if the metric needs only what the clients saw: the number of their writes (`counts`), or the times of their requests
+ *   (`commits`). Some rows of an existing database have nothing else.
+ * - `whenSlow` says how a slow machine changes the value, and `ideal` returns the value on a machine that takes no time.
+ * - `omitsFailed` names the failed requests that the value leaves out, and `whyPartial` says what else it leaves out.
+ * - `covers` names the problem that no longer fails the run if a threshold on this metric is met.
  *
  * To add a metric, compute it in summarize-row.ts, store it in an optional field of the row in sweep-schema.ts, and append an entry.
  * Its `column` puts it into summary.csv, and its `compared…` field into `compare`. `npm run test:update test/docs/readme` adds it to the
@@ -92,6 +98,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'max_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.max_latency_ms,
+    // Without a trace, the single floors are unknown. Their mean is then used, because the highest latency cannot be below it.
     ideal: (data) => percentileOf(floorsOf(data), 100) ?? data.row.floor_ms,
   },
   {

@@ -9,7 +9,7 @@ import type { Interval } from '../../stats/confidence-intervals.ts';
 import { areCorrelated } from '../../stats/correlated.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
-/** Clients that waited for responses during less of the load than this were idle enough to distort its rate. */
+/** If the clients had a request in flight for less than this fraction of the load, they were idle enough to distort its rate. */
 const MIN_OCCUPIED = 0.6;
 /** Under a constant delay, only the small overhead correlates. An interval whose ends differ by less than this factor is kept. */
 const NEGLIGIBLE_RATIO = 1.1;
@@ -46,6 +46,6 @@ export function correlatedInterval(latencies: readonly number[], usual: Interval
  * Undoes `correlatedInterval`, to compare the rows of one run. A row with a growing queue has correlated latencies, and without an
  * interval it would never count as slower than another row.
  */
-export function withBatchInterval<Row extends Pick<Row, 'ci95_ms' | 'batch_ci95_ms'>>(row: Row): Row {
+export function withBatchInterval<Values extends Pick<Row, 'ci95_ms' | 'batch_ci95_ms'>>(row: Values): Values {
   return { ...row, ci95_ms: row.batch_ci95_ms ?? row.ci95_ms };
 }

@@ -108,14 +108,14 @@ function rowMarks({ interval, model }: TerminalLine, value: number, plotWidth: n
 }
 
 /** Returns the line of the axis and the line of its labels. */
-function axis(top: number, plotWidth: number, column: (ms: number) => number): [string, string] {
+function axis(top: number, plotWidth: number, column: (value: number) => number): [string, string] {
   const rule = new Array<string>(plotWidth).fill(GLYPHS.axis);
   const labels = new Array<string>(plotWidth).fill(' ');
   for (let tick = 0; tick <= TICKS; tick++) {
-    const ms = (top * tick) / TICKS;
-    const at = column(ms);
+    const value = (top * tick) / TICKS;
+    const at = column(value);
     rule[at] = GLYPHS.tick;
-    const text = `${Number(ms.toPrecision(3))}`;
+    const text = `${Number(value.toPrecision(3))}`;
     const start = Math.min(plotWidth - text.length, Math.max(0, at - Math.floor((text.length - 1) / 2)));
     for (let i = 0; i < text.length; i++) labels[start + i] = text.charAt(i);
   }

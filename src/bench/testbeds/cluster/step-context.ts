@@ -66,10 +66,12 @@ async function attempt(context: StepContext, planned: Action, withinMs: Ms, bega
   // This action may remove long delays or loss, so the note about them must be made first.
   noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
-  const hasWorked = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
-  const performed = await pollFor(() => control.perform(action), hasWorked, { withinMs, everyMs: POLL_MS });
-  if (!hasWorked(performed)) return { refusal: await explainRefusal(context, performed) };
+  // Only a promotion is repeated, until its candidate leads or the run is interrupted.
+  const isFinal = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
+  const performed = await pollFor(() => control.perform(action), isFinal, { withinMs, everyMs: POLL_MS });
+  if (!isFinal(performed)) return { refusal: await explainRefusal(context, performed) };
   const { detail, nodes, pairs, stoppedPrimary } = performed;
+  // The detail of a change of the quorum also names the previous quorum, as in `quorum 1 → 3`.
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   const doneMs = nowMs();
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, doneMs);
@@ -107,6 +109,7 @@ const HEARTBEATS_NOT_DELAYED = runFinding(
 export function noteBadNetwork({ cluster: { failoverMs, store, followers }, control, recorder }: StepContext): void {
   if (failoverMs === 0 || traitsOf(store).hasGateway) return;
   const links = followers.flatMap(({ id }) => control.settings.current.links.get(id) ?? []);
+  // A lognormal delay has no maximum, so the quantile 0.999 stands for the longest delay.
   const mightCauseFailover = links.some(({ delay, loss }) => loss > 0 || quantileOf(delay, 0.999) >= failoverMs / 2);
   if (mightCauseFailover) recorder.recordFindings([HEARTBEATS_NOT_DELAYED]);
 }

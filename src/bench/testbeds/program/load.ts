@@ -69,7 +69,7 @@ export async function sendLoad(lab: Lab, { quorum, load, limit = null, seed, sig
     readShare: load.readShare,
     connections: connectionsOf(load, COST_MS),
   } as const;
-  const onSample = (done: number, dropped: number, writes: number) => progress({ phase: 'load', done, dropped, writes });
+  const onSample = (done: number, dropped: number, writeCount: number) => progress({ phase: 'load', done, dropped, writes: writeCount });
   const outcome = await runLoad(spec, connect, { signal, onSample });
   return { ...outcome, samples: [...warmUpOutcome.samples, ...outcome.samples], writes, lastFailure };
 }
