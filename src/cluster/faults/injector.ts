@@ -340,6 +340,7 @@ export class FaultInjector {
       const { id } = this.#cluster.leader;
       return id === previous ? { refusal: error } : { refusal: error, sentence: `${id} leads epoch ${epoch}` };
     } finally {
+      // The old primary was marked as diverged in advance, but may still lead after a failure. The node that leads has not diverged.
       this.#diverged.delete(this.#cluster.leader.id);
     }
   }
@@ -353,6 +354,7 @@ export class FaultInjector {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
     const isReached = ({ id }: NodeAddress): boolean =>
       !this.cannotFollow(id) && !this.#settings.isCut(candidate.id, id) && !this.#settings.isCut(id, candidate.id);
+    // `PROMOTION_TIMEOUT_MS` is the short timeout, to which the last line raises a 0.
     let wantedMs = 0;
     if (nodes.every(isReached)) wantedMs = waitTimeoutMs ?? DEFAULT_WAIT_MS;
     else if (traitsOf(store).successor === 'any') wantedMs = waitTimeoutMs ?? 0;

@@ -36,9 +36,11 @@ export async function adopt(name: string, { home, port, signal, onStep }: AdoptO
     withLock(paths.portsLock, lock, async () => {
       const found = readCopy(paths);
       if (found === null) return;
+      // The Compose project, the owning process and the gateway's process are those of the original, so the copy must not keep them.
       const { project: _, owner: _owner, gateway: _gateway, ...copied } = found.state;
       // The directory of a cluster is HOME/clusters/NAME.
       const originalHome = dirname(dirname(found.original));
+      // The first argument names a cluster to leave out. In the original's state directory, the ports of all clusters are avoided.
       const reserved = new Map([...reservedPorts(null, originalHome), ...reservedPorts(name, paths.home)]);
       // `storesPorts` is true for etcd, whose data name the ports of the other members.
       const basePort = traitsOf(copied.spec.store).storesPorts

@@ -103,6 +103,7 @@ export class DashboardFeed {
   observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
     this.#forgetBefore(atMs - RETENTION_MS);
     const last = this.#lastClusterLine?.cluster ?? null;
+    // `replacedMs` changes when another cluster of the same name has replaced this one.
     const isReplaced = snapshot !== null && snapshot.replacedMs !== last?.replacedMs;
     if (snapshot === null || isReplaced) {
       // A recreated cluster begins with the same versions.
@@ -117,7 +118,9 @@ export class DashboardFeed {
     const line: ClusterLine = { kind: 'cluster', atMs, cluster };
     const events = before === null || cluster === null ? [] : marksBetween(before, cluster);
     const marks = events.map((mark): MarkLine => ({ kind: 'mark', atMs, ...mark }));
-    if (this.#lastClusterLine === null || stableFingerprint(cluster) !== stableFingerprint(before)) this.#clusterLines.push(line);
+    // Open pages get every line. For pages that open later, a line is kept only if more has changed than numbers such as the lag.
+    const isWorthKeeping = this.#lastClusterLine === null || stableFingerprint(cluster) !== stableFingerprint(before);
+    if (isWorthKeeping) this.#clusterLines.push(line);
     this.#lastClusterLine = line;
     this.#marks.push(...marks);
     return [line, ...marks];
@@ -139,6 +142,8 @@ export class DashboardFeed {
         follower.ackedMs === null && (ageMs < longestAckMs || running.has(id));
       return ageMs < Math.max(WRITE_TIMEOUT_MS, longestAckMs) && Object.entries(followers).some(isAwaited);
     };
+    // The query begins just before the oldest write of this epoch that may still change. Without one, it begins after the newest write
+    // that was seen, or in a new epoch so far before the head that `FIRST_WRITES` writes are shown.
     for (const { write } of this.#writes.values()) {
       // The age is tested first, because most writes are too old to change, and this loop runs several times a second.
       if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, longestAckMs) || !mayChange(write)) continue;
@@ -240,6 +245,7 @@ export class DashboardFeed {
     const delay = link === undefined ? null : parseDistribution(link.delay);
     const replica = leader?.replicas.find((candidate) => candidate.node === node.id);
 
+    // If all links of the leader are cut, only the leader is shown as cut off, so its view of the followers is not used.
     let signals: NodeSignals;
     if (isCutFromAll(leader, network)) signals = { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node };
     else signals = signalsOf(node, leader === null ? undefined : link, replica);
@@ -326,7 +332,10 @@ function withCuts(nodes: readonly ShownNode[], snapshot: ClusterSnapshot): Shown
   });
 }
 
-/** If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. */
+/**
+ * If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. A single link does not show
+ * which of its ends is cut off, so an only follower is treated like any follower with a cut link.
+ */
 function isCutFromAll(leader: LeaderReport | null, network: ClusterSnapshot['network']): boolean {
   if (leader === null || network === null) return false;
   const links = Object.entries(network.nodes).filter(([id]) => id !== leader.node);
@@ -381,9 +390,11 @@ function marksBetween(before: ShownCluster, after: ShownCluster): FeedMark[] {
   // Only a leader tells the quorum and the delays, so before the first one there is nothing that could have changed.
   if (before.lastLeader === null) return marks;
   if (after.quorum !== before.quorum) marks.push({ text: `quorum ${before.quorum} → ${after.quorum}`, nodes: [] });
-  if (after.leader !== null && after.epoch !== before.epoch && before.epoch > 0)
-    marks.push({ text: `${after.leader} leads`, nodes: [after.leader] });
-  else if (before.nodes.some(({ delay }) => delay !== null)) marks.push(...delayMarks(before, after));
+  // The epoch is 0 while it is unknown, and the delays are null until the network was read. Their first values are not changes.
+  const hasEpochChanged = after.epoch !== before.epoch && before.epoch > 0;
+  const wereDelaysKnown = before.nodes.some(({ delay }) => delay !== null);
+  if (after.leader !== null && hasEpochChanged) marks.push({ text: `${after.leader} leads`, nodes: [after.leader] });
+  else if (wereDelaysKnown) marks.push(...delayMarks(before, after));
   return marks;
 }
 

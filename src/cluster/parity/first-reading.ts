@@ -106,7 +106,8 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
     for (const { key, version, digest } of batch) {
       const row: ComparedRow = { version, content: digest };
       for (const pairing of pairings.values()) pairing.add('leader', key, row);
-      if (digest !== null) values += 1;
+      const isTombstone = digest === null;
+      if (!isTombstone) values += 1;
     }
     onRows?.(values, leaderDump.count);
   });

@@ -24,15 +24,15 @@ export interface VirtualRun {
 const MAX_LENGTH = 20_000;
 /** Computing a day takes minutes. */
 const LONGEST_MS: Ms = 24 * 3_600_000;
-/** Simulated nodes share one thread with the page that shows them. */
-const MAX_WRITES = 1_000;
+/** In writes per second. The rate is limited because the simulated nodes share one thread with the page that shows them. */
+const MAX_RATE = 1_000;
 
 /** The smallest and the largest value of each number. */
 const NUMBERS = {
   followers: [1, 31],
   quorum: [0, 31],
   failover: [0, 60_000],
-  rate: [0, MAX_WRITES],
+  rate: [0, MAX_RATE],
   seed: [0, Number.MAX_SAFE_INTEGER],
   until: [0, LONGEST_MS],
 } as const;
@@ -120,7 +120,7 @@ function parseActions(lines: readonly string[], followers: number): Result<Sessi
 /** Says why a cluster with this many followers cannot do this; null if it can. */
 export function mistakeIn(action: PageAction, followers: number): string | null {
   if (action.kind === 'quorum' && action.quorum > followers) return `expected a quorum from 0 to ${followers}, got ${action.quorum}`;
-  if (action.kind === 'rate' && action.rate > MAX_WRITES) return `expected at most ${MAX_WRITES} writes per second, got ${action.rate}`;
+  if (action.kind === 'rate' && action.rate > MAX_RATE) return `expected at most ${MAX_RATE} writes per second, got ${action.rate}`;
   const nodes = namedNodes(action).filter((node) => node !== 'leader');
   const mistakes = nodes.map((node) => mistakeInNodeId(node, followers));
   return mistakes.find((mistake) => mistake !== null) ?? null;

@@ -41,11 +41,14 @@ export function findOriginal({ nodes, token, project, inode, machine }: ClusterS
   try {
     if (isSameFile(recorded, directory)) return null;
     const hasExternalResources = project !== undefined || nodes.some(({ pid }) => pid !== null);
-    if (hasExternalResources && inode !== undefined && inode !== inodeOf(directory) && isThisMachine(machine)) return recorded;
+    // A move within a file system keeps the inode, and a copy gets another one. The recorded pids are valid only on their own machine.
+    const isCopyByInode = hasExternalResources && inode !== undefined && inode !== inodeOf(directory) && isThisMachine(machine);
+    if (isCopyByInode) return recorded;
     const otherState = JSON.parse(readFileSync(join(recorded, 'state.json'), 'utf8')) as Partial<ClusterState>;
     const isSameCluster = otherState.token === token || (project !== undefined && otherState.project === project);
     return isSameCluster ? recorded : null;
   } catch {
+    // The recorded directory is gone or its state cannot be read, so this one counts as moved.
     return null;
   }
 }
