@@ -126,6 +126,7 @@ export class Opening {
     const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
     // A stranded replica never finishes its start, because it waits for a part of the log that the primary lacks.
     if (isAhead) return replicas.recordStranded(node, processes.pidOf(node));
+    // The incarnation is unknown, because the replica accepts no queries. The last argument matters only for a replica that is ahead.
     replicas.recordComparison(node, null, relation, false);
   }
 
@@ -168,7 +169,9 @@ export class Opening {
     }
     // If the primary has restarted meanwhile, the result is about a log that may no longer exist.
     if (incarnation !== phase.incarnation) return;
-    replicas.recordComparison(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), phase.name === 'open');
+    // A replica that is ahead of an open primary has diverged, because that primary may have taken new writes.
+    const hasPrimaryOpened = phase.name === 'open';
+    replicas.recordComparison(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), hasPrimaryOpened);
   }
 
   /** If clients have written directly to a replica, its log is longer although the primary has lost nothing. */
@@ -202,12 +205,17 @@ export class Opening {
     return null;
   }
 
+  /**
+   * Sets `#comparedLog`, once for each epoch and incarnation. An engine has `positionOf` only if the log of a running server can be reset,
+   * so the others need no such record.
+   */
   async #noteComparedLog(phase: PrimaryPhase): Promise<void> {
     const { engine, leadership } = this.#context;
     const { epoch, primary } = leadership.roles;
     const { incarnation } = phase;
     if (incarnation === null || engine.control?.positionOf === undefined || this.#comparedLogOf(phase) !== null) return;
     const highest = await engine.control.positionOf(primary);
+    // A concurrent call may have recorded a position during the wait. The first record stays.
     if (phase === leadership.phase) this.#comparedLog = this.#comparedLogOf(phase) ?? { epoch, incarnation, highest };
   }
 

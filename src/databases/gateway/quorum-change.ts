@@ -45,8 +45,9 @@ export async function changeQuorum(context: GatewayContext, quorum: number): Pro
     leadership.release(change);
   }
   const isRaise = quorum > quorums.recent;
+  // If the last reading of the primary showed a drift, this change may have overwritten that setting. Only a new reading shows that.
   const mayHaveRestoredSetting = readings.of(roles.primary).drifts.length > 0;
-  // The monitor would record it, too, but the user's next command should already see the result.
+  // The monitor would record the raise and read the settings, too, but the user's next command should already see the result.
   if (isRaise || mayHaveRestoredSetting) await tryWithin(DRAIN_MS, recordAfterEarlierWrites(context, roles.primary, quorum), time);
   return previous;
 }

@@ -19,6 +19,7 @@ const UNOBSERVED: NodeRecord = { stored: null, applied: null, head: null, contac
 
 export class Tracker {
   readonly #records = new Map<number, NodeRecord>();
+  /** When the history is shortened, it keeps the times exact for the positions that this callback returns, and so the lag of each node. */
   readonly history = new PrimaryHistory(() => [...this.#records.values()].flatMap(({ applied }) => applied ?? []));
 
   of(node: number): NodeRecord {
@@ -40,7 +41,10 @@ export class Tracker {
     this.#update(node, { contactAt: at });
   }
 
-  /** Records that a connected replica was in contact with the primary at the primary's last response. Do not call it during a partition. */
+  /**
+   * Records that a connected replica was in contact with the primary at the primary's last response. The caller must check that no
+   * partition separates the two, because `isConnected` is only what the replica reported at its last observation.
+   */
   recordContactWithPrimary(replica: number, primary: number): void {
     if (this.of(replica).isConnected) this.#update(replica, { linkedAt: this.of(primary).contactAt });
   }
