@@ -116,7 +116,7 @@ function buildHistogram(
 
 /** Draws the histograms below each other. On the hidden vertical axis, each is 1 high: of three histograms, the first is from 2 to 3. */
 function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
-  const top = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
+  const axisEndMs = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
   const hasMeans = height / rows.length >= MIN_ROW_WITH_MEAN;
   // These two lengths are in units of the vertical axis.
   const bottomMargin = (MEAN_LABEL_HEIGHT * rows.length) / (height - MEAN_LABEL_HEIGHT);
@@ -141,16 +141,16 @@ function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: n
   );
   const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
   const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
-  const means = rows.map((row, i) => ({ ms: Math.min(row.mean, top), base: baseOf(i), text: hasMeans ? numberText(row.mean) : '' }));
+  const means = rows.map((row, i) => ({ ms: Math.min(row.mean, axisEndMs), base: baseOf(i), text: hasMeans ? numberText(row.mean) : '' }));
   // Rows that share a label also share the count of their slowest writes.
   const groups = Map.groupBy(rows, (_, i) => i - (i % labelEvery));
   const beyond = [...groups].flatMap(([i, group]) => {
     const writes = group.reduce((sum, row) => sum + row.beyond, 0);
-    return writes === 0 ? [] : [{ ms: top, base: baseOf(i), text: `${count(writes, 'write')} beyond` }];
+    return writes === 0 ? [] : [{ ms: axisEndMs, base: baseOf(i), text: `${count(writes, 'write')} beyond` }];
   });
   return {
     encoding: {
-      x: onAxis('ms', [0, top], { title: 'latency of a write, ms', grid: true, tickCount: Math.min(6, Math.floor(width / 66)) }),
+      x: onAxis('ms', [0, axisEndMs], { title: 'latency of a write, ms', grid: true, tickCount: Math.min(6, Math.floor(width / 66)) }),
       y: onAxis('base', [-bottomMargin, rows.length], { title: caption, labels: false, grid: false, ...UPRIGHT_TITLE }),
     },
     layer: [
@@ -186,7 +186,10 @@ function modelOutline({ bins }: RowHistogram): { at: number; fraction: number }[
   const end = bins.at(-1);
   if (end === undefined || corners.length === 0) return [];
   const isVisible = corners.map((corner) => corner.fraction > 1e-4);
+  // Each corner is the left edge of a bin, so the last bin needs one more corner for its right edge.
   const closed = [...corners, { at: end.to, fraction: corners.at(-1)?.fraction ?? 0 }];
-  const from = Math.max(0, isVisible.indexOf(true) - 1);
-  return closed.slice(from, isVisible.lastIndexOf(true) + 2);
+  // One more corner on each side draws the rise to the first visible bin, and the fall after the last.
+  const firstCorner = Math.max(0, isVisible.indexOf(true) - 1);
+  const lastCorner = isVisible.lastIndexOf(true) + 1;
+  return closed.slice(firstCorner, lastCorner + 1);
 }

@@ -26,13 +26,14 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   const adviceHtml = advice.map((text) => paragraph(text));
   // `isAdviceProminent` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
   const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceProminent;
+  const isVerdictInHeadline = headlineAt === 'verdict';
   const layout = parts.length > 0 || hasChartsBesideTables(summary) ? ' split' : '';
   return page(headline.text, [
     '<header>',
     paragraph(title, 'about'),
     `<h1${headline.isBad ? ' class="bad"' : ''}>${escapeHtml(headline.text)}</h1>`,
     headline.reason === '' ? '' : paragraph(headline.reason, 'finding'),
-    verdict === null || headlineAt === 'verdict' ? '' : paragraph(verdict.text, verdict.tone),
+    verdict === null || isVerdictInHeadline ? '' : paragraph(verdict.text, verdict.tone),
     '</header>',
     '<main>',
     `<div class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</div>`,

@@ -60,11 +60,14 @@ export function scenarioReport(run: Run): ReportKind {
 function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): ReportBody {
   const { result } = input;
   const { scenario, why, verdict } = result;
-  const shown = firstScreenBlocks(input, loads, focus);
+  // The *first screen* has the charts and tables with which the report begins.
+  const firstScreen = firstScreenBlocks(input, loads, focus);
   const phased = loads.filter(({ timeline }) => timeline !== undefined);
   const loneSweep = findLoneSweep(result);
   const isLikeBench = loneSweep?.sweep.parameter === 'quorum' && loneSweep.results.length > 1;
-  const layout = isLikeBench ? benchLayout(input, loneSweep, shown) : generalLayout(input, shown, onlySteadySweep(loads) !== undefined);
+  const layout = isLikeBench
+    ? benchLayout(input, loneSweep, firstScreen)
+    : generalLayout(input, firstScreen, onlySteadySweep(loads) !== undefined);
   const chartsWithFiles = [
     ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
     ...fileCharts(result, loads),
@@ -116,44 +119,39 @@ function findLoneSweep(result: RunResult): BenchResult | undefined {
 type Layout = Pick<ReportDocument, 'parts' | 'summary' | 'sections'>;
 
 /** Begins as the report of `bench` does: with one part for the latency and one for the parity, each with its explanation. */
-function benchLayout(input: RunInput, sweep: BenchResult, measurements: readonly Block[]): Layout {
+function benchLayout(input: RunInput, sweep: BenchResult, firstScreen: readonly Block[]): Layout {
   const { result } = input;
   return {
-    parts: sweepParts(result, sweep, measurements),
+    parts: sweepParts(result, sweep, firstScreen),
     summary: [],
     sections: [
       paritySection(null, result),
       outOfOrderSection(result, { isExplained: true }),
-      detailsSection(input, sweep, measurements, []),
+      detailsSection(input, sweep, firstScreen, []),
     ],
   };
 }
 
 /** Begins with charts and tables only, and leaves the explanations to the sections. */
-function generalLayout(input: RunInput, measurements: readonly Block[], isOneSweep: boolean): Layout {
+function generalLayout(input: RunInput, firstScreen: readonly Block[], isOneSweep: boolean): Layout {
   const { result } = input;
   const responses = result.loads.length === 0 ? responseBlocks(result) : [];
   const parity = isOneSweep ? parityTable(result) : briefParityTable(result);
-  const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, measurements, explainLatency(sweep)));
+  const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, firstScreen, explainLatency(sweep)));
   return {
     parts: [],
-    summary: [...measurements, ...responses, ...parityBlocks(result, parity), ...titledBlocks(mismatchTable(result))],
+    summary: [...firstScreen, ...responses, ...parityBlocks(result, parity), ...titledBlocks(mismatchTable(result))],
     sections: [paritySection(isOneSweep ? null : parityTable(result), result), outOfOrderSection(result), ...sweeps],
   };
 }
 
-/** Returns the section of one sweep, without the charts that `measurements` already show. */
-function detailsSection(
-  input: RunInput,
-  sweep: BenchResult,
-  measurements: readonly Block[],
-  explanation: readonly string[],
-): ReportSection {
+/** Returns the section of one sweep, without the charts that the first screen already shows. */
+function detailsSection(input: RunInput, sweep: BenchResult, firstScreen: readonly Block[], explanation: readonly string[]): ReportSection {
   const { parameter, values } = sweep.sweep;
   const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
   const chance = isSwept(sweep) ? explainChance(analyseSweep(sweep), '--seed N') : [];
   const sentences = [sweepCaption(sweep), ...explanation, ...chance, ...explainDetails(sweep)];
-  return sweepSection(input, sweep, { title, sentences, shown: chartsIn(measurements) });
+  return sweepSection(input, sweep, { title, sentences, shown: chartsIn(firstScreen) });
 }
 
 function timeSection({ result, requests }: RunInput): ReportSection {

@@ -54,6 +54,7 @@ interface FinishedRowLoad {
   readonly leaders: readonly string[];
 }
 
+/** Resets the random seed of the simulated delays, and reads the state before the load. It does not reseed a replica with data. */
 export async function reseedAndReadState(context: StepContext, settings: RowSettings): Promise<StateBefore> {
   const { cluster, plan } = context;
   const { client, leader } = cluster;
@@ -64,7 +65,11 @@ export async function reseedAndReadState(context: StepContext, settings: RowSett
   return { leader, network, machine, status: await client.status(leader.url) };
 }
 
-/** Asks only nodes that are expected to respond, so that the timeout can be long. Of a remote cluster, it asks only the leader. */
+/**
+ * Returns the statuses from which the CPU times and the commit times of kvctl's own nodes are read. A gateway does not report these times
+ * of the database's servers, so it is not asked. Asks only nodes that are expected to respond, so that the timeout can be long. Of a
+ * remote cluster, it asks only the leader.
+ */
 function fetchStatuses({ cluster, control }: StepContext, { up }: RowSettings): Promise<NodeStatus[]> {
   // kvctl does not know where the nodes of a remote cluster (--leader) run.
   const isRemote = cluster.place === 'unknown';
