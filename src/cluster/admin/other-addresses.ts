@@ -39,6 +39,7 @@ export interface VariablePlace {
  */
 export function findOtherAddresses(state: ClusterState, replacedVariables: readonly string[], command: readonly string[]): OtherAddresses {
   const { store } = state.spec;
+  // An application reaches kvctl's own store and etcd by HTTP, so they have no database URL to look for.
   if (!isEngine(store) || accessOf(store) === null) return { argumentPositions: [], variables: [] };
   const url = urlPattern(Object.keys(DESCRIPTORS[store].url.schemes));
 
@@ -60,7 +61,9 @@ export function findOtherAddresses(state: ClusterState, replacedVariables: reado
   const assignedVariables = command.flatMap((argument) => captures(argument, ASSIGNMENT));
   const variables: VariablePlace[] = [];
   for (const { name, value, file } of applicationVariables()) {
-    if (replacedVariables.includes(name) || assignedVariables.includes(name)) continue;
+    // The application does not see the present value if kvctl or the command itself sets the variable.
+    const isOverridden = replacedVariables.includes(name) || assignedVariables.includes(name);
+    if (isOverridden) continue;
     if (captures(value, urlAsValue).some(leadsElsewhere)) variables.push({ name, file });
   }
   return { argumentPositions, variables };

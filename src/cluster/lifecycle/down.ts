@@ -43,9 +43,9 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
   const paths = clusterPaths(name, options.home);
   // Check this first: to another user, the directory would seem not to exist.
   requirePrivateHome(paths.home);
-  const isPurged = options.purge === true && existsSync(paths.directory);
-  if (!existsSync(paths.directory)) return { ended: [], isPurged, leftPaths: [], store: null };
-  return withLock(paths.lock, { ...options, doing: 'kvctl down' }, () => stopCluster(paths, isPurged, options));
+  if (!existsSync(paths.directory)) return { ended: [], isPurged: false, leftPaths: [], store: null };
+  const shouldPurge = options.purge === true;
+  return withLock(paths.lock, { ...options, doing: 'kvctl down' }, () => stopCluster(paths, shouldPurge, options));
 }
 
 /** Stops and removes a temporary cluster. Returns false, and changes nothing, if it does not belong to this owner. */
@@ -62,25 +62,31 @@ export async function purgeOwned(name: string, owner: ProcessIdentity): Promise<
   });
 }
 
-async function stopCluster(paths: ClusterPaths, isPurged: boolean, options: LifecycleOptions & { purge?: boolean }): Promise<DownOutcome> {
-  const copy = isPurged ? readCopy(paths) : null;
+async function stopCluster(
+  paths: ClusterPaths,
+  shouldPurge: boolean,
+  options: LifecycleOptions & { purge?: boolean },
+): Promise<DownOutcome> {
+  const copy = shouldPurge ? readCopy(paths) : null;
   if (copy !== null) {
-    // The processes and containers that its state file names are those of the original.
+    // The directory is a copy of another cluster's directory. The processes and containers that its state file names are those of the
+    // original, so they are not stopped.
     return { ended: [], ...removeClusterDirectory(paths), store: copy.state.spec.store };
   }
   const state = readState(paths);
   const hasStateFile = existsSync(paths.stateFile);
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
-  const lackedVolumes = isPurged && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
+  // If a node was running, this container engine has the cluster. Otherwise another engine may have its volumes.
+  const lackedVolumes = shouldPurge && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
   if (state !== null) {
     const driver = await driverOf(state);
-    await driver.release(state, paths, isPurged);
+    await driver.release(state, paths, shouldPurge);
   }
   // Orphans are nodes that run although no state file names them. Without the state file, the nodes above were read from its spare copy,
   // and an older kvctl may have started others without updating that copy.
-  if (!hasStateFile) requireNoOrphans(paths, { purge: isPurged, isRecorded: state !== null });
-  const removal = isPurged ? removeClusterDirectory(paths) : { isPurged, leftPaths: [] };
-  if (!isPurged && state !== null) recordStop(state, paths);
+  if (!hasStateFile) requireNoOrphans(paths, { purge: shouldPurge, isRecorded: state !== null });
+  const removal = shouldPurge ? removeClusterDirectory(paths) : { isPurged: false, leftPaths: [] };
+  if (!shouldPurge && state !== null) recordStop(state, paths);
   return { ended, ...removal, lackedVolumes, store: state?.spec.store ?? null };
 }
 

@@ -83,9 +83,10 @@ async function observe(state: ClusterState): Promise<ObservedNode[]> {
   if (containerIds(observed).length > 0) return observed;
   // The state `elsewhere` means that the node may run where this kvctl cannot control it.
   const elsewhere = observed.map((item): ObservedNode => ({ ...item, state: 'elsewhere' }));
-  const isOfThisMachine = isThisMachine(state.machine) || state.spec.store === 'memory' || (await hasVolumes(state));
+  // A cluster of another machine can be taken over if its volumes are here, or if it has none because it keeps its data in memory.
+  const canRunHere = isThisMachine(state.machine) || state.spec.store === 'memory' || (await hasVolumes(state));
   // Another machine created the cluster, and the volumes with its data are not here.
-  if (!isOfThisMachine) return elsewhere;
+  if (!canRunHere) return elsewhere;
   // If a node responds although Docker lists no container, another container engine runs it. Otherwise the containers were removed.
   return (await hasRespondingNode(state)) ? elsewhere : observed;
 }

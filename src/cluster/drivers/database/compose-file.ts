@@ -11,12 +11,16 @@ import { renderFile } from '../compose/compose-file.ts';
 
 const DATA = '/data';
 
-/** @param isFirst whether the cluster has no data yet */
-export function renderEngineFile(plan: ClusterPlan, engine: EngineName, isFirst: boolean): string {
-  const token = { CLUSTER_TOKEN: '$CLUSTER_TOKEN' };
-  const nodes = plan.nodes.map((node) => ({ ...node, data_dir: DATA, environment: { ...node.environment, ...token } }));
+/**
+ * The file must contain no secret. So a command in it has the text `$CLUSTER_TOKEN` in place of the token, and the shell of the container
+ * expands it. The container gets the secrets as variables with the value null, which Compose fills in from its own environment.
+ * @param isFirstStart whether the cluster has no data yet
+ */
+export function renderEngineFile(plan: ClusterPlan, engine: EngineName, isFirstStart: boolean): string {
+  const tokenPlaceholder = { CLUSTER_TOKEN: '$CLUSTER_TOKEN' };
+  const nodes = plan.nodes.map((node) => ({ ...node, data_dir: DATA, environment: { ...node.environment, ...tokenPlaceholder } }));
   return renderFile({ ...plan, nodes }, (node) => {
-    const { directory, environment, ...service } = DATABASES[engine].server.serviceOf(node, nodes, isFirst);
+    const { directory, environment, ...service } = DATABASES[engine].server.serviceOf(node, nodes, isFirstStart);
     return {
       image: DATABASES[engine].server.image,
       network_mode: 'host',
