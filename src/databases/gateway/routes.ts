@@ -35,7 +35,7 @@ const MAX_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
 const MAX_BODIES_BYTES = 64 * 1024 * 1024;
 const MAX_DUMPS = 16;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
-const STAMPS_MS = 20_000;
+const STAMPS_TIMEOUT_MS = 20_000;
 const HOST = '127.0.0.1';
 
 /** A node refuses invalid values of these parameters, but released gateways accepted them. */
@@ -55,6 +55,8 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
   const authorize = authorizer(token, prover, cluster);
   const checkHost = hostChecker({ publicUrl: `http://${HOST}`, publicUrls: new Map(), members: [], allowedHosts: [] });
   const lacksToken = ({ req }: Koa.Context): boolean => !authorize.accepts(req);
+  // The members of etcd elect their leader themselves, so the gateway cannot take a snapshot before the leader's first write.
+  const hasSnapshots = traitsOf(gateway.config.engine).successor !== 'elected';
   return gateway.config.members.map(({ id }, node) => {
     const shared = { gateway, log, node, id, lacksToken, metrics: new CommonMetrics() };
     const handlers = {
@@ -62,7 +64,7 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       ...statusHandlers(shared, prover),
       ...adminHandlers(shared),
       ...stampsHandler(shared),
-      ...(traitsOf(gateway.config.engine).successor !== 'elected' && snapshotHandlers(gateway)),
+      ...(hasSnapshots && snapshotHandlers(gateway)),
       ...(rolePorts !== null && applicationHandlers(gateway, rolePorts)),
     };
     const serve = createApiApp(handlers, {
@@ -72,7 +74,8 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       maxValueBytes: MAX_VALUE_BYTES,
       tolerated: TOLERATED,
     }).callback();
-    // Pipelined requests must not overlap: they would use different database connections, and could be reordered there.
+    // Without `mayOverlap`, the server handles the pipelined requests of a connection one at a time. If they overlapped, they would use
+    // different database connections, and could be reordered there.
     return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
   });
 }
@@ -124,7 +127,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     }
     if (read === 'committed') gateway.requireLeader(node);
     const { primary } = gateway.roles;
-    // Without the parameter, the primary makes its strongest read.
+    // Without the parameter `read`, the primary makes its strongest read.
     const isLocal = read === 'local';
     // True if a write of this key has timed out, and the server hides it while it still waits for its quorum.
     const isPending = gateway.hiddenKeys(node).includes(key);
@@ -161,7 +164,11 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
   return { getKey, listKeys, putKey: writeKey, deleteKey: writeKey };
 }
 
-/** Returns the JSON fields that a read and a list have in common, each after a comma. */
+/**
+ * Returns the JSON fields that warn that newer data may exist, each after a comma. `pending_version` is null if a write is pending, because
+ * the database does not reveal the version of a waiting write.
+ * @param silentMs the time without contact to the leader; undefined while there is contact, and null if there has been none
+ */
 function warningFields(silentMs: number | null | undefined, isPending: boolean): string {
   const silence = silentMs === undefined ? '' : `,"leader_silent_ms":${silentMs}`;
   return isPending ? `${silence},"pending_version":null` : silence;
@@ -266,7 +273,7 @@ function stampsHandler({ gateway, node }: RouteContext): Handlers {
   return {
     getStamps: async ({ body }) => {
       gateway.requireLeader(node);
-      const stamps = await gateway.servers.awaitResponse(node, STAMPS_MS, stampsOf(node, body.keys));
+      const stamps = await gateway.servers.awaitResponse(node, STAMPS_TIMEOUT_MS, stampsOf(node, body.keys));
       return { stamps: [...stamps] };
     },
   };

@@ -31,8 +31,9 @@ export async function judgePromotion(context: GatewayContext, order: SurveyOrder
   const { leadership, servers, engine } = context;
   const { candidate, gather } = order;
   const assessment = await survey(context, order, servers.all);
-  // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up.
-  if (candidate === leadership.roles.primary && assessment.incomplete.includes(candidate) && gather !== 'none') throw notOpenError(context);
+  // A primary that has lost writes cannot get them back. It leads again only if the operator gives them up with `--gather none`.
+  const isIncompletePrimary = candidate === leadership.roles.primary && assessment.incomplete.includes(candidate);
+  if (isIncompletePrimary && gather !== 'none') throw notOpenError(context);
   if (engine.control === null) requireElectedLeader(context, candidate, assessment);
   const doubts = await findDoubts(context, candidate, assessment);
   const holder = doubts.length === 0 ? null : await findHolderOfSkippedWrite(context, candidate, assessment);
@@ -66,10 +67,13 @@ export async function whyCannotCatchUp(
   const { leadership, network, servers, engine, time } = context;
   const ofCandidate = observations[candidate] as Observation;
   const goal = observations[source] as Observation;
-  if (source === candidate || ofCandidate.received >= goal.received) {
+  const hasReceivedAll = source === candidate || ofCandidate.received >= goal.received;
+  if (hasReceivedAll) {
+    // A node whose replay has failed will never apply the rest, so it is promoted with what it has applied.
     const isReady = ofCandidate.hasReplayFailed || (await isReplayed(context, candidate, ofCandidate));
     return isReady ? null : whyNotReplaying(context, candidate);
   }
+  // The candidate must still receive a part of the source's log.
   if (network.lossOf(candidate) === 1) return `the simulated network loses every message to ${servers.idOf(candidate)}`;
   if (await hasOtherLog(context, candidate, source)) return `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node`;
   const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - ofCandidate.position, source), time);
@@ -101,15 +105,18 @@ export async function isReplayed(
   return stuck === null && (await servers.whyReplayIsBlocked(node)) === null;
 }
 
+/** Returns what keeps the node from applying the log that it has received; null if no obstacle is known. */
 export async function whyNotReplaying({ servers, replicas, engine }: GatewayContext, node: number): Promise<string | null> {
   const blocked = await servers.whyReplayIsBlocked(node);
   if (blocked !== null) return blocked;
   // A diverged replica is stuck only as a follower: it still applies what it has received, at the latest when its hold ends.
   const appliesOwnLog = replicas.diverged.includes(node) && !engine.appliesLogOnPromotion;
+  // An *outdated* primary has lost writes that a replica still has. That replica counts as stuck because it must not follow the primary,
+  // but a promotion is the way to recover those writes.
   if (replicas.isPrimaryOutdated || appliesOwnLog) return null;
   const stuck = await servers.whyReplicaIsStuck(node);
   if (stuck === null) return null;
-  // A new copy needs a primary that runs.
+  // To reseed a replica is to give it a new copy of the data. That needs a primary that runs, so the advice leaves such plans out.
   const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
   return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());
 }
