@@ -60,7 +60,8 @@ function applyOverride(document: Document, text: string): Result<null> {
     path.push(key);
   }
   const node = document.createNode(value.value.toJS());
-  // `source` is the value as the user typed it.
+  // `source` is the value as the user typed it. As for a value of the file, io/yaml.ts uses it to tell a blank value from `null`, and to
+  // find numbers that JSON writes in another way, like 1.10.
   if (isScalar(node)) node.source = valueText.trim();
 
   // The new value takes over the anchor of the old value, so that aliases still find it.
@@ -134,7 +135,10 @@ function givenName(step: unknown): string | null {
   return typeof name === 'string' ? name : null;
 }
 
-/** Returns the kind of a step, or null if it has none. A sweep has the field `load`, too. */
+/**
+ * Returns the kind of a step, or null if it has none. Only `parity` may be a single word, which is short for `parity: now`. A sweep has the
+ * field `load`, too, so `sweep` is checked first.
+ */
 function kindOf(step: unknown): string | null {
   if (!isObject(step)) return step === 'parity' ? step : null;
   return Object.hasOwn(step, 'sweep') ? 'sweep' : (STEP_KINDS.find((kind) => Object.hasOwn(step, kind)) ?? null);

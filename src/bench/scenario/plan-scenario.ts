@@ -133,6 +133,7 @@ class ScenarioPlanner {
       expectations: bound.expectations,
       ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
       accepted: {
+        // In a scenario, requests may fail on purpose.
         failures: true,
         inconclusive: this.#scenario.accept_inconclusive,
         ...(this.#scenario.accept_slow_machine && { slowMachine: true }),
@@ -195,10 +196,12 @@ class ScenarioPlanner {
     const isSplit = changes.length > 0;
     // A load without a quorum of its own records which earlier step has set the quorum.
     const quorumOrigin = requestedQuorum === undefined ? this.#quorumOrigin : {};
+    // A single load is planned as a sweep with one row.
     const sweep = {
       name,
       parameter: isSplit ? 'from' : 'quorum',
       rows: [{ ...row, isSplit, ...quorumOrigin }],
+      // The quorum is in force already, so the row changes no setting before its load.
       isInForce: true,
       prepare: () => ok(during),
     } as const;

@@ -95,7 +95,7 @@ function measuredContent(
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),
-      // The section about replication messages that arrived out of order.
+      // An earlier part of the report gives the number of replication messages that arrived out of order (`isExplained`).
       outOfOrderSection(result, { isExplained: true }),
       sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences, shown: [firstChart] }),
       ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
