@@ -40,6 +40,7 @@ const POLLING = { everyMs: 200, slowingToMs: 1_000 };
 /** Returns the Compose file that Compose finds in this directory or above it, if it is kvctl's or a copy; otherwise null. */
 export function composeFileOfKvctl(directory: string | null): string | null {
   if (directory === null) return null;
+  // kvctl's file is recognised by its variable PUBLIC_URLS, which begins with the URL of n1.
   const isOfKvctl = (file: string): boolean => {
     try {
       return statSync(file).isFile() && /\bPUBLIC_URLS: "?n1=/.test(decodeLeniently(readFileSync(file)));
@@ -236,6 +237,7 @@ function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteC
   return {
     name,
     target: 'remote',
+    // Suggested commands find this cluster by its Compose file, so they need no option.
     option: '',
     token: running[0]?.environment.get('CLUSTER_TOKEN')?.trim() || null,
     store: entry.store,
@@ -301,7 +303,9 @@ function isStarting({ project, answers }: ProjectResponses): boolean {
   const awaited = silent.length > 0 ? silent : running;
   const ageMs = Date.now() - Math.max(...awaited.map(({ startedAt }) => startedAt));
   if (silent.length > 0) return ageMs < START_MS;
-  if (answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure)) return false;
+  // A known fault is a simulated partition, or a failure after which a node needs a restart.
+  const isFaultKnown = answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure);
+  if (isFaultKnown) return false;
   const isConnecting = (leader: NodeStatus): boolean => {
     const { phase, members, replicas } = leader;
     if (running.length < majorityOf(members.length) || whyStuck(leader, answers) !== null) return false;
@@ -325,6 +329,7 @@ function isFrom(container: NodeContainer, answer: NodeStatus): boolean {
   const { id, hostname, environment } = container;
   if (answer.node !== id) return false;
   if (answer.hostname !== undefined) return answer.hostname === hostname;
+  // The node still reports the members that were removed from NODES after its first start, so these are left out, except for itself.
   const removed = compareMembers(configuredMembersOf(container), answer.members)?.removed ?? [];
   const kept = answer.members.filter((member) => member.id === id || !removed.includes(member.id));
   return kept.every((member) => environment.get('NODES')?.includes(`${member.id}=${member.url}`));

@@ -38,7 +38,9 @@ export function requireNoOrphans(paths: ClusterPaths, { purge, isRecorded }: { p
   const pids = host.processesUsing(directory);
   const missing = `the state file ${stateFile} is missing`;
   if (pids === null) {
-    if (!purge || isRecorded || hasNodeData(paths) || !hasFeature('databases')) return;
+    // `hasNodeData` finds only the data of kvctl's own store.
+    const mayBeDatabase = (): boolean => !hasNodeData(paths) && hasFeature('databases');
+    if (!purge || isRecorded || !mayBeDatabase()) return;
     const advice = `stop the database servers of this cluster, then run \`rm -r ${host.quoteForShell(directory)}\``;
     throw new KvctlError('node_failed', `${missing}, so it is unknown whether the data are in use: ${advice}`);
   }
@@ -79,6 +81,7 @@ async function findContainers(home: string): Promise<OrphanWarning[] | null> {
   const { listContainers } = await import('../drivers/compose/list-containers.ts');
   const listed = await listContainers({ timeoutMs: DOCKER_TIMEOUT_MS }).catch((error: KvctlError) => (isEngineDown(error) ? [] : null));
   if (listed === null) return null;
+  // `PROCESS_STATES` has only the states of a container that runs, restarts or is paused.
   const alive = listed.filter(({ state }) => state in PROCESS_STATES);
   const warnings: OrphanWarning[] = [];
   for (const [project, containers] of Map.groupBy(alive, (container) => container.project)) {

@@ -239,10 +239,12 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
     reject: false,
-    // execa would otherwise end the command together with this process.
+    // execa ends a command together with this process, unless it is detached. A command without a signal must run to its end, and one
+    // with a grace period is ended below. `sharesCtrlC` is false on Windows, where the children of a detached command would open windows.
     detached: host.sharesCtrlC && (signal === undefined || hasGrace),
     // `docker compose` is a child of `docker`, which does not pass signals on in Docker 24. The child would keep the output open.
     killDescendants: true,
+    // A command without a time limit, such as `docker logs --follow`, can print without end, so its output is not collected.
     buffer: timeoutMs > 0,
     env: { ...inheritedVariables(process.env, inherits), ...environment },
     extendEnv: false,
@@ -330,7 +332,10 @@ export function dockerError(output: string): KvctlError | null {
   return null;
 }
 
-/** Returns true for the error of an engine that does not run, and so has no running containers. */
+/**
+ * Returns true for the error of an engine that does not run, and so has no running containers. `dockerError` stores the output of the
+ * command as the `cause`. An engine that denies access may run.
+ */
 export function isEngineDown({ cause }: KvctlError): boolean {
   if (typeof cause !== 'string' || PERMISSION_DENIED.test(cause)) return false;
   return [DAEMON_UNREACHABLE, DESKTOP_STOPPED, PODMAN_UNREACHABLE].some((pattern) => pattern.test(cause));
