@@ -35,6 +35,8 @@ export async function admitsReplica(context: GatewayContext, opening: Opening, n
     return incarnation === comparedIncarnation;
   };
   await opening.compare(node);
+  // `mayFollow` is the result of the comparison with the primary. It is not checked for a transfer, whose receivers the promotion has
+  // chosen from its own assessment.
   if (transfer === null && !replicas.mayFollow(node)) return false;
   if (!(await isSameSource())) return false;
 
@@ -42,6 +44,7 @@ export async function admitsReplica(context: GatewayContext, opening: Opening, n
   const preparing = prepareToFollow(context, node, roles.source);
   while (phase === leadership.phase) {
     const isPrepared = await tryWithin(WAIT_MS, preparing, time);
+    // Null means that preparing is still under way. Afterwards the source is checked again, because it may have restarted meanwhile.
     if (isPrepared !== null) return isPrepared && (await isSameSource()) && phase === leadership.phase;
   }
   return false;
@@ -62,6 +65,7 @@ async function prepareToFollow({ engine: { control } }: GatewayContext, node: nu
 export async function admitsClient(context: GatewayContext, opening: Opening, node: number): Promise<boolean> {
   const { leadership, time } = context;
   if (node !== leadership.roles.primary) return true;
+  // After a restart of the primary, the phase is still `open` until the gateway has detected the new start.
   if ((await tryWithin(WAIT_MS, opening.detectStart(), time)) === null) return false;
   const isOpen = (): boolean => leadership.phase.name === 'open';
   await awaitDecision(context, isOpen);

@@ -14,7 +14,7 @@ export type ServerRole =
   | { readonly name: 'primary'; readonly incarnation: string | null; readonly epoch: number; readonly quorum: number }
   /** A fenced server refuses writes. A retired one is stopped, because it can follow again only with a new copy of the data. */
   | { readonly name: 'fenced' | 'retired' }
-  /** `isHeld` is null in a cluster that never had a hold. */
+  /** `isHeld` is null in a cluster that never had a hold, so that the server need not be told whether to apply its log. */
   | { readonly name: 'replica'; readonly roles: Roles; readonly isHeld: boolean | null };
 
 export interface DesiredLink {

@@ -98,7 +98,10 @@ export class Leadership {
     return 'source' in step ? step : null;
   }
 
-  /** The position with which the primary was promoted; null once it has opened. */
+  /**
+   * The position with which the primary was promoted; null once it has opened. If a crash interrupts the promotion, this position shows
+   * whether the primary still has the log with which it was promoted.
+   */
   get promotedAtPosition(): number | null {
     return this.#term.promotedAtPosition ?? null;
   }
@@ -159,8 +162,8 @@ export class Leadership {
   }
 
   installed(observedIn: PrimaryPhase): void {
-    const { promotedAtPosition, ...term } = this.#term;
-    if (observedIn === this.#phase && promotedAtPosition !== undefined) this.#save(term);
+    const { promotedAtPosition, ...termWithoutPosition } = this.#term;
+    if (observedIn === this.#phase && promotedAtPosition !== undefined) this.#save(termWithoutPosition);
     this.#move(observedIn, ['installing'], 'open');
   }
 
@@ -170,6 +173,7 @@ export class Leadership {
     this.#raftTerm = raftTerm;
     if (primary === this.#term.primary) return;
     this.#term = { ...this.#term, primary };
+    // The phase becomes a new object, so that observations of the earlier primary cause no transition.
     this.#enter({ ...observedIn });
   }
 

@@ -29,7 +29,7 @@ export async function survey(context: GatewayContext, order: SurveyOrder, nodesT
   const observe = (node: number): Promise<Observation | null> | null => {
     if (node === candidate) return servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     if (!nodesToAsk.includes(node) || network.isCut(candidate, node)) return null;
-    return servers.tryObserve(node, responseMs(timeoutMs));
+    return servers.tryObserve(node, callTimeoutMs(timeoutMs));
   };
   const arrived: (Observation | null)[] = servers.all.map(() => null);
   const responses = servers.all.map(async (node) => {
@@ -37,13 +37,14 @@ export async function survey(context: GatewayContext, order: SurveyOrder, nodesT
   });
   const allResponses = Promise.all(responses);
   // A silent node gets only a short time at first. It gets the full timeout only if the promotion would not be lossless without it.
-  await Promise.all([responses[candidate], within(responseMs(timeoutMs * OPTIONAL_WAIT_FRACTION), allResponses, time)]);
+  await Promise.all([responses[candidate], within(callTimeoutMs(timeoutMs * OPTIONAL_WAIT_FRACTION), allResponses, time)]);
   if (gather === 'all' && !assess(context, order, arrived, []).isLossless) await allResponses;
   // A copy, because late responses still arrive.
   const seen = [...arrived];
 
   // The first assessment chooses the source. The logs that are not known to fit are then compared with that source.
-  // If the primary's position has just gone backwards (`rewinds.isUnrecorded`), every replica with data counts as diverged.
+  // If the primary's position has just gone backwards (`rewinds.isUnrecorded`), the recorded comparisons are about its earlier log. Then
+  // every replica with data counts as diverged.
   const hasDiverged = (node: number): boolean => (rewinds.isUnrecorded || replicas.mayHaveDiverged(node)) && !seen[node]?.isEmpty;
   const knownDiverged = servers.except(leadership.roles.primary).filter(hasDiverged);
   const first = assess(context, order, seen, knownDiverged);
@@ -56,7 +57,8 @@ export async function survey(context: GatewayContext, order: SurveyOrder, nodesT
 
 /**
  * Returns the nodes whose logs differ from that of the source at the same positions. That happens if a primary lost the end of its log
- * and went on while they were away, so it is possible only if one of the two is not known to fit the primary.
+ * and went on while they were away, so it is possible only if one of the two is not known to fit the primary. No log is compared if the
+ * promotion is already known not to be lossless.
  */
 async function findDiverged(
   context: GatewayContext,
@@ -82,11 +84,14 @@ async function chooseSourceOfForcedPromotion(context: GatewayContext, order: Sur
   const { observations, diverged } = assessment;
   const { primary } = context.leadership.roles;
   let { source } = assessment;
-  if (order.gather === 'none' || source === primary || diverged.includes(source)) return source;
+  const isReplaceable = order.gather !== 'none' && source !== primary && !diverged.includes(source);
+  if (!isReplaceable) return source;
   for (const [node, seen] of observations.entries()) {
-    if (seen?.received !== UNKNOWN_POSITION || [source, primary, ...diverged].includes(node)) continue;
+    if (seen === null || seen.received !== UNKNOWN_POSITION) continue;
+    // As in the assessment, neither the primary nor a diverged replica competes for the longest log.
+    if ([source, primary, ...diverged].includes(node)) continue;
     const relation = await compare(context, order, node, source);
-    // If the logs cannot be compared, the newest write of kvctl decides, and the candidate wins among equals.
+    // If the logs cannot be compared, the newest write of kvctl (`head`) decides, and the candidate wins among equals.
     const headDifference = seen.head - (observations[source]?.head ?? 0);
     const hasNewerWrite = headDifference > 0 || (headDifference === 0 && node === order.candidate);
     if (relation === 'ahead' || (relation === 'unknown' && hasNewerWrite)) source = node;
@@ -96,9 +101,10 @@ async function chooseSourceOfForcedPromotion(context: GatewayContext, order: Sur
 
 async function compare({ engine, time }: GatewayContext, { timeoutMs }: SurveyOrder, node: number, other: number): Promise<LogRelation> {
   if (engine.control === null) return 'unknown';
-  return (await tryWithin(responseMs(timeoutMs), engine.control.compareLog(node, other), time)) ?? 'unknown';
+  return (await tryWithin(callTimeoutMs(timeoutMs), engine.control.compareLog(node, other), time)) ?? 'unknown';
 }
 
-function responseMs(availableMs: Ms): Ms {
+/** Returns the timeout of one call of a server: the available time, within a lower and an upper limit. */
+function callTimeoutMs(availableMs: Ms): Ms {
   return Math.max(POLL_TIMEOUT_MS, Math.min(availableMs, NODE_STATUS_TIMEOUT_MS));
 }
