@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { enginesChart } from '../../../src/bench/report/charts/engines.ts';
+import { describeEngineLatencies } from '../../../src/bench/report/explain/engine.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
 import { enginesTable } from '../../../src/bench/report/tables/engines-table.ts';
 import { waitsForDriveOn } from '../../../src/databases/traits.ts';
@@ -27,6 +28,12 @@ describe('a comparison of databases', () => {
     expect(table.notes[0]).toMatch(/^\? Redis at quorums 1 to 5: the load generator was busy/);
     for (const text of [titleOf(storyOf(doubted)), headlineOf(makeRun(storyOf(doubted)).result).text])
       expect(text).toMatch(/^Unreliable: a write with quorum 5 takes/);
+  });
+
+  test('does not deny the quorums that two databases have in common if the third has none', () => {
+    const { sweeps } = makeRun(storyOf({})).result;
+    const withoutRedis = sweeps.map((sweep) => (sweep.name === 'Redis' ? { ...sweep, results: [] } : sweep));
+    expect(describeEngineLatencies(withoutRedis)).toBe('No quorum was measured on every database');
   });
 
   test.for([

@@ -40,7 +40,7 @@ export function describeEngineLatencies(sweeps: readonly BenchResult[]): string 
   const measured = sweeps.map(({ name, results }) => ({ name, rows: results.filter((row) => row.avg_latency_ms !== null) }));
   const [firstQuorums = new Set<number>(), ...otherQuorums] = measured.map(({ rows }) => new Set(rows.map(({ quorum }) => quorum)));
   const common = otherQuorums.reduce((shared, quorums) => shared.intersection(quorums), firstQuorums);
-  if (common.size === 0) return 'No quorum was measured on more than one database, so there is nothing to compare';
+  if (common.size === 0) return 'No quorum was measured on every database';
   const quorum = Math.max(...common);
   const compared = measured.flatMap(({ name, rows }) => rows.filter((row) => row.quorum === quorum).map((row) => ({ name, row })));
   const areAllUnreliable = compared.every(({ row }) => row.verdict !== 'ok');
