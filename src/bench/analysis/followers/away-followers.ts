@@ -32,6 +32,7 @@ export function addAwayFollowers(result: RunResult): RunResult {
     const downAtStart = row.conditions.down?.split(/, | and /) ?? [];
     const lag = row.lag.map((peak): PeakLag => {
       const withFaults = withAwayReason(peak, result.marks, period);
+      // The condition `down` also lists paused nodes, so a pause that the marks show is the more exact reason.
       if (withFaults.away === 'paused') return withFaults;
       return downAtStart.includes(peak.node) ? { ...peak, away: 'down' } : withFaults;
     });

@@ -4,6 +4,7 @@
  */
 import type { Doubt } from '../verdict/finding.ts';
 
+/** The fields of `Doubt` say which question the run leaves open, such as whether more writes were lost. */
 export interface Bound extends Doubt {
   /** With `lower`, the true value may be greater. */
   readonly side: 'lower' | 'upper';

@@ -56,17 +56,21 @@ export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Ro
 }
 
 /**
- * Returns the recommendation of a sweep; none if there is no choice, or if the mean of the chosen quorum is not reliable. It has more than
- * one line only for zones, and for a database that should wait for only some of its replicas.
+ * Returns the recommendation of a sweep; none if there is no choice. It has more than one line only for zones, and for a database that
+ * should wait for only some of its replicas.
  */
 export function recommendationLines({ answer, results }: BenchResult): string[] {
   const found = answer === undefined ? null : recommend(answer);
   if (answer === undefined || found === null) return [];
   const setting = answer.advice?.chosen?.setting;
-  const isAnyFollowerAwaited =
+  // The advice for a database is plain if it has no zones, chooses the same quorum as `recommend`, and lets every follower acknowledge.
+  // The quorum then says everything, so the database gets the same line as kvctl's own store.
+  const isPlainAdvice =
     answer.leader_zone === undefined && setting?.quorum === found.chosen.quorum && setting.replicas.length === answer.followers;
-  if (found.chosen.is_doubted === true && (isAnyFollowerAwaited || answer.advice === undefined)) return [];
-  if (isAnyFollowerAwaited) return [choiceText(answer, found, results)];
+  const hasDetailedAdvice = answer.advice !== undefined && !isPlainAdvice;
+  // If the mean of the chosen quorum is not reliable, only detailed advice is shown. `explainChoice` puts "about" before such a mean.
+  if (found.chosen.is_doubted === true && !hasDetailedAdvice) return [];
+  if (isPlainAdvice) return [choiceText(answer, found, results)];
   const { text, reason } = explainRecommendation(answer, results);
   return reason === '' ? [text] : [text, reason];
 }

@@ -71,6 +71,7 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
   const outside: ColumnDefinition<Evaluation> = {
     heading: `copy outside zone ${zone}`,
     wrapAt: 7,
+    // `leavesZone` ignores `synchronous_commit`. At the level `local`, a commit waits for no replica, and so has only one copy.
     value: ({ setting, copies }) => (copies > 1 && leavesZone(setting, topology) ? 'yes' : 'no'),
   };
   const columns: ColumnDefinition<Evaluation>[] = [
@@ -108,18 +109,22 @@ function unknownNotes(rows: readonly Evaluation[]): readonly string[] {
 function lossTexts({ setting }: Evaluation, topology: Topology): readonly string[] {
   const losses = lossesOf(setting, topology);
   const hasFewerCopies = losses.some(({ kind }) => kind === 'copies');
+  const waitsForNone = setting.quorum === 0;
   const textsOf = (loss: Loss): readonly string[] => {
     switch (loss.kind) {
       case 'copies':
         return [count(loss.count, 'copy', 'copies')];
+      // A setting that gives up all copies on replicas also gives up the copy in another zone.
       case 'zone':
-        return setting.quorum === 0 ? [] : ['a zone'];
-      // Today each commit waits for these replicas, and with the new setting it would not.
+        return waitsForNone ? [] : ['a zone'];
+      // Today each commit waits for these replicas, and with the new setting it would not. From `2 of n2,n3` to `1 of n2,n3`, that follows
+      // from the lost copy. So a setting with fewer copies names only the replicas that its list omits, such as n3 for `1 of n2`.
       case 'receivers': {
-        const ids = loss.ids.filter((id) => !hasFewerCopies || (setting.quorum > 0 && !setting.replicas.includes(id)));
+        const isOmittedFromList = (id: string): boolean => !waitsForNone && !setting.replicas.includes(id);
+        const ids = hasFewerCopies ? loss.ids.filter(isOmittedFromList) : loss.ids;
         return ids.length === 0 ? [] : [`waiting for ${ids.join(',')}`];
       }
-      // Replicas that do not count today could acknowledge in place of those that do.
+      // Replicas that do not count today could acknowledge in place of those that do. That is named only if it is the only loss.
       case 'list':
         return losses.length > 1 ? [] : [`waiting for ${topology.present?.quorum} of ${topology.present?.replicas.join(',')}`];
     }
@@ -150,9 +155,11 @@ export function settingChanges(
   const { topology, present } = advice;
   const descriptor = descriptorOf(store);
   if (descriptor === null || topology.manager?.owns_setting) return [];
+  // Without a present setting, each write has its own quorum, as in Redis. Waiting for no replica then needs no statement.
+  const needsStatements = ({ setting }: Evaluation): boolean => present !== null || setting.quorum > 0;
   // The statements do not turn persistence on, because the warning about a primary without it has its own commands.
   return alternativeSettings(advice)
-    .filter(({ setting }) => present !== null || setting.quorum > 0)
+    .filter(needsStatements)
     .map((row) => ({
       title: `To wait for ${awaitedText(row)}`,
       lines: descriptor.advice.linesOf({ ...row.setting, enables_persistence: false }, topology),

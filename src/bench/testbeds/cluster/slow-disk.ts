@@ -24,12 +24,14 @@ export function detectSlowDisk(
 ): Caveat | null {
   // A slow disk matters only if this store, on this operating system, waits for the drive in each write.
   if (!waitsForDriveOn(store, environmentOf()['system'])) return null;
-  // A database does not report the duration of its syncs, so its disk is measured directly.
+  // A database does not report the duration of its syncs, so kvctl measures the disk of its state directory. Only nodes that run as
+  // processes on this machine are known to keep their data there.
   if (traitsOf(store).hasGateway) return place === 'processes' && isHomeSlow() ? { code: 'slow_disk' } : null;
   // All nodes must agree, because a busy processor can delay every commit of the leader, which passes them to a thread.
   const syncing = statuses.filter(({ fsync }) => fsync !== false);
   const commitsMs = syncing.map((status) => status.fastest_commit_ms).filter((ms) => ms != null);
   if (commitsMs.length === 0 || Math.min(...commitsMs) <= SLOW_FSYNC_MS) return null;
+  // The caveat suggests this command, which measures the same followers and delays on a temporary cluster. That cluster skips the syncs.
   return {
     code: 'slow_disk',
     command: commandLine(`bench --followers ${followers} --delay ${host.quoteForShell(delay)}`, ' -n temporary'),

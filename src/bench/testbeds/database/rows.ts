@@ -51,8 +51,9 @@ export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite
   const samples = forecast(isTimed ? observed : observed.map(withoutLagTimes), quorum);
   const row = { samples, trace: traceFromLag(timedWrites(found, writes)), load: sequentialLoad(samples) };
   if (isTimed) return { ...row, parity: parityOfLastWrite(found.replicas, observed, quorum) };
+  // Without the times of the replicas, it is unknown which of them had the last write when it was acknowledged. So the parity is computed
+  // as after a load: as many replicas as the quorum count as in sync, or none if the write failed. The server has not counted its `acks`.
   const { lags, applyLags } = observed.at(-1) ?? {};
-  // Without times of the replicas, the parity is computed as after a load.
   const lastLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
   const waitedMs = Math.max(0, ...lastLags.map((ms) => ms ?? 0));
   const reachedQuorum = samples.at(-1)?.ok ? quorum : 0;
@@ -144,6 +145,7 @@ function timedWrites({ untimed }: FoundDatabase, observed: readonly ObservedWrit
   return untimed === undefined ? observed : [];
 }
 
+/** Keeps only whether each replica has the write: its lag becomes 0 if it does, and stays null otherwise. */
 function withoutLagTimes({ sample, lags }: ObservedWrite): ObservedWrite {
   return { sample, lags: new Map([...lags].map(([id, ms]) => [id, ms === null ? null : 0])) };
 }
