@@ -30,7 +30,10 @@ export class GatewayNetwork {
     this.#delays = ids.map((id) => perNode.get(id) ?? all ?? { kind: 'constant', value: 0 });
   }
 
-  /** The seed, and the writes since it was set. Setting it, even to the same number, makes a new object. */
+  /**
+   * The seed, and the number of writes since it was set, by which a benchmark detects other clients. Setting the seed, even to the same
+   * number, makes a new object. The reconciler compares the objects, and seeds the links again if they differ.
+   */
   get seeding(): { readonly seed: number; readonly writes: number } {
     return this.#seeding;
   }

@@ -68,7 +68,8 @@ export async function promote(
   try {
     const verdict = await judgePromotion(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
-    // Promoting the present primary only sets the quorum.
+    // Promoting the present primary only sets the quorum. An incomplete primary gets here only with `gather: 'none'`, which gives up the
+    // writes that it has lost. It needs a full takeover to lead again.
     const isAlreadyPrimary = candidate === leadership.roles.primary && !verdict.incomplete.includes(candidate);
     const unchanged = { verdict, assessment: verdict, recovered: 0, missing: verdict.unreachable, needingCopy: [] };
     if (isDryRun) {
@@ -113,6 +114,8 @@ async function replacePrimary(
     const finding = `${servers.idOf(candidate)} was promoted, but takes no writes yet: the promotion goes on`;
     throw new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { goes_on: true });
   }
+  // `atCommit` was observed before the candidate began to lead. PostgreSQL applies the rest of its received log during the promotion, so it
+  // is observed again to count those writes, too.
   const promoted = engine.appliesLogOnPromotion ? await servers.tryObserve(candidate, NODE_STATUS_TIMEOUT_MS) : null;
   // `head` is the version of kvctl's newest write. Its remainder is the number of that write, without the epoch.
   const writesBefore = (verdict.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
@@ -157,7 +160,9 @@ function toResponse(
     responders: servers.idsOf(servers.all.filter((node) => !missing.includes(node))),
     missing: servers.idsOf(missing),
     lossless_for_quorum: assessment.minSafeQuorum,
+    // The smallest quorum of a write that some node may lack: an earlier write, or one under the new quorum.
     k_min: Math.min(assessment.kMin, order.quorum),
+    // A candidate with a skipped write lacks a write that no log will give it, so it too is promoted only by force.
     forced: !assessment.isLossless || verdict.hasSkippedWrite,
     recovered,
     write_quorum: order.quorum,
