@@ -95,6 +95,7 @@ function explainIssues(issues: readonly Issue[], source: YamlSource): FileMistak
 
 /** Returns one line for each mistake, in the order of the file. Those of `--set` have the offset Infinity, and keep their order. */
 function formatMistakes(mistakes: readonly FileMistake[], source: YamlSource): string {
+  // Infinity minus Infinity is NaN, which `|| 0` turns into a tie.
   const sorted = mistakes.toSorted((a, b) => source.offsetOf(a.path) - source.offsetOf(b.path) || 0);
   const lines = new Set(sorted.slice(0, MAX_MISTAKES).map(({ path, message }) => `${describePlace(path, source)}: ${message}`));
   if (mistakes.length > MAX_MISTAKES) lines.add(`and ${mistakes.length - MAX_MISTAKES} more mistakes`);
@@ -144,7 +145,9 @@ function explain(issue: Issue, source: YamlSource, base: Path): FileMistake[] {
     // With a database, the list of kvctl's own settings would offer names that are refused, too.
     const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
     if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
-    return issue.keys.map((key) => unknownField(path, key, got, issue.message.split(',')));
+    // `WITH_FIELDS` has put the allowed fields into the message.
+    const allowed = issue.message.split(',');
+    return issue.keys.map((key) => unknownField(path, key, got, allowed));
   }
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
   if (got === undefined && path.at(-1) === 'load' && isStep(path.slice(0, -1))) return [{ path, message: SWEEP_WITHOUT_LOAD }];
@@ -164,6 +167,7 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
   const isInLoad = path.at(-1) === 'load' && isStep(path.slice(0, -1));
   if (isInLoad && (key === 'during' || key === 'quorum')) return mistake('it belongs beside `load`, with the same indentation');
   const meant = meantField(key, allowed);
+  // An action such as `kill` that stands within a load, or beside it, belongs in the list `during`.
   const action = isInLoad || allowed.includes('during') ? meantField(key, ACTION_KINDS) : null;
   const isMisplacedAction = action !== null && !allowed.includes(action) && meant === null;
   if (isMisplacedAction) return mistake(duringHint(action));
@@ -212,6 +216,7 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
 function explainStepOrAction(issue: UnionIssue, source: YamlSource, path: Path, kinds: readonly string[]): FileMistake[] {
   const got = valueAt(source.data, path);
   const found = typeof got === 'object' && got !== null ? kinds.filter((field) => Object.hasOwn(got, field)) : [];
+  // `quorum` is an action, but it is also a valid field beside `load`.
   const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
   if (action !== undefined)
     return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];

@@ -46,6 +46,8 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     writes: row.requests,
     failed: row.fails,
     mean_ms: row.avg_latency_ms,
+    // A row with correlated latencies has no `ci95_ms`, and without an interval it would never count as slower than another row. So the
+    // interval of its batch means is used.
     ci95_ms: withBatchInterval(row).ci95_ms,
     isMeanUnreliable: row.verdict !== 'ok',
     ...readCounts(row.reads),

@@ -129,6 +129,7 @@ const ENTRIES = {
     source: 'commits',
     ...READ_FAILURES,
     ...FAILURE_FRACTION,
+    // A load that only writes has the value 0, so it meets a threshold on failed reads.
     value: (evidence) => failedReads(toMeasurement(evidence.row))?.value ?? 0,
     noun: 'failed reads',
     subject: 'the percentage of failed reads',
@@ -169,6 +170,7 @@ const ENTRIES = {
     ...RATE,
     unit: 'writes/s',
     axis: 'acknowledged writes per second',
+    // With `is_ramp_down`, the load mostly waited for its last responses, so its rate is too low, and is marked as unreliable.
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
     // With a fixed number of clients, the throughput follows from the latency, and with a fixed rate it equals that rate.
     isRedundant: (measurements) => !variesRateOrConcurrency(measurements) || areOnlyReads(measurements),
@@ -239,6 +241,7 @@ const ENTRIES = {
     subject: 'the mean latency of a read',
     title: 'Mean latency of a read',
     axis: 'mean latency of a read, ms',
+    // A measurement has one flag for an unreliable mean. It applies to the reads only if the measurement has no writes.
     read: ({ wholeRow, writes, isMeanUnreliable }) => exact(wholeRow?.reads?.avg_latency_ms, writes === 0 && isMeanUnreliable),
     isBeyondNoise: isHigherReadLatency,
     isPurposeOfRun: (measurements) => areOnlyReads(measurements) || varies(measurements, 'read_share') || varies(measurements, 'read_from'),
@@ -257,6 +260,7 @@ export function readMetricValues<Of extends Measurement>({ read }: ReportedMetri
   });
 }
 
+/** Returns a value without a bound, which may still be unreliable; null if it was not measured. */
 function exact(value: number | null | undefined, isUnreliable: boolean | undefined): ReadValue {
   return value == null ? null : { value, bound: null, isUnreliable };
 }

@@ -18,6 +18,8 @@ import { quorumAxis } from './swept-axis.ts';
 const LOGARITHMIC_FROM = 25;
 /** Smallest distance between two labels of the axis, in px. */
 const TICK_GAP = 34;
+/** Horizontal distance from the first point of a line to its name, in px. */
+const NAME_OFFSET = 8;
 const MAX_LABEL = 32;
 const LEGEND = 'shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes';
 
@@ -130,7 +132,7 @@ function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): C
     const hasRoomAbove = first.y + gap <= top;
     return [{ ...line, ...first, y: hasRoomAbove ? first.y + gap : first.y - gap }];
   });
-  return namesBeside(namePositions, { top, height }, 8);
+  return namesBeside(namePositions, { top, height }, NAME_OFFSET);
 }
 
 /** Returns a title like `40 % of the reads at a follower miss the write right after its ack, none from 100 ms on`. */

@@ -105,6 +105,7 @@ export function requestsPanel(
   const failed = points.filter((point) => !point.ok);
   const xOf = (point: TimePoint) => (point.at_ms / scale.endMs) * scale.width;
   const shownSuccessful = thinOut(successful, (point) => [xOf(point), axis.toFraction(point.latency_ms) * height], most);
+  // Crosses and triangles share one row. They are thinned out as if they had different heights, so that a cross never removes a triangle.
   const shownFailed = thinOut(failed, (point) => [xOf(point), point.isUnreplicated ? height : 0], most);
   const toPosition = (point: TimePoint, value: number) => ({ s: point.at_ms / 1000, ms: value });
   const toDot = (point: TimePoint) => {

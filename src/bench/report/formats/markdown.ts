@@ -63,6 +63,7 @@ function blockParts(block: Block, level: string, isWide: boolean): string[] {
     case 'configuration':
       return [...heading(block.title), markdownTable(block.table, isWide)];
     case 'charts':
+      // The first chart has the others as its panels, so only the first is shown.
       return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
     case 'terms':
       return [

@@ -34,9 +34,10 @@ export function explainDifferences({ differences, experiments = [] }: Difference
     ];
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
+    // Only the first experiment that found reordered writes gets the advice on them.
     const wasAdvised = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
-    const found = [...explainMissingWrites(experiment, loads, wasValueRead), ...explainReorderedWrites(experiment, !wasAdvised)];
-    return found.length > 0 ? found : explainUnknownCause(experiment, failures);
+    const causes = [...explainMissingWrites(experiment, loads, wasValueRead), ...explainReorderedWrites(experiment, !wasAdvised)];
+    return causes.length > 0 ? causes : explainUnknownCause(experiment, failures);
   });
 }
 
@@ -85,14 +86,14 @@ function endedInSync(row: Row): boolean {
   return row.fails === 0 && row.successes > 0 && row.settle_ms !== null;
 }
 
-function explainReorderedWrites({ quorum, reordered: { found, keys } }: StoredExperiment, hasAdvice: boolean): string[] {
+function explainReorderedWrites({ quorum, reordered: { found, keys } }: StoredExperiment, addsAdvice: boolean): string[] {
   if (found === 0) return [];
   const finding = atQuorum(
     quorum,
     `followers apply writes in another order than the leader: for ${found} of ${keys} keys that were written twice, a follower had the ` +
       'leader’s final value and then replaced it.',
   );
-  return [finding, ...(hasAdvice ? ['If the leader numbers its writes, a follower can ignore an older one.'] : [])];
+  return [finding, ...(addsAdvice ? ['If the leader numbers its writes, a follower can ignore an older one.'] : [])];
 }
 
 function explainUnknownCause(

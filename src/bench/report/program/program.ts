@@ -28,6 +28,8 @@ export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
     const [text = '', ...others] = hasSentWrites ? ['No write succeeded.', ...missing] : missing;
     return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
   }
+  // With --quorum-cmd or a guessed variable, kvctl can only request a quorum. If the highest quorum is not clearly slower than the lowest,
+  // the request may have had no effect, so the headline draws no conclusion about the leader.
   if (showsNoEffect(lab, rows)) {
     const means = rows.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
     const text = `A write takes ${msRange(means)}, and ${visible(lab.set_with?.quorum ?? '')} shows no clear effect on that.`;
@@ -86,6 +88,7 @@ function settingsText(lab: LabResult, { results, cluster }: BenchResult): string
   const quorum = setWith.quorum === null ? 'according to --quorums' : `set with ${visible(setWith.quorum)}`;
   const source = setWith.delays.length === 0 ? 'not set by kvctl' : `set with ${list(setWith.delays.map(visible))}`;
   const delays = areDelaysKnown ? `delays of ${cluster.delay} ms (${source})` : 'unknown delays';
+  // With --quorum-cmd or a guessed variable, it is not certain that the program ran with these quorums.
   if (isQuorumRequested(lab))
     return [`kvctl requested ${quorums(measured)} with ${visible(setWith.quorum ?? '')}.`, `The program ran with ${delays}.`];
   return [`The program ran with ${quorums(measured)} (${quorum}) and ${delays}.`];

@@ -47,8 +47,8 @@ export function hasManyFollowers({ loads }: Run): boolean {
 /** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
   // A note that explains why fewer followers than the quorum can be in sync.
-  const spread = run.database === undefined ? fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value) : [];
-  return tableOfLoads(run, run.loads, { isByFollower, remarks: spread });
+  const remarks = run.database === undefined ? fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value) : [];
+  return tableOfLoads(run, run.loads, { isByFollower, remarks });
 }
 
 /**
@@ -84,16 +84,19 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
-  const areAllReached = loads.every(
-    ({ settled }) => reachableRows(settled).length === settled.length || reachableRows(settled).length === 0,
-  );
-  const timeHeading = areAllReached ? 'all in sync after' : 'reachable nodes in sync after';
+  const timeHeading = loads.some(reachedOnlySome) ? 'reachable nodes in sync after' : 'all in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
   const outcome = finalStepNotes(run) ?? outcomeNotes(run);
   const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
   // `answer` is the note that a web page shows above the table, as its result.
   return { title: parityTitle(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
+}
+
+/** Returns true if the final comparison reached some nodes, but not all. If it reached none, the load has no time to show. */
+function reachedOnlySome({ settled }: Load): boolean {
+  const reached = reachableRows(settled).length;
+  return reached > 0 && reached < settled.length;
 }
 
 /** The loads of a single sweep are labelled with their swept values, and other loads with their names. */

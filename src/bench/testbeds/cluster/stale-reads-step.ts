@@ -45,24 +45,27 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   };
   const reads: StaleRead[] = [];
   let nextIndex = 0;
-  let ended = 0;
+  let endedWrites = 0;
   let failed = 0;
   const runWriter = async (client: StaleClient): Promise<void> => {
     while (nextIndex < step.writes && !signal.aborted) {
       const readsOfWrite = await client.writeAndRead(nextIndex++);
       if (readsOfWrite === null) failed++;
       else reads.push(...readsOfWrite);
-      ended++;
-      context.progress({ phase: 'load', done: reads.length + ended, writes: ended });
+      endedWrites++;
+      context.progress({ phase: 'load', done: reads.length + endedWrites, writes: endedWrites });
     }
   };
   const statusBefore = await closingAfter(connections, signal, async () => {
     await prepareRow(context, { settings: settingsBefore, connections });
+    // Setting the seed restarts the random delays, so that they do not depend on the writes of the warm-up.
     await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
     const status = await cluster.client.status(cluster.leader.url);
     await Promise.all(clients.map(runWriter));
     return status;
   });
+  // The comparison only waits for the followers to catch up. The prediction treats a follower as down for a write if the trace lacks
+  // its acknowledgement, so the trace is read afterwards.
   await tryCheckParity(cluster, { withinMs: settleTimeoutMs(settingsBefore.delays), signal, gone: control.faults.unableToFollow });
   if (isDatabase && quorum !== settingsBefore.quorum) await control.settings.setQuorum(settingsBefore.quorum);
   const trace = isDatabase
@@ -93,6 +96,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
 
 /**
  * Builds the trace of a write for a database, which records none. Each of its followers has one delay for all writes. `need` is the quorum.
+ * `ackedMs` is 0 only because null would mean that the follower was down; the prediction does not use the time.
  */
 function constantTrace(version: string, need: number, up: ReadonlyMap<string, Distribution>): WriteTrace {
   const followers = [...up].map(([id, delay]) => [id, { delayMs: quantileOf(delay, 0.5), sentMs: null, ackedMs: 0 }] as const);
