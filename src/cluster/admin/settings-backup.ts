@@ -20,7 +20,10 @@ const ANSWER_MS = 2_000;
 /** Returns the backup of a benchmark that was killed, or null if there was none. */
 export function backupOfKilledRun(cluster: Cluster): SettingsBackup | null {
   const backup = readBackup(cluster);
-  return backup !== null && sameProcess(backup) === null ? backup : null;
+  if (backup === null) return null;
+  // A backup names the process of its benchmark.
+  const isStillRunning = sameProcess(backup) !== null;
+  return isStillRunning ? null : backup;
 }
 
 /**

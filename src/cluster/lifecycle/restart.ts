@@ -150,6 +150,7 @@ async function purgeNodes(state: ClusterState, ids: readonly string[], { onLoss 
 /** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
 async function checkDataLoss(state: ClusterState, ids: readonly string[], options: RestartOptions): Promise<void> {
   const { purge, force, onLoss } = options;
+  // With `force`, the check could only warn, and without `onLoss` the warning has no receiver.
   if (force && onLoss === undefined) return;
   const { dataLossRisk } = await import('../inspect/data-loss-check.ts');
   const risk = await dataLossRisk(state, ids, stepTimeoutOf(options));
@@ -191,6 +192,8 @@ async function startWithDamagedData(
   }
   const damagedStart = await startNodes(current, changed, paths, options);
   if (intactStart === null) return { ...damagedStart, wanted: ids };
+  // The wait for the nodes ignores responses that the leader got before `stoppedAt`. The intact nodes have run since the first start, so
+  // its time is kept.
   return { ...damagedStart, wanted: ids, started: [...intactStart.started, ...damagedStart.started], stoppedAt: intactStart.stoppedAt };
 }
 
