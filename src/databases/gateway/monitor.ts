@@ -8,8 +8,8 @@
  *
  * Other words in this file:
  * - The *reconciler* gives a server the role that the gateway's state asks for.
- * - The *phase* is the state of the primary, which takes writes only while it is `open`. Each change makes a new phase object, so `phase
- * !== leadership.phase` detects a restart or a promotion during a wait.
+ * - The *phase* is the state of the primary, which takes writes only while it is `open`. Each change makes a new phase object, so
+ *   `phase !== leadership.phase` detects a restart or a promotion during a wait.
  * - An *incarnation* identifies one start of a server.
  * - `refills` records which replicas are *complete*, which means that they have caught up since their last start.
  * - During a *hold* (`kvctl exec --hold`), the replicas apply the log only on request.
@@ -142,6 +142,7 @@ export class Monitor {
   /** Returns the pause before the next poll of a server that is connected. */
   #pauseMs(node: number, { eventAt }: Watch, isSettled: boolean): Ms {
     const { time, hold, engine, leadership } = this.#context;
+    // etcd can elect another leader at any time, so its primary is always polled often.
     if (node === leadership.roles.primary && engine.control === null) return TICK_MS;
     const longestMs = hold.isOn ? HELD_PAUSE_MS : SETTLED_PAUSE_MS;
     if (isSettled) return longestMs;
@@ -174,6 +175,7 @@ export class Monitor {
   /** Returns true if the node has settled. */
   async #poll(node: number): Promise<boolean> {
     const { leadership, reconciler, engine } = this.#context;
+    // The primary tries to open. A replica that may have diverged is checked for a purge, because an empty replica can follow again.
     if (node === leadership.roles.primary) await this.#opening.advance();
     else await this.#opening.detectPurge(node);
     await reconciler.maintain(node);
@@ -191,6 +193,7 @@ export class Monitor {
       return isSettled;
     }
     await recordQuorumInForce(this.#context);
+    // The primary has settled when no lower quorum of the past is left, whose writes some node may still lack.
     return forgetReplicatedQuorums(this.#context);
   }
 
@@ -212,6 +215,7 @@ export class Monitor {
     const { phase, roles, linkGeneration } = leadership;
     const seen = await servers.tryObserve(node);
     if (seen?.electedIn !== undefined) leadership.elected(phase, node, seen.electedIn);
+    // The recorded primary does not respond as the leader, so the other members are polled at once to find the new one.
     else if (node === roles.primary) this.wake(servers.except(node));
     if (!seen?.isStreaming) return replicas.hasStreamed(node, linkGeneration);
     replicas.recordStreaming(node, linkGeneration);

@@ -48,6 +48,8 @@ export class RefillWatch {
 
   #save(entries: ReplicaGoal[]): void {
     entries.sort((a, b) => a.node - b.node);
-    if (JSON.stringify(entries) !== JSON.stringify(this.#file.value)) this.#file.save(entries, false);
+    // An entry holds for one incarnation, so it means nothing after a crash of the machine, which restarts the servers.
+    const isDurable = false;
+    if (JSON.stringify(entries) !== JSON.stringify(this.#file.value)) this.#file.save(entries, isDurable);
   }
 }

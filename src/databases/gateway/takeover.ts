@@ -62,9 +62,11 @@ export class Takeover {
     if (transfer.source !== candidate) await this.#catchUp(assessment);
     await this.#awaitReplay(assessment);
     if (engine.control === null) await this.#handOver();
+    // Only an engine whose old primary cannot become a replica has `retire`.
     if (engine.control?.retire !== undefined && candidate !== this.#oldPrimary) await this.#retire(transfer);
     const seen = await this.#observeUnchanged(candidate, assessment);
     quorums.willUse(quorum);
+    // If the candidate's replay has failed, the promotion discards what the candidate has received but not applied.
     const position = seen.hasReplayFailed ? seen.position : seen.received;
     leadership.commitPromotion(candidate, { incarnation: seen.incarnation, position }, quorum);
     // A primary that is promoted again still has its clients, which could write before the snapshot begins.
@@ -91,7 +93,8 @@ export class Takeover {
       await this.#reconcile(primary);
       return before;
     }
-    // The old primary may not respond, and may have replicated further writes since the assessment. So the nodes are asked again.
+    // The old primary may not respond, and may have replicated further writes since the assessment. So the nodes are asked again,
+    // unless the candidate is to lead with its own data (`gather` is `none`).
     await tryWithin(POLL_TIMEOUT_MS, reconciler.reconcile(primary), time);
     const responders = servers.all.filter((node) => !before.unreachable.includes(node));
     return gather === 'none' ? before : survey(this.#context, this.#order, responders);
@@ -119,6 +122,7 @@ export class Takeover {
     // A source whose replay has failed can pass on only what it has applied.
     if (observations[source]?.hasReplayFailed) goal = { ...goal, received: goal.position };
     const isCaughtUp = async (): Promise<boolean> => {
+      // The goal is void if the source has begun another log, as Redis does when its first replica connects. It is then read again.
       goal = await renewGoal(servers, source, goal).catch(() => goal);
       const seen = await servers.tryObserve(candidate);
       // After a crash of the primary, the received log can end within a record, and that end is never applied.
@@ -164,7 +168,9 @@ export class Takeover {
     const { candidate } = this.#order;
     leadership.advancePromotion({ name: 'retiring', ...transfer });
     await tryWithin(DRAIN_MS, reconciler.reconcile(this.#oldPrimary), time);
-    if (transfer.source !== this.#oldPrimary || transfer.receivers.length === 1) return;
+    // The candidate is one of the receivers. Another replica can get the last records only if it follows the old primary, too.
+    const mayOthersGetLastRecords = transfer.source === this.#oldPrimary && transfer.receivers.length !== 1;
+    if (!mayOthersGetLastRecords) return;
     const limit = time.now() + END_OF_LOG_MS;
     let seen: Observations = [];
     const haveStoppedReceiving = async (): Promise<boolean> => {

@@ -26,7 +26,7 @@ export class TermStore implements Stored<Term> {
     return this.#file.value;
   }
 
-  /** Throws `storage_failed` if the file has the earlier term. */
+  /** If the save fails, restores the earlier term, and throws `storage_failed`. */
   save(term: Term): void {
     const earlier = this.#file.value;
     try {
