@@ -154,7 +154,7 @@ export class Recorder {
 
   /**
    * Records a load. If its settings changed, the table gets `segments` instead of the whole: one row for each segment.
-   * Expectations about latencies are then judged for each segment, and all others for the whole load.
+   * Expectations about the latency of writes are then judged for each segment, and all others for the whole load.
    */
   recordRow(step: MeasureStep, measurements: RowMeasurements, segments: readonly SegmentEvidence[] = []): void {
     const sweep = this.#sweeps[sweepIndex(step)] as SweepData;
@@ -174,7 +174,7 @@ export class Recorder {
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
     addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
     for (const expectation of this.#expectationsOf(stepName)) {
-      if (segments.length === 0 || !isAboutLatency(expectation)) this.#judgeRow(expectation, measurements);
+      if (segments.length === 0 || !isAboutWriteLatency(expectation)) this.#judgeRow(expectation, measurements);
     }
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
@@ -204,7 +204,7 @@ export class Recorder {
   }
 
   /**
-   * The load's expectations about latency apply to each segment. A segment can also be the subject of expectations itself.
+   * The load's expectations about write latency apply to each segment. A segment can also be the subject of expectations itself.
    *
    * If `quorum 1` begins a segment at 3 s and takes effect at 3.2 s, the requests in between still had the old quorum. A threshold that
    * only these requests break is judged without them, and a finding says so.
@@ -217,7 +217,7 @@ export class Recorder {
     const afterChange = withTotals(segment.afterChange ?? segment);
     for (const expectation of this.#plan.expectations) {
       const { subject, threshold } = expectation;
-      const applies = subject === name || (subject === step && isAboutLatency(expectation));
+      const applies = subject === name || (subject === step && isAboutWriteLatency(expectation));
       if (!applies) continue;
       const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
       const isMetOnlyAfterChange = !isMetBy(allRequests) && isMetBy(afterChange);
@@ -447,13 +447,19 @@ function exceededTimeout({ timeout, during }: MeasureStep, row: RowValues, { sto
   return { quorum_timeout: { ms: timeout.afterMs, setting: QUORUM_TIMEOUT_SETTING } };
 }
 
-/** A row shows the quorum that was in force. A split load that ended before its first change has its name in place of a time. */
+/**
+ * Returns the value of the swept parameter for the row of a whole load. In a sweep of quorums, that is the quorum that was in force.
+ *
+ * The rows of a split load normally show when their segments begin, like `3s`. If the load ended before its first change, it has no
+ * segments, and its only row shows the name of the step.
+ */
 function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowValues): string {
   if (parameter === 'quorum') return `${row.quorum}`;
   return step.isSplit ? step.step : step.value;
 }
 
-function isAboutLatency({ threshold }: Expectation): boolean {
+/** A latency leaves out the requests that failed, so `omitsFailed` tells a latency of writes from a latency of reads. */
+function isAboutWriteLatency({ threshold }: Expectation): boolean {
   return termsIn(threshold.text, ROW_METRICS).some(({ isLatency, omitsFailed }) => isLatency && omitsFailed === 'writes');
 }
 

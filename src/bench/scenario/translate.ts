@@ -217,7 +217,7 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
     const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
     const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(numberOrText(value))}`);
-    // Numbers keep their spelling, because it is part of the names of rows.
+    // Numbers keep their spelling, because it is part of the names of rows. A `failover` is a duration, so its 0 must become `0ms`.
     const keepsSpelling = typeof numberOrText(value) === 'number' && parameter !== 'failover';
     normalized.push(keepsSpelling ? value : `${parsed.data}`);
   }
@@ -238,6 +238,7 @@ function expandValues(text: string): string[] | null {
     .slice(0, MAX_STEPS + 1)
     .map(expandRange);
   if (ranges.every((range) => range !== null)) return ranges.flat();
+  // The other lists have only decimals and percentages, like `0.1,5%`, or only words, like `redis,etcd`.
   return /^[\d.,%\s]+$|^[a-z,\s]+$/i.test(text) ? text.split(',').map((part) => part.trim()) : null;
 }
 
@@ -297,9 +298,11 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const warnings = new Set<string>();
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const matching = targets.filter((subject) => matches(selector.trim(), subject));
+    // `lost_total` is about the whole run, so a selector with only such thresholds needs no matching result.
     if (matching.length === 0 && !thresholds.every(isOnLossTotal))
       return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
     for (const [index, text] of thresholds.entries()) {
+      // True for a threshold that was given with `--set expect.all`, and not in the file.
       const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
       if (isOnLossTotal(text) && selector.trim() !== ALL_ROWS)
         return {

@@ -114,6 +114,7 @@ export function csvCells(columns: readonly CsvColumn[], row: RowValues): FlatRow
 
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
 function csvCell({ value }: CsvColumn, row: RowValues): FlatRow[string] {
+  // The second argument matters only to a metric with a parameter, such as the 95 of `p(95)`. No column has a parameter.
   const cell = value(storedEvidence(row), 0);
   if (typeof cell !== 'object' || cell === null) return cell;
   return 'atLeast' in cell ? cell.atLeast : cell.word;

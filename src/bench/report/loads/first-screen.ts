@@ -46,8 +46,9 @@ function loadCharts({ result, requests, lag }: RunInput, loads: readonly Labelle
   const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
   const withTimeline = loadsWithTimeline(loads, focus);
   const changes = focus && changesChart(result, focus, loads);
-  const areAllShown = changes !== null && loads.every((load) => isCompared(load) || withTimeline.includes(load));
-  const others = areAllShown ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
+  const areAllLoadsDrawn = changes !== null && loads.every((load) => isCompared(load) || withTimeline.includes(load));
+  // If the headline names only the latency, the changes chart is a chart of the latency, which the steady charts may have, too.
+  const others = areAllLoadsDrawn ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
   const all = [
     { chart: changes, loads: compared },
     { chart: timelineChart(withTimeline, requests, lag, compared), loads: withTimeline },
@@ -66,6 +67,7 @@ export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], 
     chart: readsTradeoffChart(result, [sweep]),
     loads: ofSweep,
   }));
+  // The chart of a tradeoff shows latency and stale reads together. Charts of the latency alone are needed only if a sweep lacks it.
   const latencies = tradeoffs.some(({ chart }) => chart === null) ? latencyCharts(result, steady) : [];
   return [...tradeoffs, ...latencies];
 }

@@ -67,9 +67,10 @@ function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   return load.rows.map((row) => ({
     ...toMeasurement(row),
     ...loadFields(load, load.timeline?.outages ?? []),
-    // The rate of a load with phases describes none of them.
+    // Metrics such as the rate are read from `wholeRow`. A load with phases gets none, because its overall rate describes no phase.
     wholeRow: load.timeline === undefined ? row : undefined,
     phase: null,
+    // These are the `events` that begin a phase, when they began, and when they had taken effect. No event begins a whole load.
     from_ms: 0,
     done_ms: 0,
     events: [],

@@ -91,6 +91,7 @@ export class WriteAudit {
   async open(context: AuditedRun): Promise<void> {
     const { cluster, nowMs } = context;
     this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
+    // If this cluster replaces that of an earlier step, the marks so far belong to the old cluster, and the new ledger skips them.
     if (this.#steps.length > 0) this.#marksEnteredUntilMs = nowMs();
     this.#hasSnapshots = needsLossTotal(context) && (await turnSnapshotsOn(context));
   }
@@ -117,7 +118,8 @@ export class WriteAudit {
   /** Call it right before a load, whose reads depend on what the leader has now. */
   async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
     this.#enterNewMarks(context);
-    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, load.readShare > 0));
+    const acceptsNonFinal = load.readShare > 0;
+    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, acceptsNonFinal));
   }
 
   /** Enters requests that are not measured. They have a clock of their own, and that of the run begins only with its first step. */
@@ -150,14 +152,17 @@ export class WriteAudit {
   #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly LedgerEntry[], proof: LossProof): AuditedLoad['losses'] {
     const doubt = (open: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), open)]);
     if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) doubt(LOAD_DOUBTS.later);
-    if (proof.rows === null) doubt(LOAD_DOUBTS.unread);
+    const wasLeaderRead = proof.rows !== null;
+    if (!wasLeaderRead) doubt(LOAD_DOUBTS.unread);
     const { lost, unprotected } = this.#ledger.countLost(entries, proof);
-    if (proof.rows === null && lost === 0) return {};
+    // Without the leader's data, versions and snapshots can prove a loss, but not that there was none. So a count of 0 is left out.
+    if (!wasLeaderRead && lost === 0) return {};
     return unprotected === 0 ? { lost } : { lost, lost_unprotected: unprotected };
   }
 
   addWrite({ cluster, control, nowMs }: AuditedRun, { version, quorum, ...write }: StepWrite): void {
     const ledger = this.#ledger;
+    // The ledger records whether the write had the quorum of the cluster (`full`), a `lower` one, or waited for no follower (`none`).
     const strength = quorum < control.settings.quorum ? 'lower' : 'full';
     ledger.add([{ ...write, version: versionOf(version), quorum: quorum === 0 ? 'none' : strength, acknowledgedMs: nowMs() }], this.#step);
     const isOfReplacedLeader = write.node !== cluster.leader.id;
@@ -191,6 +196,7 @@ export class WriteAudit {
     await until(isSettled, { withinMs: leaderTimeoutMs(context), everyMs: POLL_MS, signal });
     // If Ctrl-C has ended the wait, that does not show that the cluster lacks a leader.
     if (signal.aborted || !this.#ledger.isCountPending) return;
+    // No leader has given a final reading. The writes whose loss the versions and the snapshots prove without one still count as lost.
     await this.#collectSnapshots(context);
     this.#ledger.closeLost(this.#ledger.judge(null));
     this.#hasEndedWithoutLeader = true;

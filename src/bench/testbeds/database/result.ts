@@ -65,6 +65,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Da
   const revised = (row: Row): Row => {
     const isEstimateWithheld = rows.get(row.quorum)?.ms === null;
     const values = isEstimateWithheld ? withoutTimes(row) : row;
+    // This many replicas may fail before writes stop: with 3 working replicas at quorum 1, that is 2.
     const mayBeAway = Math.max(0, workingReplicas - row.quorum);
     return { ...values, value: row.value, load: row.load, conditions: row.conditions, may_be_away: mayBeAway };
   };
@@ -101,10 +102,12 @@ function summarizeReplicas({ database, writes, review, storing }: DatabaseObserv
   const isTimed = database.found.untimed === undefined;
   const timedWrites = isTimed ? writes : [];
   const stages = isTimed ? database.stages : undefined;
+  // For each quorum and each replica: the fraction of the writes that the replica had stored when they were acknowledged.
   const heldByQuorum = quorums
     .filter((quorum) => quorum > 0)
     .map((quorum) => ({ quorum, fractions: storedFractionsAt(timedWrites, quorum) }));
   return database.found.replicas.map(({ id, name, state }) => {
+    // The state "not applying" is for a replica that still stores writes, but does not apply them.
     const isNotApplying = review.notApplying?.includes(id) && storing?.includes(id);
     const lags = sorted(timedWrites.map((write) => write.lags.get(id)).filter((ms) => ms != null));
     let replica: ReplicaResult = {
@@ -140,12 +143,14 @@ function estimateSettings(settings: readonly Setting[], observed: DatabaseObserv
   const { database, rows, isConcurrent } = observed;
   const latencyOfSetting = (setting: Setting): SettingLatency => {
     const namesAllReplicas = database.found.replicas.every(({ id }) => setting.replicas.includes(id));
+    // A row waits for the fastest of all replicas. So it also gives the latency of a setting that names all replicas, or waits for none.
     const row = setting.quorum === 0 || namesAllReplicas ? rows.get(setting.quorum) : undefined;
     if (row !== undefined) return row;
-    const single = estimate(observed, setting);
-    return isConcurrent && single.ms !== null
+    // Any other setting is estimated for one write at a time, which does not hold for a load with concurrent writes.
+    const ofSingleWrite = estimate(observed, setting);
+    return isConcurrent && ofSingleWrite.ms !== null
       ? { ms: null, unknown_because: 'this setting is estimated only for one write at a time' }
-      : single;
+      : ofSingleWrite;
   };
   return settings.map((setting) => ({ quorum: setting.quorum, replicas: [...setting.replicas], ...latencyOfSetting(setting) }));
 }

@@ -175,6 +175,7 @@ export class LabTestbed implements Testbed {
       delay: facts.delay,
       distributions: delaysOf(this.#lab),
       followersUp: this.#lab.servers.followers.map(({ name }) => name),
+      // kvctl changes no setting during this load, and neither drops messages nor slows a disk, so the model of the latency applies.
       isSteady: true,
       isBeyondModel: false,
       parityAtLastAck: parityTotals(replicas.atLastAck),
@@ -251,6 +252,7 @@ const NO_LOAD = {
 
 /** Returns the fraction of the machine's processors that are busy while no load is sent; null if that is not known. */
 async function measureBackgroundLoad(signal: AbortSignal): Promise<number | null> {
+  // The empty list stands for the statuses of kvctl's own nodes, of which this run has none.
   const before = readMachineTimes([]);
   await sleep(IDLE_SAMPLE_MS, signal);
   return othersBusyBetween(before, readMachineTimes([]));
