@@ -63,6 +63,7 @@ export class ClusterControl {
   async isInForce(action: Action): Promise<boolean> {
     if (action.kind !== 'quorum' && action.kind !== 'network') return this.faults.isInForce(action);
     const isLeaderResponsive = this.faults.responsive([this.#cluster.leader]).length > 0;
+    // The list of nodes is empty, because only the leader is asked about the quorum and the network.
     return isLeaderResponsive && this.settings.isInForce(action, []).catch(() => false);
   }
 }

@@ -51,6 +51,7 @@ export function engineDriver(engine: EngineName): Driver {
       const children = identitiesOf(childrenOf(living));
       // A paused child cannot act on the shutdown of its parent.
       for (const identity of children) signalProcess(identity, 'SIGCONT');
+      // Some servers could lose data by the signal `end` alone, so a clean `shutdown` comes first, unless the data are deleted next.
       if (shutdown !== undefined && !isPurged) await Promise.all(living.map((node) => shutDown(node, shutdown, graceMs)));
       await endProcesses(identitiesOf(living), Math.min(graceMs, end.graceMs), end.signal);
       // The children end with their parent, unless the parent had to be killed.
@@ -107,9 +108,9 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
   const { state, paths, onStarted } = options;
   const engine = state.spec.store as EngineName;
   findProgram(engine);
-  const { prepare, commandOf, dataIn } = DATABASES[engine].server;
+  const { prepare, commandOf, dataIn: signOfData } = DATABASES[engine].server;
   const all = planOf(state, paths).nodes;
-  const idsWithData = all.filter(({ data_dir }) => existsSync(join(data_dir as string, dataIn))).map(({ id }) => id);
+  const idsWithData = all.filter(({ data_dir }) => existsSync(join(data_dir as string, signOfData))).map(({ id }) => id);
   // A running gateway remembers the tables and passwords of the deleted data.
   if (idsWithData.length === 0) await endGateway(state);
   const gateway = await startGateway(state, all, paths, onStarted);
@@ -130,6 +131,8 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
     // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
     const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
     const isFirstStart = state.born_at === null;
+    // Each process begins as kvctl's exec.ts, which reads the server's command from a variable, and turns into that server under the same
+    // pid. `data_dir` is null so that the local driver does not create the directory, which is the task of `prepare`.
     const commands = ordered.map((node) => ({
       ...node,
       data_dir: null,
