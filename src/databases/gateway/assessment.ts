@@ -57,6 +57,7 @@ export function assess(
   const isPrimaryComplete = observations[primary]?.isComplete === true;
   const possibleSources = observations.map((observation, node) => (node === primary || diverged.includes(node) ? null : observation));
   const longest = isPrimaryComplete ? primary : nodeWithLongestLog(possibleSources, candidate);
+  // A diverged candidate cannot catch up from another node.
   const leadsWithOwnData = gather === 'none' || diverged.includes(candidate);
   const source = leadsWithOwnData ? candidate : longest;
   const minSafeQuorum = losslessQuorum(unreachable.length + incomplete.length, isPrimaryComplete);
@@ -97,6 +98,8 @@ export function notLosslessError(
     [wouldRestartHelp ? { kind: 'restart', nodes: missing } : { kind: 'status' }],
     [{ kind: 'promote', nodes: idsOf([nodeToForce(candidate, assessment)]), isForced: true, isAlone: gather === 'none' }],
   ];
+  // The error lists the replicas that were complete when they were last seen. The diagnosis of the cluster uses that list to decide
+  // whether the promotion becomes safe when the missing nodes return.
   const wasComplete = (node: number): boolean => {
     const seen = servers.lastSeen(node);
     return seen !== null && limitToTransferable(seen).isComplete;

@@ -182,6 +182,7 @@ export class Gateway {
     const endRequest = this.#context.hold.turnOn();
     return (outcome) => {
       endRequest(outcome);
+      // A failed request may have undone the hold, so the links and the monitor must follow the new state.
       if (outcome === 'failed') this.#onChange();
     };
   }

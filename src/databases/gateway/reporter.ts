@@ -67,6 +67,7 @@ export class Reporter {
       ...(seen?.isEmpty && { is_empty: true }),
       ...(this.#context.hold.isOn && { is_held: true }),
       ...(seen?.isFull && { is_full: true }),
+      // A divergence may still be on record for a node whose data were purged, but an empty node has no writes that the primary lacks.
       ...(this.#context.replicas.mayHaveDiverged(node) && !seen?.isEmpty && { has_diverged: true, log_position: seen?.received }),
       ...(missedPromotion.length > 0 && { missed_promotion: servers.idsOf(missedPromotion), needs_copy: servers.idsOf(needingCopy) }),
       is_draining: false,
@@ -145,7 +146,9 @@ export class Reporter {
   async #primaryStatus(seen: Observation | null): Promise<RoleStatus> {
     const { leadership, servers } = this.#context;
     const { name, incarnation } = leadership.phase;
-    if (name === 'outdated' && (seen === null || seen.incarnation === incarnation))
+    // The phase `outdated` describes one start (incarnation) of the server. It says nothing about a server that has restarted since.
+    const hasRestarted = seen !== null && seen.incarnation !== incarnation;
+    if (name === 'outdated' && !hasRestarted)
       return { role: 'leader', phase: 'looking', waiting_for: whyOutdated(this.#context), is_outdated: true, replicas: [] };
     const { obstacle } = this.#opening;
     const replicas = seen === null ? [] : await replicaStatuses(this.#context, seen);
@@ -156,7 +159,8 @@ export class Reporter {
 
   async #replicaStatus(node: number, seen: Observation | null): Promise<RoleStatus> {
     const { leadership, servers } = this.#context;
-    const blocked = seen !== null && seen.received > seen.position ? await servers.whyReplayIsBlocked(node) : null;
+    const hasUnappliedLog = seen !== null && seen.received > seen.position;
+    const blocked = hasUnappliedLog ? await servers.whyReplayIsBlocked(node) : null;
     const following = { role: 'follower', phase: 'following', waiting_for: blocked, replicas: [] } satisfies RoleStatus;
     if (blocked !== null) return { ...following, is_blocked: true };
     const stuck = leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node);
