@@ -62,7 +62,9 @@ function loadsWithThreshold(result: RunResult): Load[] {
 function unexpectedLosses(result: RunResult): number {
   const isOfLostWrite = (name: string): boolean =>
     result.steps.some(({ step, contradiction }) => step === name && (contradiction === 'lost' || contradiction === 'lost_delete'));
-  if (statedExpectations(result).some(({ step }) => step === WHOLE_RUN || isOfLostWrite(step))) return 0;
+  // A threshold on all steps, such as one on `lost_total`, is stored with the step `WHOLE_RUN`.
+  const coversAllLosses = statedExpectations(result).some(({ step }) => step === WHOLE_RUN || isOfLostWrite(step));
+  if (coversAllLosses) return 0;
   const covered = loadsWithThreshold(result).reduce((sum, { lastRow }) => sum + (lastRow.lost ?? 0), 0);
   return Math.max(0, (result.lost_writes?.lost ?? 0) - covered);
 }
@@ -83,11 +85,13 @@ function lossClause(result: RunResult): string {
   if (omission !== null) return `, but ${omission}`;
   if (unexpectedLosses(result) > 0) return '; lost writes do not fail this run';
   const { lost_writes: total } = result;
+  // `is_undisturbed` says that the leader was not killed, restarted or replaced after a write, so that no write was at risk.
   return total?.is_exact && total.lost === 0 && !total.is_undisturbed ? '; no acknowledged write was lost' : '';
 }
 
 /** Says whether the expectations are met, before the reason why the run is inconclusive. */
 function expectationsClause(result: RunResult): string {
+  // The expectation of `chaos`, that the replicas become equal, is built in, and is not a threshold of the user.
   const stated = result.chaos === null ? statedExpectations(result) : [];
   const missed = stated.filter(({ is_met: isMet }) => !isMet);
   if (stated.length === 0) return '';

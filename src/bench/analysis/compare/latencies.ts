@@ -110,12 +110,17 @@ function collectLatencies(runs: readonly TimedRow[]): SideLatencies {
   return {
     measured,
     fastest: timed.some(({ doubt }) => doubt.overheadFraction > 0) ? timed.map(fastestLatencies) : null,
+    // A run without a successful write has no latencies, and they might have been higher than all others.
     mayBeSlower: timed.length < runs.length || runs.some(({ doubt }) => doubt.mayBeSlower),
     mayBeFaster: runs.some(({ doubt }) => doubt.mayBeFaster),
     isMeanUnreliable: runs.some(({ doubt }) => doubt.isMeanUnreliable),
   };
 }
 
+/**
+ * Returns the latencies that an undisturbed run might have had. The overhead of a write is its time above its simulated delay, and
+ * `overheadFraction` of it is in doubt. With a latency of 120 ms, a delay of 100 ms and a fraction of 0.5, the result is 110 ms.
+ */
 function fastestLatencies({ writes, doubt }: TimedRow): number[] {
   return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadFraction * Math.max(0, latencyMs - (delayMs ?? 0)));
 }

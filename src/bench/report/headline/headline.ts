@@ -77,7 +77,9 @@ function explainQuorumSweep(rows: LabelledLoads, all: LabelledLoads): string[] {
   if (first === undefined) return [];
   const { sweep } = first;
   const isOnlySweep = distinctSweeps(all).filter(isSwept).length === 1;
-  const conclusion = explainConclusion(analyseSweep(sweep), '`writes`', isOnlySweep ? null : sweep.step);
+  // The conclusion may advise more writes. A scenario file sets them with a field, and not with the option `--writes`.
+  const sampleOption = '`writes`';
+  const conclusion = explainConclusion(analyseSweep(sweep), sampleOption, isOnlySweep ? null : sweep.step);
   return explainOnlyReads(rows) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(rows)];
 }
 

@@ -87,6 +87,8 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
       const input = segmentInput(step, observed, segment, segment === segments.at(-1));
       return { ...shared, ...writeLatencies(requests), row: summarizeRow({ ...common, ...input, samples: requests }) };
     };
+    // A change takes effect only at `doneMs`, so the first requests of its segment may still have had the old settings. A threshold that
+    // the whole segment misses is judged again without these requests, by `afterChange`.
     const sentAfterChange = segment.samples.filter(({ startMs }) => segment.fromMs + startMs >= segment.doneMs);
     return {
       ...evidenceOf(segment.samples),
@@ -161,6 +163,7 @@ function commonInput(context: StepContext, step: MeasureStep, { settings, leader
     slowDisk: after.slowDisk,
     ...rowLocking(context, step),
     parityAtLastAck: parity.totals,
+    // The number of followers that responded to kvctl, but were partitioned from the leader.
     cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
     parityMethod: parity.method,
     settleMs: parity.settleMs,

@@ -112,7 +112,8 @@ export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: Fou
 
 /**
  * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics. A metric's `source` says
- * whether it needs only the counts of the writes, or also the times of real commits.
+ * whether it needs only the counts of the writes, or also the times of real commits. A metric without a `source` needs more than the
+ * clients saw.
  * @param named the quorums that the user asked for. They are always included, and so fail a threshold whose metrics they lack.
  */
 export function subjectsOf(
@@ -125,9 +126,12 @@ export function subjectsOf(
   const needsOnlyCounts = metrics.every(({ source }) => source === 'counts');
   const needsOnlyCommits = metrics.every(({ source }) => source !== undefined);
   const present = found.topology?.present;
+  const presentLevel = present === undefined ? undefined : measuredLevelOf(present);
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
-    if (method === 'level') return present !== undefined && value === measuredLevelOf(present) && needsOnlyCommits;
-    return named.includes(quorum) || latencyBasisOf(found, quorum) !== 'none' || needsOnlyCounts;
+    // Of the levels, only the one that stands for the server's present setting is checked. Its row has only what the clients saw.
+    if (method === 'level') return value === presentLevel && needsOnlyCommits;
+    const hasLatencies = latencyBasisOf(found, quorum) !== 'none';
+    return named.includes(quorum) || hasLatencies || needsOnlyCounts;
   };
   const subjects = steps.filter(isSubject);
   if (subjects.length > 0) return subjects.map(({ step }) => step);
@@ -168,7 +172,10 @@ export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, i
 /** The number of single writes that are followed to each replica before a load of several at a time. */
 export const OBSERVED_WRITES = 50;
 
-/** Returns true if the step begins with `OBSERVED_WRITES` single writes, provided that the server reports when replicas have them. */
+/**
+ * Returns true if the step begins with `OBSERVED_WRITES` single writes, provided that the server reports when replicas have them. They
+ * measure the lag of each replica, which is possible only without concurrent writes, and so not during the load of the step.
+ */
 export function forecastsFromLag({ method, quorum }: DatabaseStep): boolean {
   return quorum === 0 && (method === 'observed' || method === 'waited');
 }

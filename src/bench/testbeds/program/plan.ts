@@ -39,9 +39,12 @@ const WRITE_MS = 20;
 const ROW_MS = 5_000;
 /** How long the build and the start of a submission take, if its images are known. */
 const START_MS = 20_000;
+/** How often a run at most makes further writes to find out why followers stay different (`#needsExperiment` in testbed.ts). */
+const MAX_EXPERIMENTS = 2;
 
 export function planLab({ name, isSubmission, followers, quorums, load, seed, delay }: LabPlanOptions): LabPlan {
   const delays = followers.map(() => delay ?? NO_DELAY);
+  // The single writes are made once, after the load of the first quorum that waits for a follower.
   const quorumOfSingleWrites = hasSingleWrites({ quorums, delay }) ? quorums.find((quorum) => quorum > 0) : undefined;
   const steps = quorums.map((quorum): MeasureStep => {
     // The mean time until `quorum` followers have a write, by their delays alone.
@@ -82,6 +85,10 @@ export function planLab({ name, isSubmission, followers, quorums, load, seed, de
   };
 }
 
+/**
+ * Single writes help to tell apart ways of sending whose latencies are similar. Comparing latencies with those ways needs known delays and
+ * at least `MIN_ROWS` quorums, so a run without them makes no single writes.
+ */
 function hasSingleWrites({ quorums, delay }: Pick<LabPlanOptions, 'quorums' | 'delay'>): boolean {
   return delay !== null && quorums.length >= MIN_ROWS;
 }
@@ -102,7 +109,7 @@ export function describeLab(options: LabPlanOptions, plan: LabPlan, runs = 1): s
     `measures  ${quorumsText(quorums)}`,
     `delays    ${delay === null ? 'those of the program' : `${formatDistribution(delay)} ms to each follower`}`,
     `load      per quorum ${describeLoad(load)}`,
-    `besides   ${list(unmeasured)}; up to ${2 * EXPERIMENT_WRITES} more if followers stay different`,
+    `besides   ${list(unmeasured)}; up to ${MAX_EXPERIMENTS * EXPERIMENT_WRITES} more if followers stay different`,
     ...(plan.expectations.length === 0 ? [] : [`expects   ${describeThresholds(plan)}`]),
     `expected  about ${formatEstimate(runs * plan.expectedMs)}${scope} with a correct leader on an idle machine${options.isSubmission ? ', plus the first build' : ''}`,
   ];
