@@ -94,7 +94,9 @@ async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): P
 
 /** Returns the silent nodes that may lead, or whose votes a candidate may need. */
 function awaitedNodes({ leader, answers }: LeaderSearch, silent: readonly string[]): readonly string[] {
+  // A `leader` that is not open yet is a candidate.
   if (leader !== null) return leader.phase === 'open' ? [] : silent;
+  // If the responses name the last leader, only that node is awaited. Otherwise any silent node may lead.
   const lastLeader = newestOf(answers)?.leader ?? null;
   return silent.filter((id) => lastLeader === null || id === lastLeader);
 }
@@ -163,9 +165,12 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSea
 /** Returns why a candidate cannot become the leader without an operator. Returns null if it can, or if another node may take over. */
 export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
   const { node, phase, members, failover } = candidate;
+  // `failover` is set only with automatic failover, in which another node may take over from this candidate.
   if (!failover && findsOtherData(candidate, answers))
     return candidate.lineage === null ? `${node} lost its data` : 'the nodes have data of different clusters';
+  // A blank candidate may be new: in a first start, all nodes are blank although none has lost anything.
   if (phase !== 'looking' || candidate.is_blank) return null;
+  // Blank and outdated nodes do not count for a majority.
   const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
   if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
   return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;

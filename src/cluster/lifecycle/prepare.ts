@@ -58,8 +58,12 @@ export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<Clu
     return withLastLeader(planOf(running, paths), running);
   }
   const kept = await reusableState(spec, paths);
-  const plan = planCluster(spec, await chooseBasePort(spec, kept, paths), withProject(paths, kept), '');
-  return kept === null || spec.store === 'memory' ? plan : withLastLeader(plan, kept);
+  // This plan starts no node, so it needs no token.
+  const token = '';
+  const plan = planCluster(spec, await chooseBasePort(spec, kept, paths), withProject(paths, kept), token);
+  // Stopped nodes of the memory store have lost their data, so they start like a new cluster, with n1 as the leader.
+  const startsEmpty = kept === null || spec.store === 'memory';
+  return startsEmpty ? plan : withLastLeader(plan, kept);
 }
 
 /**
@@ -169,6 +173,7 @@ export async function reservePortsAndWriteState(
       owner: options.owner,
       machine: thisMachine(),
       spec,
+      // The simulated loss of messages, as `kvctl network` has set it.
       loss: kept?.loss,
       // The backup of a killed benchmark stays, because the nodes have stored the quorum that the benchmark left.
       run: kept?.run,

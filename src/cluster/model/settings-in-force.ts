@@ -29,6 +29,7 @@ export type SettingsInForce = Document<z.infer<typeof settingsInForceSchema>>;
 export function delayInForce({ links }: SettingsInForce): string | null {
   const delays = new Map(Object.entries(links).map(([id, { delay }]) => [id, delay]));
   if (delays.size === 0) return null;
+  // The usual form begins with the most frequent delay, as in `10,n4=50`. If no delay is repeated, each follower is named: `n2=10,n3=50`.
   const areAllDifferent = delays.size > 1 && new Set(delays.values()).size === delays.size;
   return areAllDifferent ? [...delays].map(([id, delay]) => `${id}=${delay}`).join(',') : formatDelaysByNode(delays);
 }
