@@ -22,6 +22,8 @@ export function notOpenError(context: GatewayContext): KvctlError {
   if (context.leadership.phase.name !== 'outdated')
     return new KvctlError('not_open', `${expected} ${context.servers.title} is changing it: ask again`);
   const finding = `${expected} ${whyOutdated(context)}`;
+  // No node is missing, but the field must be present. Without it, the caller of a promotion's dry run takes `not_open` for a temporary
+  // refusal, and asks again (cluster/inspect/node-reports.ts).
   return new KvctlError('not_open', { finding, next: [[{ kind: 'status' }]] }, { missing: [] });
 }
 
