@@ -17,6 +17,7 @@ type OlderRun = Pick<RunResult, 'target' | 'marks' | 'cluster_settings' | 'lab' 
 
 export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun): Conditions {
   const { parameter } = sweep.sweep;
+  // The recorded workload is that of the first row. If the sweep varies one of its fields, `row.value` is the value for this row.
   const workload = parameter in sweep.workload ? { ...sweep.workload, [parameter]: Number(row.value) } : sweep.workload;
   const state = inferState(row, sweep, run);
   const conditions = {
@@ -27,12 +28,14 @@ export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun)
     seed: `${sweep.seed}`,
   };
   if (parameter === 'followers') conditions.followers = row.value;
+  // The condition `store` has details that only the first row recorded, such as the version of a database.
   if (parameter === 'store' && row.value !== sweep.cluster.store) conditions.store = undefined;
   // A row recorded only the delays of the followers that the leader reached. So if a node was down, its delay is unknown.
   const wereAllReached = state.down === null && state.faults === null;
-  // The sweep has the delay of its first row. A row with another delay needs its own.
+  // The sweep has the delay of its first row. A row with another delay needs its own, except on a cluster that was already running.
   const hasOtherDelay = run.target !== 'running' && row.delay !== sweep.results[0]?.delay;
   if (hasOtherDelay) conditions.delay = wereAllReached ? delayCondition(row.delay) : undefined;
+  // kvctl sets no delays for an existing database, and those of a user's program (`lab`) may be unknown.
   if (run.database !== undefined || run.lab?.has_known_delays === false) conditions.delay = undefined;
   return conditions;
 }

@@ -119,7 +119,10 @@ export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[])
   return groups.map((group) => ({ chart: metricChart(result, group, 'latency'), loads: group }));
 }
 
-/** Returns the charts whose files scripts rely on. Their values cover all phases of a load, so the report does not begin with them. */
+/**
+ * Returns the charts whose files scripts rely on, besides those of `changesFiles`. These charts also show loads with events. Their values
+ * cover all phases of such a load, so the report does not begin with them.
+ */
 export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
   const groups = byParameter(loads);
   if (groups.length === 0) {
@@ -150,8 +153,9 @@ function metricsWithFiles(loads: readonly LabelledLoad[]): ReportedMetricName[] 
 
 /** Groups the loads of all sweeps with several loads by the parameter that they vary. */
 function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
-  const withSiblings = loads.filter(({ sweep }) => !sweep.is_split && sweep.results.length > 1);
-  return [...Map.groupBy(withSiblings, ({ sweep }) => sweep.sweep.parameter).values()];
+  // A split sweep also has several rows, but they are the segments of a single load.
+  const ofSweepsWithSeveralLoads = loads.filter(({ sweep }) => !sweep.is_split && sweep.results.length > 1);
+  return [...Map.groupBy(ofSweepsWithSeveralLoads, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
 function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {

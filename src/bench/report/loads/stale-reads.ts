@@ -22,9 +22,11 @@ import { chartNote, loadLabel, whereClause } from './labels.ts';
 import type { PlacedMeasurement } from './placed-measurement.ts';
 
 interface StaleRow {
-  readonly reads: StaleReads;
+  /** The stored result of one step at one quorum. */
+  readonly measured: StaleReads;
   /** The name of its step; empty if no other step counts stale reads. */
   readonly step: string;
+  /** Only the quorum, which tells the rows of one step apart. `conditions` also has the network and the faults. */
   readonly swept: Conditions;
   readonly conditions: Conditions;
 }
@@ -35,17 +37,18 @@ const TITLE = 'Stale reads: reads at followers that missed an acknowledged write
 
 function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   const hasSeveralSteps = new Set(all.map(({ step }) => step)).size > 1;
-  return all.map((reads) => {
-    const beganMs = steps.find(({ step }) => step === reads.name)?.began_ms ?? 0;
-    const swept = { quorum: `${reads.quorum}` };
-    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(reads), ...swept };
-    return { reads, step: hasSeveralSteps ? reads.step : '', swept, conditions };
+  return all.map((measured) => {
+    // A step of the scenario file (`measured.step`) is executed as one step for each quorum, and `measured.name` is the name of that one.
+    const beganMs = steps.find(({ step }) => step === measured.name)?.began_ms ?? 0;
+    const swept = { quorum: `${measured.quorum}` };
+    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...swept };
+    return { measured, step: hasSeveralSteps ? measured.step : '', swept, conditions };
   });
 }
 
 /** Returns the measurements of each step. A row has one for its writes, and one for its reads at each time. */
 export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
-  const byStep = Map.groupBy(staleRows(result), ({ reads }) => reads.step);
+  const byStep = Map.groupBy(staleRows(result), ({ measured }) => measured.step);
   return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
 }
 
@@ -53,8 +56,8 @@ export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
  * Returns one measurement for the writes of a row, and one for its reads at each time. If the step has only this row, the headline compares
  * the stale reads of all its times. If the step has several rows, it compares the rows, so only the earliest time gets its stale reads.
  */
-function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
-  const { step, writes = 0, failed = 0, points } = row;
+function measureRow({ measured, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
+  const { step, writes = 0, failed = 0, points } = measured;
   const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
   const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
   const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedMeasurement => {
@@ -66,9 +69,10 @@ function measureRow({ reads: row, swept }: StaleRow, isOnlyRow: boolean): Placed
 
 function failureNotes(result: RunResult): string[] {
   return staleRows(result).flatMap((row) => {
-    const { step, writes = 0, failed = 0, points } = row.reads;
+    const { step, writes = 0, failed = 0, points } = row.measured;
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
+    // A note always names its step, but `row.step` is empty if there is only one. So `whereClause` supplies only the quorum.
     const place = `${whereClause({ ...row, step: '' })} in "${step}"`;
     const notes: string[] = [];
     if (failed > 0) notes.push(`${failed} of ${writes} writes failed${place}.`);
@@ -93,10 +97,10 @@ export function staleBlocks(result: RunResult): Block[] {
   const others = differingConditions(rows).filter((name) => name !== 'quorum');
   const columns: StaleColumn[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
-  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ reads }) => readNodesText(reads) });
+  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ measured }) => readNodesText(measured) });
   for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
-  const curvePerRow = rows.map((row) => ({ ...row, label: loadLabel(row) }));
-  const curvePerStep = rows.map((row) => ({ ...row, label: row.step }));
+  const curvePerRow = rows.map((row) => ({ ...row, reads: row.measured, label: loadLabel(row) }));
+  const curvePerStep = rows.map((row) => ({ ...row, reads: row.measured, label: row.step }));
   const chart = times.length > 1 ? staleCurvesChart(curvePerRow, chartNote(rows)) : staleByQuorumChart(curvePerStep, chartNote(rows));
   const byTime = tableByTime(columns, rows, times, cluster);
   const table = { ...byTime, notes: [...byTime.notes, ...failureNotes(result)] };
@@ -107,10 +111,10 @@ export function staleBlocks(result: RunResult): Block[] {
 export function staleSections(result: RunResult): ReportSection[] {
   if (isSingleCurve(result.stale_reads)) return [];
   return staleRows(result).map((row) => {
-    const { reads } = row;
-    const chart = reads.points.length > 1 ? curveChart(row) : null;
-    const table = tableBlock(staleTable(reads), `Stale reads of ${reads.name}, one row per time after the acknowledgement`);
-    return { title: `${reads.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks([chart]), table] };
+    const { measured } = row;
+    const chart = measured.points.length > 1 ? curveChart(row) : null;
+    const table = tableBlock(staleTable(measured), `Stale reads of ${measured.name}, one row per time after the acknowledgement`);
+    return { title: `${measured.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks([chart]), table] };
   });
 }
 
@@ -119,8 +123,8 @@ export function staleFileCharts(result: RunResult): (Chart | null)[] {
   return staleRows(result).map(curveChart);
 }
 
-function curveChart({ reads, conditions }: StaleRow): Chart | null {
-  return staleReadsChart(reads, describeConditions(conditions).join(' · '));
+function curveChart({ measured, conditions }: StaleRow): Chart | null {
+  return staleReadsChart(measured, describeConditions(conditions).join(' · '));
 }
 
 function isSingleCurve(all: readonly StaleReads[]): boolean {
@@ -152,8 +156,8 @@ function tableByTime(labels: readonly StaleColumn[], rows: readonly StaleRow[], 
 }
 
 function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): StaleColumn {
-  const value = ({ reads }: StaleRow): string | null => {
-    const point = reads.points.find((each) => each.after_ms === afterMs);
+  const value = ({ measured }: StaleRow): string | null => {
+    const point = measured.points.find((each) => each.after_ms === afterMs);
     return point === undefined ? null : textOf(point);
   };
   return { heading, unit, isNumber: true, value };

@@ -35,11 +35,12 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   if (plan.testbed.kind !== 'temporary') throw new Error('chaos needs a temporary cluster');
   const { followers, quorum, delay } = plan.testbed.spec;
   const files = { history: join(context.folder, RUN_FILES.history), local: join(context.folder, RUN_FILES.localReads) };
-  const clock = startClock();
+  // The histories, the clients and the nemesis count time from the start of this step. `context.nowMs` is the time of the whole run.
+  const clockNs = startClock();
   const beganMs = context.nowMs();
-  const nowMs = () => clock() / 1e6;
-  const history = new HistoryFile(files.history, clock);
-  const localHistory = new HistoryFile(files.local, clock);
+  const nowMs = () => clockNs() / 1e6;
+  const history = new HistoryFile(files.history, clockNs);
+  const localHistory = new HistoryFile(files.local, clockNs);
   const clients = new Clients({
     ...step.load,
     leader: () => cluster.leader,
@@ -118,6 +119,8 @@ function createNemesis(context: StepContext, step: ChaosStep, history: HistoryFi
     cluster,
     control,
     schedule: step.schedule,
+    // With automatic failover, the schedule assumes that the first node leads, and the nemesis redirects that node's faults to the present
+    // leader. Without failover, the schedule always has the right leader.
     plannedLeader: step.hasFailover ? (cluster.nodes[0]?.id ?? null) : null,
     nowMs,
     signal,
@@ -178,6 +181,7 @@ async function judge(context: StepContext, files: HistoryPaths, timeoutMs: numbe
   throw new Error(`kvctl recorded an invalid history: ${messages[0]}`);
 }
 
+/** The outcome `fail` means that a request certainly had no effect, and `info` that its effect is unknown. */
 function countOutcomes(operation: OperationName, outcomes: readonly RequestOutcome[]): ChaosResult['operations'][number] {
   const ofOperation = outcomes.filter((each) => each.operation === operation);
   const count = (outcome: RequestOutcome['outcome']) => ofOperation.filter((each) => each.outcome === outcome).length;
@@ -195,6 +199,7 @@ function toSamples(outcomes: readonly RequestOutcome[]): Sample[] {
     const op = operation.endsWith('read') ? 'get' : 'put';
     const time = { intendedMs: atMs, startMs: atMs, endMs: atMs + latencyMs };
     const unknown = { version: null, acks: null, storeMs: null, quorumMs: null, floorMs: null };
+    // An outcome records neither the quorum nor the HTTP status, so both are 0 as placeholders.
     samples.push({ quorum: 0, index, phase: 'load', op, key, ...time, ok: outcome === 'ok', status: 0, error, ...unknown });
   }
   return samples;

@@ -66,6 +66,7 @@ export async function prepareRow(context: StepContext, needs: RowNeeds): Promise
 }
 
 async function waitForOlderMessages(context: StepContext, settings: RowSettings, earlierDelays: readonly Delays[]): Promise<void> {
+  // A distribution may have no maximum, so the delay that only 1 message in 10,000 exceeds counts as the longest.
   const longestOf = (delay: Distribution): Ms => quantileOf(delay, 0.9999);
   const isLowered = ([id, earlier]: readonly [string, Distribution]): boolean => {
     const present = settings.up.get(id);
@@ -88,10 +89,12 @@ async function waitForOlderMessages(context: StepContext, settings: RowSettings,
 async function refillKeys(context: StepContext, settings: RowSettings, { keys, valueBytes }: Refill): Promise<OlderValues | undefined> {
   const { cluster, plan, signal, audit } = context;
   const { quorum } = settings;
+  // The plan gives a refill no keys if the warm-up is off.
   if (keys === 0) return 'no_warmup';
   // The writes would change what the fault leaves for the row to measure, such as the lag of a follower that is cut off.
   if (isFaultInForce(context, settings)) return 'fault';
   const writes = { writes: keys, keys, valueBytes, keyPrefix: cluster.keyPrefix, firstKey: 0, seed: plan.seed };
+  // Each write asks for quorum 0, whatever the row's quorum is, and its sample records that. The followers catch up once, at the end.
   const spec = { ...writes, phase: 'warmup', quorum: 0, requestQuorum: 0, connections: Math.min(keys, CONNECTIONS_WITH_DELAYS) } as const;
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
   const { samples } = await runLoad(spec, await connectorOf(cluster, { quorum, delays: [] }), { signal, onSample });
@@ -100,9 +103,13 @@ async function refillKeys(context: StepContext, settings: RowSettings, { keys, v
   return samples.every(({ ok }) => ok) ? undefined : 'failed_writes';
 }
 
-function isFaultInForce({ control: { settings } }: StepContext, { up, delays, facts }: RowSettings): boolean {
-  const isAnyLinkCut = [...settings.current.cut.values()].includes(true);
-  return up.size < delays.size || isAnyLinkCut || settings.isDiskSlow || Boolean(facts.conditions?.faults);
+function isFaultInForce({ control }: StepContext, { up, delays, facts }: RowSettings): boolean {
+  // `delays` has all followers, and `up` only those that the leader reaches.
+  const isAnyFollowerUnreached = up.size < delays.size;
+  const isAnyLinkCut = [...control.settings.current.cut.values()].includes(true);
+  // The nodes also report the faults that another user of the cluster has caused.
+  const doNodesReportFault = Boolean(facts.conditions?.faults);
+  return isAnyFollowerUnreached || isAnyLinkCut || control.settings.isDiskSlow || doNodesReportFault;
 }
 
 async function sendWarmUp(context: StepContext, settings: RowSettings, load: LoadOptions, target: Connect): Promise<readonly Sample[]> {

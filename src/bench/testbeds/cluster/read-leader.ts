@@ -46,7 +46,9 @@ export async function hasFinalLeader(context: AuditedRun, ledger: WriteLedger): 
   const { cluster, control, signal } = context;
   const statuses = await askNodes(control.faults.responsive(cluster.nodes), { timeoutMs: STATUS_TIMEOUT_MS, signal });
   const leader = leaderOf(statuses);
+  // A leader with an outdated epoch has been replaced, but still acts as the leader. Its data do not show what the cluster has.
   if (leader?.phase !== 'open' || ledger.isOutdated(leader.epoch)) return false;
+  // `readLeader` reads `cluster.leader`, so that field must name the leader that the nodes report.
   if (leader.node !== cluster.leader.id) await findLeader(context);
   return leader.node === cluster.leader.id && (await hasAppliedLog(cluster));
 }
@@ -65,8 +67,11 @@ export async function findLeader({ control }: AuditedRun): Promise<void> {
 
 /** Returns how long it may take until a leader accepts writes, if no step follows. */
 export function leaderTimeoutMs({ cluster, control }: AuditedRun): Ms {
-  const plannedMs = Math.min(TIMEOUTS_PER_FAILOVER * cluster.failoverMs, MAX_FAILOVER_MS);
-  const failoverMs = electsLeader(cluster) ? MAX_FAILOVER_MS : plannedMs;
+  // `cluster.failoverMs` is the timeout of kvctl's automatic failover, and 0 if that is off. A database that elects its leader itself
+  // fails over without that setting, so it gets the longest time.
+  const automaticFailoverMs = Math.min(TIMEOUTS_PER_FAILOVER * cluster.failoverMs, MAX_FAILOVER_MS);
+  const failoverMs = electsLeader(cluster) ? MAX_FAILOVER_MS : automaticFailoverMs;
+  // Without a failover, nothing replaces a leader that a fault has made unavailable, so waiting would not help.
   const staysDown = failoverMs === 0 && control.faults.unavailable.has(cluster.leader.id);
   return staysDown ? 0 : OPENING_MS + failoverMs;
 }
@@ -79,6 +84,7 @@ export function electsLeader({ store }: ExperimentCluster): boolean {
 async function hasAppliedLog(cluster: ExperimentCluster): Promise<boolean> {
   if (!electsLeader(cluster)) return true;
   try {
+    // The key does not matter. A response that the key does not exist also shows that the read has completed.
     await cluster.client.get(cluster.leader.url, 'any', { read: 'committed', timeoutMs: STATUS_TIMEOUT_MS });
     return true;
   } catch (error) {
