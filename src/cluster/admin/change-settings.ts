@@ -140,7 +140,8 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   });
   // Only a leader that accepts writes has the phase `open`.
   const wasLeader = before.phase === 'open';
-  // The verdict is the field `forced` of the response, which says whether the promotion may lose writes.
+  // The verdict is the field `forced` of the response, which says whether the promotion may lose writes. If the candidate is
+  // one of kvctl's own nodes and runs an older version, it calls every forced dry run safe.
   const isVerdictReliable = wasLeader || isDatabase(before.store);
   const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 
@@ -170,10 +171,12 @@ interface CompletedPromotion {
 /** A promotion of the node that already leads can change only the quorum. */
 function stateAfterPromotion(state: ClusterState, { id, before, request, response }: CompletedPromotion): ClusterState {
   const wasLeader = before.phase === 'open';
-  if (wasLeader && response.write_quorum === before.write_quorum) return withLeader(state, response.node);
+  const hasChangedNothing = wasLeader && response.write_quorum === before.write_quorum;
+  if (hasChangedNothing) return withLeader(state, response.node);
   const confirmed = {
     quorum: request.quorum ?? state.spec.quorum,
     previous: before.write_quorum ?? state.spec.quorum,
+    // At the node that already leads, `force` applies to the change of the quorum. At any other node, it permits an unsafe promotion.
     isForced: wasLeader && request.force === true,
   };
   return withLeader(stateAfterQuorumChange(state, id, confirmed), response.node);
