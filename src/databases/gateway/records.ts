@@ -5,7 +5,11 @@ import * as z from 'zod/mini';
 import { RecordFile, type Stored } from '../record-file.ts';
 import { markTerm, persistTerm, readTerm, type Term } from './term.ts';
 
-/** `recent` is the smallest quorum since the last raise. Each of `earlier` is a lower quorum, with the last log position that used it. */
+/**
+ * The quorums with which writes may have been acknowledged. A promotion needs them, because a write from before a raise from 1 to 3 may
+ * still be on only one replica. `recent` is the smallest quorum since the last raise. Each of `earlier` is a lower quorum, with the last
+ * log position that used it.
+ */
 const quorumsSchema = z.object({ recent: z.int(), earlier: z.array(z.object({ quorum: z.int(), through: z.number() })) });
 /**
  * A replica that has restarted may lack writes. It is complete again when this start of it (`incarnation`) has reached the position `goal`.

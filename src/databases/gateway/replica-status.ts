@@ -48,6 +48,7 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
   const now = time.now();
   const sharesLog = seen === null ? !replicas.mayHaveDiverged(node) : await servers.sharesLog(node, seen, primary);
   const stuck = seen === null ? stranded : await servers.whyReplicaIsStuck(node, primary.position - seen.position);
+  // A stranded replica cannot be observed, but it runs, and so counts as reached.
   const isReached = (seen !== null || stuck !== null) && !network.isCut(node, leadership.roles.primary);
   // A stuck replica keeps reconnecting, so `isStreaming` alternates. It is reported steadily as up.
   const isConnected = isReached && (record.isConnected || stuck !== null);
@@ -78,12 +79,16 @@ interface ReplicaPosition {
 /** Returns the primary's log as `lagOf` needs it for one replica: when its oldest missing write was made, and how many it lacks. */
 function leaderLogFor({ tracker }: GatewayContext, primary: PrimaryStatus, replica: ReplicaPosition, now: Ms): LeaderLog<number> {
   const { history } = tracker;
+  // `UNKNOWN_POSITION` is below all positions, so this is the time of the oldest write in the history.
   const knownSince = Math.min(now, history.firstWriteAfter(UNKNOWN_POSITION) ?? now);
   const firstWriteAfter = (position: number): Ms | null => {
     const sampledAt = history.firstWriteAfter(position);
     // Without comparable positions, the replica counts as behind, at worst since the first write that was sampled.
     if (!replica.isPositionComparable || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
-    if (position >= primary.position || (sampledAt === null && primary.isSampled)) return null;
+    // A replica also lacks nothing at a lower position, if the history is up to date and has no write beyond that position.
+    const hasAllWrites = position >= primary.position || (sampledAt === null && primary.isSampled);
+    if (hasAllWrites) return null;
+    // A missing write that is not in the history yet counts as made just now.
     return Math.min(now, sampledAt ?? now);
   };
   return { knownSince, firstWriteAfter, writesAfter: () => countWrites(replica.head ?? 0, primary.head) };
@@ -104,6 +109,7 @@ function countWrites(head: number, primaryHead: number): number | null {
 function hasCaughtUp({ replicas, leadership, hold, reconciler }: GatewayContext, node: number, seen: Observation | null): boolean {
   if (!seen?.isStreaming || !seen.isComplete || !replicas.isStreaming(node, leadership.linkGeneration)) return false;
   const role = reconciler.roleOf(node);
+  // With `kvctl exec --hold`, a replica must have stopped applying the log, unless the hold is lifted for the moment.
   return !hold.isOn || hold.isReleased || (role?.name === 'replica' && role.isHeld === true);
 }
 

@@ -42,6 +42,8 @@ const POLL_MS = 20;
 const PAUSE_PER_RESPONSE_TIME = 3;
 /** Writes are traced for this long after the last request for the trace, and kept for this long. */
 const KEPT_MS = 10_000;
+/** Sightings are kept longer than writes, because a follower may show a write long before that write ends. */
+const SIGHTING_KEPT_MS = 3 * KEPT_MS;
 /** How long an acknowledged write is held back until the followers that acknowledged it have applied it. */
 const APPLY_MS = 500;
 
@@ -86,7 +88,8 @@ export class GatewayTrace {
     for (const write of wanted) {
       const acks = write.followers.map(({ id }) => this.#msUntilSeen(id, write));
       const lacksAcks = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need && nowMs - write.endMs < APPLY_MS;
-      if (lacksAcks || write.atMs > (oldest?.atMs ?? nowMs)) break;
+      const followsWriteInFlight = write.atMs > (oldest?.atMs ?? nowMs);
+      if (lacksAcks || followsWriteInFlight) break;
       items.push(estimateTimes(write, acks));
     }
     return items;
@@ -109,7 +112,7 @@ export class GatewayTrace {
       const polledAt = this.#time.now();
       const head = await headOf().catch(() => last);
       const atMs = this.#time.now();
-      const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < 3 * KEPT_MS);
+      const kept = (this.#sightings.get(id) ?? []).filter((sighting) => atMs - sighting.atMs < SIGHTING_KEPT_MS);
       if (head !== last) this.#sightings.set(id, [...kept, { head, atMs }]);
       last = head;
       await this.#time.delay(Math.max(POLL_MS, PAUSE_PER_RESPONSE_TIME * (atMs - polledAt)));
@@ -124,6 +127,8 @@ export class GatewayTrace {
  */
 function estimateTimes({ seq, atMs, endMs, need, isAcknowledged, followers }: EndedWrite, acks: readonly Ms[]): TraceItem {
   const endedMs = endMs - atMs;
+  // This is when the last of the `need` fastest followers was seen. With quorum 2 and sightings after 30, 50 and 90 ms, it is 50 ms.
+  // If that write ended after 40 ms, the times become 30, 40 and 90 ms.
   const lastNeededMs = isAcknowledged ? (acks.toSorted((a, b) => a - b)[need - 1] ?? 0) : 0;
   const times = followers.map(({ id, delayMs }, index) => {
     const seenMs = acks[index] as Ms;
@@ -131,10 +136,11 @@ function estimateTimes({ seq, atMs, endMs, need, isAcknowledged, followers }: En
     return { id, delayMs, ackedMs };
   });
   // The end of a failed write shows only how long it has waited.
-  const latestMs = isAcknowledged ? endedMs : 0;
-  const storedMs = Math.max(0, Math.min(latestMs, ...times.map(({ delayMs, ackedMs }) => ackedMs - delayMs)));
+  const storedAtLatestMs = isAcknowledged ? endedMs : 0;
+  const storedMs = Math.max(0, Math.min(storedAtLatestMs, ...times.map(({ delayMs, ackedMs }) => ackedMs - delayMs)));
   const entries = times.map(({ id, delayMs, ackedMs }) => {
     const knownMs = Number.isFinite(ackedMs) ? ackedMs : null;
+    // A poll does not show when the write was sent to the follower, so `sent_ms` repeats the time of the acknowledgement.
     return [id, { delay_ms: delayMs, sent_ms: knownMs, acked_ms: knownMs }] as const;
   });
   return {
