@@ -90,6 +90,7 @@ function hasReads({ load }: MeasureStep): boolean {
   return load.readShare > 0;
 }
 
+/** Returns true if the row reads, and its step sweeps the value size. `fixed` has the other parameters of a step that sweeps several. */
 function needsRefill({ sweeps }: ClusterExperiment, row: MeasureStep): boolean {
   const sweep = row.sweep === null ? undefined : sweeps[row.sweep];
   return hasReads(row) && (sweep?.parameter === 'value_bytes' || sweep?.fixed?.value_bytes !== undefined);

@@ -111,7 +111,7 @@ const DEFAULTS = {
   readShare: 0,
 } as const;
 
-/** A load on connections that are open already. */
+/** A load on connections that are open already. It may be a closed loop or an open loop. */
 export type OpenLoadSpec = Omit<LoadSpec, 'connections' | 'readNodes'>;
 
 /** Opens the connections of the load, and sends it. */
@@ -150,10 +150,9 @@ class LoadGenerator {
     this.#hooks = hooks;
     const prng = new Prng(spec.seed).fork(spec.phase);
     const { keyPrefix, firstKey, keys, valueBytes, readShare, durationMs, rate } = this.#spec;
-    this.#mix = new RequestMix(
-      { label: `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`, keyPrefix, firstKey, keys, valueBytes, readShare },
-      prng,
-    );
+    // The label becomes part of each value, so that the values of a load at quorum 3 (`q3`) differ from those of its warm-up (`w3`).
+    const label = `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`;
+    this.#mix = new RequestMix({ label, keyPrefix, firstKey, keys, valueBytes, readShare }, prng);
     this.#pacer = new Pacer({
       rate,
       writes: spec.writes,
@@ -199,7 +198,8 @@ class LoadGenerator {
         }
         const response = await this.#send(pace);
         if (this.#countsTowardQuota(pace.index)) remainingWrites -= 1;
-        if (response.status === 0 || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
+        const isUnanswered = response.status === 0;
+        if (isUnanswered || NOT_LEADING_ERRORS.has(response.error)) await sleep(FAILURE_BACKOFF_MS, signal);
       }
     };
     await Promise.all(Array.from({ length: this.#connections.count }, (_, index) => work(index)));

@@ -11,6 +11,7 @@
  *
  * A reading is *final* if its leader accepts writes, and so has all that the cluster has. A version has the form `epoch.seq`, and each new
  * leader begins a new epoch. A *mark* is an event such as a kill. A *step* is a step of the plan, and each row of a sweep is one.
+ * A write's kind is `put`, `delete`, `warmup` in a load's own warm-up, or `fill` if it fills the keys or warms up the cluster.
  */
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';

@@ -299,9 +299,13 @@ function rowNotes(loads: readonly LabelledLoad[]): string[] {
 /** Returns the notes that explain the signs in the cells, such as `≥` and `?`, and the lines that could be misread. */
 function cellNotes(measurements: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
-  if (measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes)) notes.push(DUE_NOTE);
-  if (measurements.some((measurement) => measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms)))
-    notes.push(OVERHEAD_NOTE);
+  // Phase 0 is the time before the first event. A write that started then is counted there, even if that event made it fail.
+  const hasFailuresBeforeFirstEvent = measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes);
+  if (hasFailuresBeforeFirstEvent) notes.push(DUE_NOTE);
+  // A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `rowNotes` explains the mark instead.
+  const needsOverheadNote = (measurement: LoadMeasurement) =>
+    measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms);
+  if (measurements.some(needsOverheadNote)) notes.push(OVERHEAD_NOTE);
   if (measurements.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);
   const timelines = measurements.flatMap(({ load }) => load.timeline ?? []);
   if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);

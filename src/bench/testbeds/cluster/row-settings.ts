@@ -46,8 +46,8 @@ export async function readRowSettings(cluster: ExperimentCluster, down: Readonly
     replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
   const up = new Map([...delays].filter(([id]) => isUp(id)));
   const losses = links.filter(([id]) => up.has(id)).map(([, { loss }]) => loss);
-  // The leader cannot tell whether a follower behind a partition is down.
   const cut = cutPeers(network);
+  // The leader cannot tell whether a follower behind a partition is down, so such a follower is silent only if `down` names it.
   const silent = [...delays.keys()].filter((id) => down.has(id) || (!up.has(id) && !cut.includes(id)));
   const failover = cluster.failoverMs === 0 ? null : `${cluster.failoverMs / 1000} s`;
   const facts: ClusterFacts = {
@@ -103,6 +103,8 @@ export async function changesSince(
 
 /** Returns the fields of a row's result that say under which settings it was measured. */
 export function settingsFor({ quorum, up, delays }: RowSettings) {
+  // `formatDelayMap` gives one delay if all are equal, which reads as that of every follower. So if a follower is missing, the text names
+  // each follower that the leader reaches.
   const delay = up.size === delays.size ? formatDelayMap(up) : formatDelays({ all: null, perNode: up });
   return { quorum, delay, distributions: [...up.values()] };
 }

@@ -209,11 +209,15 @@ export class DatabaseTestbed implements Testbed {
     const lags = canAsk ? await this.#awaitAllReplicas().catch(() => undefined) : undefined;
     const applyLags = await this.#awaitApplied();
     const isSequential = load.concurrency === 1 && !isOpenLoop(load);
+    // `acks` is the number of replicas that had all writes at the last acknowledgement. The last response gives that number only in a
+    // sequential load, where its write is certainly the newest one.
+    const acks = isSequential ? (lastAck?.acks ?? null) : null;
     return parityAfterLoad(this.#database.found.replicas, {
       quorum: lastAck === undefined ? 0 : quorum,
-      acks: isSequential ? (lastAck?.acks ?? null) : null,
+      acks,
       lags: this.#signal.aborted ? undefined : lags,
       applyLags,
+      // The wait counts from the last acknowledgement, so it includes the rest of the load after it.
       waitedMs: performance.now() - beganMs + elapsedMs - (lastAck?.endMs ?? elapsedMs),
     });
   }
@@ -259,13 +263,14 @@ export class DatabaseTestbed implements Testbed {
     const load = await this.#commitAtLevel(context);
     const longestStallMs = endStallMeasurement();
     const { samples } = load;
-    const untimed = database.whyLevelIsUntimed?.(step.value);
-    await run.keep({ row: step.step, samples: untimed === undefined ? samples : [] });
+    // If an application's commits at this level would take another time than kvctl's, the run keeps neither samples nor latencies.
+    const whyUntimed = database.whyLevelIsUntimed?.(step.value);
+    await run.keep({ row: step.step, samples: whyUntimed === undefined ? samples : [] });
     if (database.unreplicated !== undefined) return;
-    this.#levels.push(summarizeLevel(step.value, measured(samples, 'put'), untimed));
+    this.#levels.push(summarizeLevel(step.value, measured(samples, 'put'), whyUntimed));
     const parity = { atLastAck: [], settled: [], totals: parityTotals([]), settleMs: null, method: undefined };
     const row = summarizeDatabaseRow(step, { samples, trace: [], parity, load }, this.#circumstances(longestStallMs));
-    const times = untimed === undefined ? { row, latencies: writeLatencies(samples) } : { row: withoutTimes(row), latencies: [] };
+    const times = whyUntimed === undefined ? { row, latencies: writeLatencies(samples) } : { row: withoutTimes(row), latencies: [] };
     run.recorder.judgeLoad(step.step, { ...parity, ...times });
   }
 

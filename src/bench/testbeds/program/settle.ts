@@ -42,6 +42,7 @@ export async function settle(
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
     // The time during which kvctl was suspended does not count.
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
+    // `compared_by` is null for a node that could not be read, so a node that begins or ceases to respond counts as a change.
     const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
     const before = readings.at(-1);
     const unchangedSinceMs = before?.state === state ? before.unchangedSinceMs : afterMs;
