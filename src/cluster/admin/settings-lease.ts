@@ -72,6 +72,7 @@ export class SettingsLease {
       if (otherBenchmark(cluster) !== null) return null;
       const found = await atLeader(readSettings);
       // The settings in an existing backup take precedence, because the present ones may be those of a killed benchmark.
+      // The process, the leader and `network_changes` (how often `kvctl network` has run since) describe this benchmark, so they are new.
       const backup = { ...found, ...readBackup(cluster), ...thisProcess(), leader: found.leader, network_changes: undefined };
       await writeBackup(cluster, backup);
       return new SettingsLease(cluster, atLeader, backup, new Set([found.quorum]));
@@ -180,6 +181,7 @@ export class SettingsLease {
    */
   #hasBenchmarkQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
     if (this.#lastConfirmedQuorum?.epoch === epoch) return this.#lastConfirmedQuorum.quorum === quorum;
+    // The quorums of a killed benchmark are unknown, so any quorum counts as one of them.
     return this.#benchmarkQuorums?.has(quorum) ?? true;
   }
 

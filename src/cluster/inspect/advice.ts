@@ -105,9 +105,13 @@ export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise
   if (needsDryRuns) trouble = await diagnoseFromFacts(cluster, status, () => collectFacts(false), { undo });
   if (trouble === null) return {};
 
+  // Two steps ask for no repair: `wait` if the nodes are about to elect a leader, and `status` if there is nothing to do but look again,
+  // as while followers connect.
   const firstStep = trouble.next[0]?.[0]?.kind;
+  // A node draws its election timeout at random, from one to two times the configured timeout.
   if (firstStep === 'wait' && status.failover !== null) return { failoverWithinMs: 2 * status.failover.timeout_ms };
-  return firstStep === 'wait' || firstStep === 'status' ? {} : { trouble };
+  const needsNoRepair = firstStep === 'wait' || firstStep === 'status';
+  return needsNoRepair ? {} : { trouble };
 }
 
 /** Returns true if a node tries to lead, and reaches the majority that it needs. */
@@ -203,7 +207,9 @@ async function readDamage({ damage, data_dir }: NodeRow, epoch: number, isChange
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
   // The hard state is the file in which a node stores the newest epoch that it has promised to a candidate.
   const hardState = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
-  return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead: (hardState?.promisedEpoch ?? 0) > epoch };
+  // If the node has promised a newer epoch than the running nodes report, they may lack its writes.
+  const isAhead = (hardState?.promisedEpoch ?? 0) > epoch;
+  return { isAcceptable: isChanged || damage?.is_acceptable === true, isAhead };
 }
 
 /** Returns a node's error with the next steps that fit the present state of the cluster. */
@@ -215,6 +221,7 @@ export async function refineNextSteps(error: KvctlError, cluster: Cluster, next:
   if (isStarting(cluster, status)) return error.shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
   const leaderState = status.nodes.find(({ node }) => node === status.last_leader)?.state;
   const mayLeaderReturn = areProcessesKnown(cluster) && (leaderState === 'unreachable' || leaderState === 'paused');
+  // The old leader may be only paused or out of reach, and a forced promotion could lose its writes.
   const possible = isElected || mayLeaderReturn ? withoutForcedPromotion(next) : next;
   return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
 }

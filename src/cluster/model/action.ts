@@ -69,7 +69,10 @@ interface ActionTraits {
   readonly chaos?: 'away' | 'setting' | 'once';
   /** The node that must be available before chaos can begin the fault: the leader, or the node that the fault affects. */
   readonly needs?: 'leader' | 'its node';
-  /** True if the nodes only simulate the fault: `clock` changes the time that a node reads, and not that of the machine. */
+  /**
+   * True if chaos goes on when the action fails, and records it as not observed. Such an action only changes a setting of the nodes, like
+   * the time that they read, and a new leader or a restarted node gets that setting anyway.
+   */
   readonly isSimulatedByNode?: true;
   /** True if the effect is known only when the fault ends: a heal counts the messages that the partition has dropped. */
   readonly isSeenLate?: true;

@@ -112,7 +112,11 @@ function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }
   return wasWrittenInPlace === null ? 'wrong unless restored' : 'wrong';
 }
 
-/** Returns true if kvctl's own writes cannot explain a difference, however far the follower lags or leads. */
+/**
+ * Returns true if kvctl's own writes cannot explain a difference, however far the follower lags or leads. Lag explains a missing or older
+ * row, and a later write explains a row that is newer than `head`, the leader's newest version at the checkpoint. Without tombstones, a
+ * delete that the follower has not applied yet also explains a row that the leader lacks.
+ */
 export function isSuspect({ leader, follower }: RowPair, head: DumpedVersion, keepsTombstones: boolean): boolean {
   if (follower === undefined || (leader === undefined && !keepsTombstones)) return false;
   return compareRowVersions(follower, leader) >= 0 && !isNewer(follower.version, head);

@@ -61,7 +61,7 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
 
 export interface FailedContainer {
   readonly containerId: string;
-  /** See `ServiceContainer`. */
+  /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
   readonly exceededMemoryBytes: number | null;
 }
 
@@ -69,12 +69,12 @@ export interface FailedContainer {
 export async function readLastError(node: string, { containerId, exceededMemoryBytes }: FailedContainer): Promise<string | null> {
   if (exceededMemoryBytes === 0) return 'the machine ran out of memory';
   if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
-  // Docker cannot read the logs of every logging driver.
+  // A node that gives up ends its log with the error, and the line before may report damaged data. So two lines are enough.
+  // The read may fail, because Docker cannot read the logs of every logging driver.
   const tail = await readTail({ node, kept: [], containerId }, 2).catch(() => null);
-  // A refusal is the error with which a node ends its log when it gives up.
-  const refusal = startFailureInLines(tail?.lines ?? []);
-  // The node advises deleting damaged data without knowing whether other nodes have them.
-  return refusal === null ? null : visible(refusal.damage?.finding ?? refusal.message);
+  const failure = startFailureInLines(tail?.lines ?? []);
+  // For damaged data, only the finding is shown. The node's whole message advises deleting them, even if no other node has them.
+  return failure === null ? null : visible(failure.damage?.finding ?? failure.message);
 }
 
 async function createView(logs: readonly ContainerLog[], count: number): Promise<LogView> {
