@@ -133,7 +133,9 @@ export class Reconciler {
 
   async #takeRole(node: number, role: ServerRole, throwIfSuperseded: () => void): Promise<void> {
     const { control } = this.#engine;
-    if (role.name === 'fenced') await control?.fence(node, this.#state.leadership.phase.name === 'promoting');
+    // During a promotion, a fenced server is about to get a role, so its writes may wait for that instead of failing.
+    const isPromoting = this.#state.leadership.phase.name === 'promoting';
+    if (role.name === 'fenced') await control?.fence(node, isPromoting);
     if (role.name === 'retired') await control?.retire?.(node);
     if (role.name !== 'primary') return;
     // A member of etcd that the others have elected leads already.
