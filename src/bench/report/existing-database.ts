@@ -32,6 +32,7 @@ const REPLICA_COLUMNS: readonly ColumnDefinition<ReportedReplica>[] = [
 const LAG_COLUMNS: readonly ColumnDefinition<ReportedReplica>[] = [
   { heading: 'acknowledged after', unit: 'ms', isNumber: true, isBrief: true, value: ({ lag_ms: lag }) => lag?.median ?? null },
   { heading: 'p95', unit: 'ms', isNumber: true, priority: 'medium', value: ({ lag_ms: lag }) => lag?.p95 ?? null },
+  // `noted` counts the writes for which the lag of this replica was measured.
   { heading: 'writes', isNumber: true, priority: 'lowest', value: ({ noted }) => `${noted}` },
 ];
 /** Only some databases report these times. */
@@ -123,9 +124,11 @@ export function databaseHeadline(
   const described = advice === undefined || topology === undefined ? [] : explainExisting(advice, sweep.cluster.store);
   const setting = topology?.present;
   if (setting === undefined) return headlineFrom([...risks, ...conclusion, ...described]);
-  // A receiver can be connected and still acknowledge nothing, which only a commit shows.
+  // If too few replicas can acknowledge a commit, the advice has `commits_hang`, and `described` says so already. But a replica can also
+  // be connected and still acknowledge nothing, which only the measured commits show.
   const presentLevel = levels.find(({ level }) => level === measuredLevelOf(setting));
-  if (presentLevel?.successes === 0 && presentLevel.requests > 0 && !advice?.present?.commits_hang)
+  const haveAllCommitsFailed = presentLevel?.successes === 0 && presentLevel.requests > 0;
+  if (haveAllCommitsFailed && !advice?.present?.commits_hang)
     return headlineFrom([
       ...risks,
       'Commits hang now: none with the present settings returned during the run.',

@@ -58,7 +58,11 @@ export function forecast(writes: readonly ObservedWrite[], k: number): readonly 
   });
 }
 
-/** Returns when k replicas had both stored and acknowledged the write; null if fewer did. */
+/**
+ * Returns how long after the primary k replicas had both stored and acknowledged the write; null if fewer acknowledged it. The two times
+ * differ if a commit waits for another stage than the flush. With `remote_write`, a replica may acknowledge after 2 ms and flush after
+ * 5 ms, which gives 5 ms.
+ */
 export function storedAndAckedAt(write: Omit<ObservedWrite, 'sample'>, k: number): Ms | null {
   const ackMs = waitFor(write, k);
   return ackMs === null ? null : Math.max(ackMs, waitFor({ lags: write.lags }, k) ?? 0);
@@ -78,16 +82,17 @@ export function storedFractionsAt(writes: readonly ObservedWrite[], k: number): 
 
 /** Converts the successful writes to the form of a leader's trace, with the lag of each replica as its delay. */
 export function traceFromLag(writes: readonly ObservedWrite[]): readonly WriteTrace[] {
-  return writes.flatMap(({ sample, ...lags }) => {
+  return writes.flatMap(({ sample, ...replicaTimes }) => {
     if (!sample.ok || sample.version === null) return [];
     const storedMs = sample.endMs - sample.startMs;
     const times = (ms: Ms | null) => ({ delayMs: ms ?? 0, sentMs: null, ackedMs: ms === null ? null : storedMs + ms });
     return [
       {
         version: sample.version,
+        // `need` is the quorum, and these writes waited for no replica.
         need: 0,
         storedMs,
-        followers: Object.fromEntries([...ackLags(lags)].map(([id, ms]) => [id, times(ms)] as const)),
+        followers: Object.fromEntries([...ackLags(replicaTimes)].map(([id, ms]) => [id, times(ms)] as const)),
       },
     ];
   });

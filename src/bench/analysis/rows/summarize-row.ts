@@ -152,7 +152,7 @@ export function summarizeRow(input: RowInput): RowValues {
   };
 }
 
-/** Returns null for an open loop, which has no clients that wait for each other. */
+/** Returns how many successful writes were under way on average. Null for an open loop, whose clients do not wait for each other. */
 function meanWritesInFlight({ offeredMs, elapsedMs }: RowInput, latencies: readonly Ms[]): number | null {
   if (offeredMs !== null) return null;
   return latencies.reduce((sum, ms) => sum + ms, 0) / elapsedMs;
@@ -269,6 +269,7 @@ function summarizeReads(reads: readonly Sample[]): ReadResult {
   const stale = countStale(reads);
   const spanMs = reads.reduce((last, { intendedMs }) => Math.max(last, intendedMs), 0);
   const unjudged = countUnjudged(reads);
+  // These reads rightly found no value: they were judged, and missed no write.
   const withoutValue = reads.filter(({ version, isStale, isUnjudged }) => version === null && isStale === false && !isUnjudged).length;
   let result: ReadResult = { ...requestCounts(reads), ...latencyFields(latency) };
   if (stale !== undefined) result = { ...result, stale, span_ms: spanMs, without_value: withoutValue };
@@ -333,7 +334,8 @@ function overheadMs({ sample, floorMs }: WriteWithFloor): Ms {
 
 /**
  * Returns the requests with their floors. The leader's floor counts all followers. If some were down, it is computed again from
- * the trace, over those that could acknowledge the write.
+ * the trace, over those that could acknowledge the write. A load that is not steady keeps the leader's floors, because `followersUp`
+ * describes only its beginning.
  */
 export function withFloors(
   samples: readonly Sample[],

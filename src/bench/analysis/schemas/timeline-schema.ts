@@ -21,14 +21,17 @@ const phase = z.object({
   failed: count,
   /** The failed writes that were committed without their copies; absent if there are none. */
   unreplicated: count.optional(),
-  /** The failed writes that waited longer than the mean latency, and ended before the next phase; absent if there are none. */
+  /**
+   * The failed writes that waited longer than the mean latency; absent if there are none. The mean leaves them out, and so is too low. A
+   * write that failed only after the phase does not count, because the next event may have caused its failure.
+   */
   timed_out: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
   /** The 95 % interval of the mean; null with fewer than two writes, and absent in runs of older versions. */
   ci95_ms: z.tuple([z.number(), z.number()]).readonly().nullable().optional(),
   p95_ms: z.number().nullable(),
-  /** Present if too much of the mean is overhead. It has no effect on the verdict. */
+  /** Present if too much of the mean is overhead, which is latency beyond the simulated delays. It has no effect on the verdict. */
   is_unreliable: z.literal(true).optional(),
   reads: count,
   reads_failed: count,

@@ -49,7 +49,17 @@ export const findingSchema = z.object({
   unprotected: z.int().min(0).optional(),
   text: z.string(),
   code: z.enum(LOSS_DOUBT_CODES).optional(),
-  /** The rule by which it does not fail the run; absent if there is none. */
+  /**
+   * The rule by which the finding does not fail the run; absent if there is none.
+   * - `threshold`: a met threshold allows it, as `failed<5` allows 3 failed writes
+   * - `unprotected`: all lost writes had quorum 0, or came before a forced promotion
+   * - `expected_failures`: a threshold allows failed or lost writes of the same row, whose cause also makes other requests fail
+   * - `mean_not_needed`: the load is run to show failures, and no threshold limits its latency
+   * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on latency
+   * - `tolerance`: only a small fraction of the requests of a scenario's row failed
+   * - `accept_inconclusive`: the user accepts inconclusive results
+   * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean
+   */
   accepted_by: z
     .enum(['threshold', 'unprotected', 'expected_failures', 'mean_not_needed', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
     .optional(),

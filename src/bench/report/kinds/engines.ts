@@ -52,6 +52,7 @@ function enginesBody(input: RunInput, names: readonly string[]): ReportBody {
     circumstances: clusterCircumstances(result),
     sections: [
       { title: 'Percentiles and throughput', level: 'detail', blocks: compared.length > 0 ? titledBlocks(loadsTable(measured)) : [] },
+      // `shown` lists charts to leave out because the summary has them. This summary has no chart of a single sweep.
       ...measured.map((sweep) => sweepSection(input, sweep, { title: sweep.name, sentences: explainDetails(sweep), shown: [] })),
       // The section about replication messages that arrived out of order.
       outOfOrderSection(result),

@@ -51,6 +51,7 @@ function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, s
   const { key } = step;
   const kind = step.kind === 'del' ? 'delete' : 'put';
   if (answer.ok) audit.addWrite(context, { ...sent, key, kind, version: answer.version, quorum: step.quorum ?? control.settings.quorum });
+  // A delete that failed may still have removed the key. The audit records it, so that it does not take that for a lost write.
   else if (kind === 'delete') audit.addFailedDelete(context, key);
 }
 
@@ -151,7 +152,10 @@ function greatest(values: readonly (number | null)[]): number | null {
   return known.length > 0 && known.length === values.length ? Math.max(...known) : null;
 }
 
-/** Compares all replicas with the leader, once or until they are equal. */
+/**
+ * Compares all replicas with the leader. With `withinMs`, they must become equal within that time. Without it, the step compares once and
+ * only records the result, because a follower may still lag.
+ */
 export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
   const { cluster, signal, recorder, control } = context;
   context.progress({ phase: 'settling', text: 'comparing the replicas' });

@@ -10,10 +10,12 @@ import type { StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { WriteAudit } from './write-audit.ts';
 
+/** A round has no earlier row whose delays it must consider, and it needs no keys to be written again before it. */
 const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined };
 
 /** Runs the rounds, and restores the settings after each. `earlierWrites` counts the writes of the warm-up so far, for the progress. */
 export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
+  // The condition is the cluster's settings, its leader, and the nodes that are down or paused.
   const before = conditionOf(context);
   const rates: number[] = [];
   const writeFraction = 1 - round.load.readShare;
@@ -25,9 +27,10 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
   };
   // The run's own list of acknowledged writes still gets those of each round, as unmeasured writes that fill the keys.
   const keep = async ({ samples = [] }: StepData): Promise<void> => context.audit.addUnmeasured(context, samples, 'fill');
-  // A round gets a recorder and a ledger of its own, so that its row does not appear in the result.
+  // A round gets a recorder and an audit apart from those of the run, so that its row does not appear in the result.
   const unrecorded = { ...context, recorder: new Recorder(context.plan), audit: new WriteAudit(), keep, warn: () => {}, progress };
   while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
+    // `open` begins a new ledger, which is the list of the acknowledged writes.
     unrecorded.audit.open(unrecorded);
     await applySettings(unrecorded, round);
     const row = await measureRow(unrecorded, round, NO_PAST);
