@@ -96,7 +96,7 @@ interface CheckpointWait {
   readonly graceMs: Ms;
 }
 
-/** The timeout of a leader that may be paused. */
+/** The timeout of a status request to a node that may be paused, and would then never respond. */
 const STATUS_TIMEOUT_MS: Ms = 5_000;
 /** About as long as one request for the status takes. */
 const POLL_MS: Ms = 5;
@@ -274,7 +274,9 @@ class ParityCheck {
 
   /** Returns true if a follower gets a second reading, once it has reached the checkpoint or has failed to apply the log. */
   #getsSecondReading(replica: ReplicaStatus, waitMs: Ms, suspects: ReadonlySet<string>): boolean {
-    if (this.#query.waitsForAll || replica.stuck) return true;
+    if (this.#query.waitsForAll) return true;
+    // Without a second reading, each difference of a stuck replica would count as lag, even a row that was altered.
+    if (replica.stuck) return true;
     // An experiment without time to wait asks for the lag of this moment, which a second reading would hide.
     return this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0 || suspects.has(replica.node));
   }
@@ -296,6 +298,7 @@ class ParityCheck {
     const awaited = rows.filter((row) => !hasCaughtUp(row) && !gone?.has(row.node));
     if (awaited.length === 0 || rows.some(isMismatch) || this.#leftMs === 0 || signal.aborted) return true;
     if (waitsForAll || this.#elapsedMs < GIVE_UP_MS) return false;
+    // An experiment gives up if all followers that are still behind are unreachable, or cut off in one or both directions.
     const { nodes: links } = await this.#cluster.client.network(this.#cluster.leader.url);
     return awaited.every(({ node, status }) => status === 'unreachable' || links[node]?.is_partitioned || links[node]?.one_way);
   }
@@ -304,7 +307,10 @@ class ParityCheck {
   async findNextLeader(): Promise<ComparedCluster | null> {
     const { leader: last, followers, isRemote } = this.#cluster;
     const { gone, signal, waitsForAll } = this.#query;
-    if (gone?.has(last.id) || (isRemote && this.#lineage === null)) return null;
+    if (gone?.has(last.id)) return null;
+    // If a remote leader has never responded, its lineage is unknown, so the search could find the leader of another cluster.
+    if (isRemote && this.#lineage === null) return null;
+    // This is called only after a search that has found no leader that accepts writes.
     const keepsWaiting = (): boolean => {
       this.#wasLeaderless = true;
       return !signal.aborted;
@@ -383,6 +389,7 @@ function isMismatch({ status }: ParityRow): boolean {
   return status === 'mismatch';
 }
 
+/** Returns true if a replica had applied the log, and is behind in the leader's later status. The log must then have grown. */
 function isBehindAgain({ node, log }: LogParityRow, { replicas }: NodeStatus): boolean {
   return log === 'applied' && replicas.some((replica) => replica.node === node && replica.is_behind);
 }

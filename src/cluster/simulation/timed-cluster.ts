@@ -91,7 +91,7 @@ export class TimedCluster {
   readonly lost: ClientWrite[] = [];
   /** How many entries of `lost` are from before the present leader. */
   lostBefore = 0;
-  /** Writes that no leader accepted. The reader empties this list. */
+  /** Writes that no leader accepted, or that got no response. The code that shows them empties this list. */
   refused: ShownRefusal[] = [];
   /** The result of the last action if that was a read; otherwise null. */
   reading: NodeRead | null = null;
@@ -158,6 +158,7 @@ export class TimedCluster {
     this.core.now = at;
     const before = this.core.pool.length;
     this.#schedule.next();
+    // The pool has the messages under way, and a delivery removes one from it.
     return { message: this.core.pool.length < before };
   }
 
@@ -236,6 +237,7 @@ export class TimedCluster {
         return succeed();
       case 'promote': {
         if (!node.isRunning || node.paused !== null) return refuse(`expected a node that can answer, but ${node.id} cannot`);
+        // With `gathers`, the candidate first collects the writes that only other nodes have.
         const promotion = {
           isDryRun: false,
           isForced: action.isForced ?? false,
@@ -297,11 +299,15 @@ export class TimedCluster {
     );
   }
 
-  /** A node advises a restart of every node that it does not reach. The page names the button that this node needs. */
+  /**
+   * Returns the message of a failure, with its next steps. A node cannot tell why another node is unreachable, so it always advises a
+   * restart. The simulation has the cause, so `refinePlans` replaces that advice with the step that helps, such as resuming a paused node.
+   */
   #describeFailure({ message, finding = message, next = [] }: WriteFailure): string {
     if (next.length === 0) return message;
     const nodes = this.core.nodes.map((node) => ({
       id: node.id,
+      // With the last two signals fixed, only a stop, a pause or a partition makes a node unavailable.
       condition: conditionOf({ process: processOf(node), isCut: this.isCut(node.id), isAnswering: true, isStreaming: true }),
     }));
     return formatAdvice({ finding, next: refinePlans(next, nodes) }, 'page');

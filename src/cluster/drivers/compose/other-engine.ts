@@ -26,7 +26,8 @@ async function responds({ token, spec, gateway }: ClusterState, { id, url }: Nod
   const proof = await read(url, `${PROOF_PATH}?challenge=${challenge}&node=${id}`);
   if (proof === null || checkProof(token, challenge, id, proof) === null) return false;
   if (!traitsOf(spec.store).hasGateway) return true;
-  // The copy of a database has the same token. And a gateway gives the proof even if its server is gone, but no status.
+  // For a database, the proof is not enough. A cluster that was made from a copy of this one has the same token, so the gateway of this
+  // cluster's state file must still run. A gateway also gives the proof if its server is gone, so the node must return its status, too.
   const isOwnGateway = gateway !== undefined && sameProcess(gateway) !== null;
   return isOwnGateway && (await read(url, '/status')) !== null;
 }
