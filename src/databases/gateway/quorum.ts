@@ -15,6 +15,7 @@ export class EarlierQuorums {
   /** The writes of the gateway that are under way. */
   readonly writesInFlight = new Set<WriteInFlight>();
   readonly #file: Records['quorums'];
+  /** The quorums before each raise, each with the position of the log up to which writes may have it. */
   readonly #history: QuorumHistory<number>;
   #recent: number;
   #uses = 0;
@@ -22,10 +23,11 @@ export class EarlierQuorums {
   constructor(file: Records['quorums'], quorum: number) {
     this.#file = file;
     this.#recent = Math.min(file.value.recent, quorum);
-    this.#history = new QuorumHistory((a, b) => a > b, file.value.earlier);
+    const isLaterPosition = (a: number, b: number): boolean => a > b;
+    this.#history = new QuorumHistory(isLaterPosition, file.value.earlier);
   }
 
-  /** The smallest quorum of the writes that the history does not cover yet, and of those that may still be accepted. */
+  /** The smallest quorum of the writes since the last recorded raise, including those that may still be accepted. */
   get recent(): number {
     return this.#recent;
   }
@@ -40,7 +42,10 @@ export class EarlierQuorums {
     return Math.min(this.#recent, this.#history.smallestAfter(position));
   }
 
-  /** The number of calls of `willUse`. */
+  /**
+   * The number of calls of `willUse`. A caller compares it before and after it reads the primary's position for `recordRaise`. If it has
+   * changed, a write after that position may have a lower quorum.
+   */
   get uses(): number {
     return this.#uses;
   }
