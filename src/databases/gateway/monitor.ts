@@ -226,22 +226,28 @@ export class Monitor {
   async #pollReplica(node: number): Promise<boolean> {
     const { leadership, servers, replicas, refills, reconciler, hold, network } = this.#context;
     const { phase, roles, linkGeneration } = leadership;
-    const isComplete = refills.isComplete(node, await servers.incarnationOf(node));
-    if (isComplete && replicas.mayFollow(node) && replicas.isStreaming(node, linkGeneration) && !hold.isOn) return true;
+    const hadAllData = refills.isComplete(node, await servers.incarnationOf(node));
+    const wasFollowing = hadAllData && replicas.mayFollow(node) && replicas.isStreaming(node, linkGeneration);
+    if (wasFollowing && !hold.isOn) return true;
+
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
-    const isCompleteNow = await this.#recordRefill(node, seen);
-    const isReceiving = isCompleteNow && seen.isStreaming;
-    const isStreaming = isReceiving && !seen.mayHideCommits && (await this.#hasPassedPromotion(node, seen, phase));
-    // A replica that counts as connecting is exempt from a hold. If the primary is down or has changed, the replica could not connect
-    // anyway, so nothing is recorded, and the hold stays.
+    const hasAllData = await this.#recordRefill(node, seen);
+    // A replica *receives* if the primary's log arrives there. It *follows* if it also shows these writes, and is on the present timeline.
+    const isReceiving = hasAllData && seen.isStreaming;
+    const isFollowing = isReceiving && !seen.mayHideCommits && (await this.#hasPassedPromotion(node, seen, phase));
+
+    // If the primary is down or has changed, the replica could not connect anyway, so nothing is recorded. Recording the replica as
+    // connecting would do harm during `exec --hold`, because a connecting replica is exempt from the hold, and would apply further writes.
     const primaryIncarnation = await servers.awaitResponse(roles.primary, NODE_STATUS_TIMEOUT_MS, servers.incarnationOf(roles.primary));
-    if (phase !== leadership.phase || primaryIncarnation !== phase.incarnation) return false;
-    if (isStreaming) replicas.recordStreaming(node, linkGeneration);
+    const isSamePrimary = phase === leadership.phase && primaryIncarnation === phase.incarnation;
+    if (!isSamePrimary) return false;
+
+    if (isFollowing) replicas.recordStreaming(node, linkGeneration);
     else if (!network.isCut(node, roles.primary)) replicas.recordConnecting(node);
     reconciler.reconcileLinks();
     await reconciler.reconcile(node);
     if (isReceiving && seen.mayHideCommits) await this.#revealCommits(node, phase);
-    return isStreaming;
+    return isFollowing;
   }
 
   /**

@@ -72,7 +72,10 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
 
 interface ReplicaPosition {
   readonly head: number | null;
-  /** False if its position does not show that readers see any write, because it is in another log or the replica hides commits. */
+  /**
+   * True if the replica shows all writes up to its position, so that the position says which writes the replica lacks. False if the
+   * position belongs to another log than the primary's, or if the replica may hide commits that it has received.
+   */
   readonly isPositionComparable: boolean;
 }
 
@@ -82,14 +85,16 @@ function leaderLogFor({ tracker }: GatewayContext, primary: PrimaryStatus, repli
   // `UNKNOWN_POSITION` is below all positions, so this is the time of the oldest write in the history.
   const knownSince = Math.min(now, history.firstWriteAfter(UNKNOWN_POSITION) ?? now);
   const firstWriteAfter = (position: number): Ms | null => {
-    const sampledAt = history.firstWriteAfter(position);
-    // Without comparable positions, the replica counts as behind, at worst since the first write that was sampled.
-    if (!replica.isPositionComparable || primary.position === UNKNOWN_POSITION) return Math.min(now, sampledAt ?? knownSince);
-    // A replica also lacks nothing at a lower position, if the history is up to date and has no write beyond that position.
-    const hasAllWrites = position >= primary.position || (sampledAt === null && primary.isSampled);
-    if (hasAllWrites) return null;
-    // A missing write that is not in the history yet counts as made just now.
-    return Math.min(now, sampledAt ?? now);
+    // The history consists of samples of the primary's position. This is null if no sample has a write beyond the replica's position.
+    const firstMissingAt = history.firstWriteAfter(position);
+    const canCompare = replica.isPositionComparable && primary.position !== UNKNOWN_POSITION;
+    // If the positions cannot be compared, the replica may lack any write. It then counts as behind, at worst since the oldest sample.
+    if (!canCompare) return Math.min(now, firstMissingAt ?? knownSince);
+    if (position >= primary.position) return null;
+    if (firstMissingAt !== null) return Math.min(now, firstMissingAt);
+    // The replica is at a lower position, but no sample has a write that it lacks. If the samples are up to date, the rest of the log has
+    // no write. Otherwise, the missing write is newer than the last sample, and counts as made just now.
+    return primary.isSampled ? null : now;
   };
   return { knownSince, firstWriteAfter, writesAfter: () => countWrites(replica.head ?? 0, primary.head) };
 }

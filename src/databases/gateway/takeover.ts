@@ -107,8 +107,10 @@ export class Takeover {
   #transferOf({ source, observations }: Assessment): Transfer {
     const { servers, replicas } = this.#context;
     const { candidate, gather } = this.#order;
-    const isBehind = (node: number): boolean => gather === 'all' && observations[node]?.isComplete === true && replicas.mayFollow(node);
-    const receivers = servers.except(source).filter((node) => node === candidate || isBehind(node));
+    // With `gather: 'all'`, kvctl has compared the logs to choose the source, so each node that has its data and may follow can catch up.
+    // With `gather: 'none'`, the candidate is the source whatever it has, so any other node may have more, and must not connect.
+    const mayReceive = (node: number): boolean => gather === 'all' && observations[node]?.isComplete === true && replicas.mayFollow(node);
+    const receivers = servers.except(source).filter((node) => node === candidate || mayReceive(node));
     return { source, receivers, incarnation: (observations[source] as Observation).incarnation };
   }
 
@@ -125,7 +127,9 @@ export class Takeover {
       // The goal is void if the source has begun another log, as Redis does when its first replica connects. It is then read again.
       goal = await renewGoal(servers, source, goal).catch(() => goal);
       const seen = await servers.tryObserve(candidate);
-      // After a crash of the primary, the received log can end within a record, and that end is never applied.
+      // `received` is how much of the log a node has stored, and `position` how much it has applied. After a crash of the primary, the log
+      // of PostgreSQL can end within a record. That end is never applied, so waiting for `received` would not end. PostgreSQL applies all
+      // complete records when it is promoted (`appliesLogOnPromotion`), so it is enough that the candidate has stored them.
       const toApply = engine.appliesLogOnPromotion ? goal.position : goal.received;
       return seen !== null && seen.log === goal.log && seen.received >= goal.received && seen.position >= toApply;
     };
