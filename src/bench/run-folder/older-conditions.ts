@@ -32,7 +32,8 @@ export function inferConditions(row: OlderRow, sweep: OlderSweep, run: OlderRun)
   if (parameter === 'store' && row.value !== sweep.cluster.store) conditions.store = undefined;
   // A row recorded only the delays of the followers that the leader reached. So if a node was down, its delay is unknown.
   const wereAllReached = state.down === null && state.faults === null;
-  // The sweep has the delay of its first row. A row with another delay needs its own, except on a cluster that was already running.
+  // The sweep has the delay of its first row, so a row with another delay needs its own. On a cluster that was already running, a run
+  // varies only the quorum, so all rows have the delay of the sweep, even if a row has recorded it for fewer followers.
   const hasOtherDelay = run.target !== 'running' && row.delay !== sweep.results[0]?.delay;
   if (hasOtherDelay) conditions.delay = wereAllReached ? delayCondition(row.delay) : undefined;
   // kvctl sets no delays for an existing database, and those of a user's program (`lab`) may be unknown.

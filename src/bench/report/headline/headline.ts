@@ -21,7 +21,7 @@ import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
 import { isSwept } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { explainExperiment, explainMetric } from './comparisons.ts';
-import { chooseMetrics, findWorst, isFailure } from './named-metrics.ts';
+import { chooseMetrics, findWorst, showsFailedRequests } from './named-metrics.ts';
 import { explainOutages } from './outages.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
@@ -68,7 +68,7 @@ export function namedMetricNames(experiment: LoadExperiment): ReportedMetricName
  * that the delays predict.
  */
 function isLikeBench(experiment: LoadExperiment): boolean {
-  return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(isFailure);
+  return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(showsFailedRequests);
 }
 
 /** Returns the sentences that `bench` would print. `rows` are the loads of this sweep, and `all` the loads of the whole run. */

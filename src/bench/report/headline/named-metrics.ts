@@ -36,12 +36,13 @@ export function chooseMetrics({ measurements }: LoadExperiment): NamedMetric[] {
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
   const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
-  const failures = metrics.filter(({ hasBadValue }) => hasBadValue);
+  const failedOrStale = metrics.filter(({ hasBadValue }) => hasBadValue);
   const differing = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length > 0);
   const unchanged = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length === 0);
-  // Beside failures or an outage, a steady latency of the remaining writes would only reassure falsely.
-  const shownUnchanged = notable.some(isFailure) ? [] : unchanged;
-  return limitComparisons([...failures, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
+  // A latency leaves out failed requests, so beside failures or an outage, a steady latency would reassure falsely. Stale reads and lost
+  // writes did succeed, so the latency includes them, and is still named.
+  const shownUnchanged = notable.some(showsFailedRequests) ? [] : unchanged;
+  return limitComparisons([...failedOrStale, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
 }
 
 function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
@@ -56,7 +57,7 @@ function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {
 }
 
 /** Returns true if requests failed, or if writes had an outage. */
-export function isFailure({ name, hasBadValue }: ComparedMetric<PlacedMeasurement>): boolean {
+export function showsFailedRequests({ name, hasBadValue }: ComparedMetric<PlacedMeasurement>): boolean {
   return hasBadValue && name !== 'stale' && name !== 'lost';
 }
 
@@ -68,24 +69,27 @@ function isElapsedTime({ name, values }: ComparedMetric<PlacedMeasurement>): boo
   return name === 'lag' && values.some(({ measurement }) => measurement.lag?.away !== undefined);
 }
 
-/** Returns the experiment with the gravest failure, or else the first one in which a metric differs. Null if nothing was measured. */
+/**
+ * Returns the experiment with the gravest problem: an outage that did not end, then lost writes, and then any other metric that clients
+ * suffer from. Without a problem, it returns the first experiment in which a metric differs. Null if nothing was measured.
+ */
 export function chooseExperiment(experiments: readonly LoadExperiment[]): LoadExperiment | null {
-  const withFailure = findGravestFailure(experiments);
-  if (withFailure !== undefined) return withFailure;
+  const withProblem = findGravestProblem(experiments);
+  if (withProblem !== undefined) return withProblem;
   const candidates = experiments.toSorted((a, b) => rankByDesign(a) - rankByDesign(b));
   const differing = candidates.find((each) => chooseMetrics(each).some(({ differences }) => differences.length > 0));
   return differing ?? candidates[0] ?? null;
 }
 
-function findGravestFailure(experiments: readonly LoadExperiment[]): LoadExperiment | undefined {
+function findGravestProblem(experiments: readonly LoadExperiment[]): LoadExperiment | undefined {
   const withUnendedOutage = experiments.find(({ measurements }) =>
     readMetricValues(REPORTED_METRICS.outage, measurements).some(isUnendedOutage),
   );
   const withLoss = experiments.find(({ loads }) => loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost));
   // The metrics are listed with the gravest failure first.
   const failureMetrics = REPORTED_METRIC_NAMES.filter((name) => REPORTED_METRICS[name].isClientFailure);
-  const withOtherFailures = failureMetrics.flatMap((name) => findWorst(name, experiments) ?? []);
-  return withUnendedOutage ?? withLoss ?? withOtherFailures[0];
+  const withOtherProblems = failureMetrics.flatMap((name) => findWorst(name, experiments) ?? []);
+  return withUnendedOutage ?? withLoss ?? withOtherProblems[0];
 }
 
 /** Returns the experiment that has the greatest value of a metric; undefined if none has a value above 0. */
