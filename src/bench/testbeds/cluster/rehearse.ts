@@ -31,7 +31,7 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
   const unrecorded = { ...context, recorder: new Recorder(context.plan), audit: new WriteAudit(), keep, warn: () => {}, progress };
   while (rates.length < maxRounds && !isSteady(rates) && !context.signal.aborted) {
     // `open` begins a new ledger, which is the list of the acknowledged writes.
-    unrecorded.audit.open(unrecorded);
+    await unrecorded.audit.open(unrecorded);
     await applySettings(unrecorded, round);
     const row = await measureRow(unrecorded, round, NO_PAST);
     if (row === null) break;
