@@ -88,7 +88,9 @@ export interface RowMeasurements extends RowEvidence {
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
   readonly hasNewLeader?: boolean;
   readonly endedWithoutLeader?: boolean;
+  /** How many keys the default warm-up has filled; set only if the load reads more keys. */
   readonly filledKeys?: number | undefined;
+  /** In a sweep of the value size: why the keys that the load reads have kept values of other sizes. */
   readonly olderValues?: OlderValues | undefined;
 }
 
@@ -384,7 +386,11 @@ export class Recorder {
     this.#judgeExpectation(expectation, ROW_METRICS, evidence, { name, isMetWithoutSuspension });
   }
 
-  /** The result is reported under `name`. */
+  /**
+   * Records the result under `name`. A missed threshold is *inconclusive* if the machine may be the cause: the scenario accepts a slow
+   * machine and a faster one would meet the threshold, or only a suspension of kvctl broke it. It is *undecided* if kvctl knows only a
+   * bound of the value, and the true value may meet the threshold.
+   */
   #judgeExpectation<Data>(
     expectation: Expectation,
     metrics: readonly Metric<Data>[],

@@ -2,8 +2,8 @@
  * The report of a run as a document. Each kind of run builds one (kinds/), and the terminal, Markdown and the web page only lay it out
  * (formats/), so all three show the same tables and sentences.
  *
- * A document has, in this order: the headline, the *parts*, the *summary*, and the *sections*, which a web page folds away. All three
- * consist of *blocks*, such as a table or a chart.
+ * A document has, in this order: the headline, the *parts*, the *summary*, and the *sections*, which a web page folds away. The parts, the
+ * summary and the sections consist of *blocks*, such as a table or a chart.
  */
 import type { Judgement } from '../../history/judgement.ts';
 import type { Chart } from './charts/chart.ts';
@@ -108,6 +108,7 @@ export function chartsOf(document: ReportDocument): readonly Chart[] {
     const isListed = [...shown, ...others].some(({ name }) => name === chart.name);
     if (!isListed) others.push(chart);
   }
+  // No block shows the other charts, so they need none of their variants for the web page.
   return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
 }
 

@@ -158,7 +158,8 @@ function bestFit(evidence: FanOutEvidence, tolerance: Tolerance): FanOut | null 
     });
     return { fanOut: { way: strategy, isQueued }, misfit: misfitOf(distances, tolerance) };
   };
-  // A leader that waits for no follower needs almost no time, even for one write after the other.
+  // A queue shows only if several writes are in flight. It does not show with `none` either, because a leader that waits for no follower
+  // needs almost no time, even for one write after the other.
   const queued = STRATEGIES.filter((strategy) => inFlight > 1 && strategy !== 'none');
   const fits = [...STRATEGIES.map((strategy) => fitOf(strategy, false)), ...queued.map((strategy) => fitOf(strategy, true))];
   // The curve of the strategy `same followers` lies between the curves of other strategies, so as a close second it could keep each of them
@@ -178,7 +179,10 @@ function fitWithoutOneRow(evidence: FanOutEvidence): FanOut | null {
   for (const row of evidence.means.filter(({ isBusy }) => isBusy)) {
     const otherRows = evidence.means.filter((other) => other !== row);
     const fanOut = bestFit({ ...evidence, means: otherRows }, IDLE_TOLERANCE);
-    if (fanOut !== null && row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum)) found.push(fanOut);
+    if (fanOut === null) continue;
+    // A busy machine explains the omitted row only if that row was slower than the strategy predicts.
+    const isSlowerThanPredicted = row.meanMs > predictedLatencyMs(fanOut, evidence, row.quorum);
+    if (isSlowerThanPredicted) found.push(fanOut);
   }
   const [first = null] = found;
   return found.every(({ way: strategy, isQueued }) => strategy === first?.way && isQueued === first.isQueued) ? first : null;

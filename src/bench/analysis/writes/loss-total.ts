@@ -67,9 +67,12 @@ export function isSettled({ isComplete, hasEndedWithoutLeader }: Audit): boolean
 export function lossesByStep(audit: Audit): Map<string, LoadLosses> {
   const hasUnknown = totalOf(audit.steps, 'unknown') > 0;
   const parts = audit.steps.map(({ name, acknowledged, own, later, ofEarlierRows, isPending }): [string, LoadLosses] => {
+    // If all writes of the step are lost, its counts cannot be too low.
     const isAllLost = own.lost + later.lost === acknowledged;
-    // A step that has lost some writes of this one may also have lost those whose fate was unknown before.
-    const isLaterExact = isSettled(audit) && later.unknown === 0 && (later.lost === 0 || !hasUnknown);
+    // The fate `unknown` is final, so such a write is never counted as lost. If a later step has lost some writes of this step, it may also
+    // have lost those that were `unknown` by then.
+    const mayHideLaterLosses = later.lost !== 0 && hasUnknown;
+    const isLaterExact = isSettled(audit) && later.unknown === 0 && !mayHideLaterLosses;
     const part = {
       own: { lost: own.lost, is_exact: isAllLost || (!isPending && own.unknown === 0) },
       later: { lost: later.lost, is_exact: isAllLost || isLaterExact },
@@ -89,7 +92,9 @@ export function withDoubts(findings: readonly Finding[], audit: Audit): Finding[
   };
   const open = findings.filter((finding) => !isResolved(finding));
   if (!audit.hasEndedWithoutLeader) return [...open, ...overwrittenDoubt(audit.steps)];
-  return open.some(({ code }) => code === 'leader_not_read') ? open : [...open, runFinding('unchecked', NO_LEADER)];
+  // The doubt of a load whose leader did not respond already says that writes may be lost.
+  const isAlreadyReported = open.some(({ code }) => code === 'leader_not_read');
+  return isAlreadyReported ? open : [...open, runFinding('unchecked', NO_LEADER)];
 }
 
 /** A loss that is proven in one row says nothing about the overwritten writes of another, so it does not remove this doubt. */

@@ -100,8 +100,10 @@ export async function readStateAfter(
       return await changesSince(cluster, settings, before.network, context.control.faults.unavailable);
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
-      // The leader has just been replaced, or is down.
-      await context.control.leadership.refresh(NOT_LEADING_ERRORS.has(error.code) ? FAILOVER_TIMEOUT_MS : 0);
+      // The leader has just been replaced, or is down. If it has responded that it does not lead, its successor may not accept writes yet,
+      // so `refresh` waits for that. After any other error, `refresh` looks for a new leader only once.
+      const hasStoppedLeading = NOT_LEADING_ERRORS.has(error.code);
+      await context.control.leadership.refresh(hasStoppedLeading ? FAILOVER_TIMEOUT_MS : 0);
       return cluster.leader.id === before.leader.id ? [] : [{ code: 'leader_changed', nodes: [cluster.leader.id] }];
     }
   };
@@ -130,6 +132,7 @@ export async function readStateAfter(
   };
 }
 
+/** Adds the changes that were `found` in another way, except those whose code `after` already has. */
 export function withChanges(after: StateAfter, found: readonly Caveat[]): StateAfter {
   const added = found.filter(({ code }) => !after.changes.some((known) => known.code === code));
   return { ...after, changes: [...after.changes, ...added] };

@@ -40,7 +40,7 @@ export interface TimedLoad extends LoadOutcome {
   readonly actions: Promise<void>;
 }
 
-/** Returns the planned requests per second, or how they change; null for clients that wait for each answer. */
+/** Returns the requests per second of an open loop, or the load itself if its `stages` change that rate; null for a closed loop. */
 function openRateOf(load: LoadOptions): number | LoadOptions | null {
   if (!isOpenLoop(load)) return null;
   return load.stages.length > 0 ? load : load.rate;
@@ -53,6 +53,7 @@ export async function connectionsFor(
   { quorum, up }: RowSettings,
   target: Connect,
 ): Promise<LoadConnections> {
+  // The slower the writes of an open loop are, the more connections it needs. This is the 95th percentile of their expected latency.
   const latencyMs = REQUEST_OVERHEAD_MS + quantileKth([...up.values()], Math.min(quorum, up.size), 0.95);
   return new LoadConnections(connectionsOf(load, latencyMs), target, await connectToReadNodes(context, load));
 }
@@ -122,7 +123,8 @@ export async function runTimedLoad(
   lag.observeNow();
   // A failed request counts only until it was sent, because the rest of its time may be the wait for a timeout.
   const lastMs = outcome.samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
-  // The clients of a closed loop may wait for responses until its time is over.
+  // In a closed loop of 10 s, all clients may wait in vain from second 4 on, so that `lastMs` is 4 s. The load still lasted 10 s, so it
+  // counts as active for its planned duration, unless it ended earlier.
   const activeMs = Math.max(lastMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
   return { ...outcome, beganMs, activeMs, settings, actions };
 }

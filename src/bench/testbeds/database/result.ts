@@ -59,14 +59,15 @@ interface DatabaseObservations extends EstimateInput {
 export function withDatabase(result: RunResult, plan: DatabasePlan, observed: DatabaseObservations): RunResult {
   const { rows, review, storing } = observed;
   const database = databaseResult(plan, observed);
-  const candidates = storing ?? database.replicas.map(({ id }) => id);
+  const storingReplicas = storing ?? database.replicas.map(({ id }) => id);
   const isWorking = (id: string): boolean => !review.stopped.some((stopped) => stopped.id === id) && !review.notStoring?.includes(id);
-  const workingReplicas = candidates.filter(isWorking).length;
+  const workingReplicas = storingReplicas.filter(isWorking).length;
   const revised = (row: Row): Row => {
     const isEstimateWithheld = rows.get(row.quorum)?.ms === null;
     const values = isEstimateWithheld ? withoutTimes(row) : row;
     // This many replicas may fail before writes stop: with 3 working replicas at quorum 1, that is 2.
     const mayBeAway = Math.max(0, workingReplicas - row.quorum);
+    // The result type of `withoutTimes` lacks `value`, `load` and `conditions`, so they are taken from the row again.
     return { ...values, value: row.value, load: row.load, conditions: row.conditions, may_be_away: mayBeAway };
   };
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
@@ -76,6 +77,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Da
 /** The order of the fields is that of `summary.json`. */
 function databaseResult(plan: DatabasePlan, observed: DatabaseObservations): DatabaseResult {
   const { found } = observed.database;
+  // A step with the method `level` measures a commit level, and not a quorum.
   const quorums = plan.steps.filter(({ method }) => method !== 'level').map(({ quorum }) => quorum);
   let result: DatabaseResult = {
     address: found.address,

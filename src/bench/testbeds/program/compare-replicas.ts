@@ -41,6 +41,7 @@ export async function compareFollowers(
   const keys = [...byKey.keys()];
   const [ofLeader = [], ...ofFollowers] = await Promise.all([servers.leader, ...servers.followers].map((node) => readAll(api, node, keys)));
   const leaderRow = toParityRow(servers.leader, ofLeader, [], isSettled);
+  // If the leader could not be read, no follower can be compared. The leader's row is then the only one, and says why.
   if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
   const found = servers.followers.map((node, index) => {
     const readings = ofFollowers[index] ?? [];
@@ -91,6 +92,7 @@ const REASONS = { missing: 'lost-update', stale: 'lost-update', extra: 'phantom'
 function toParityRow(node: LabNode, readings: readonly LabRead[], differences: readonly KeyDifference[], isSettled: boolean): ParityRow {
   const counted = (kind: KeyDifference['kind']) => differences.filter((each) => each.kind === kind).length;
   const reasons = differences.map(({ key, leader, replica, kind }) => {
+    // Until the followers have settled, a difference may be only lag. A `corrupt` value is from no write, so lag cannot explain it.
     const reason = isSettled || kind === 'corrupt' ? REASONS[kind] : ('lag' as const);
     return { key, leader, replica, reason };
   });
