@@ -29,7 +29,7 @@ export async function busyPorts(basePort: number, count: number): Promise<number
 }
 
 export interface PortOptions {
-  /** The number of consecutive ports, one per node. */
+  /** The number of consecutive ports: one for each node, or four for each node of a database. */
   readonly count: number;
   /** The port that the user asked for; null for any free block. */
   readonly port: number | null;

@@ -48,6 +48,7 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   const isFreshStart = !outcome.isAlreadyRunning && cut === undefined;
   if (isFreshStart) {
     const status = await clusterStatus(outcome.state);
+    // A database that has used up its space quota starts, but takes only deletes. It needs the diagnosis below even after a fresh start.
     if (!status.is_full) {
       const settings = await readSettings(outcome.state, status);
       return { ...outcome, restarted: [], trouble: null, unavailable: [], settings };
@@ -131,8 +132,11 @@ function nodesToStart({ state, status }: Examination): string[] {
   const leader = lastLeaderOf(state, status);
   // `successor` says how the store gets its next leader: the nodes elect one (`elected`), or a promotion needs a majority, or it can choose
   // `any` node without votes.
-  const mayLead = successor === 'elected' || status.failover !== null || usable.some(({ id }) => id === leader);
+  const electsLeader = successor === 'elected' || status.failover !== null;
+  // `up` promotes no node, so without an election only the last leader can lead.
+  const mayLead = electsLeader || usable.some(({ id }) => id === leader);
   const needsVotes = successor !== 'any' && !status.nodes.some(({ phase }) => phase === 'open');
+  // The write quorum does not count the leader.
   const nodesForWrite = (status.write_quorum ?? state.spec.quorum) + 1;
   const nodesForElection = needsVotes ? majorityOf(nodes.length) : 0;
   const needed = Math.max(nodesForWrite, nodesForElection);

@@ -154,7 +154,8 @@ export async function reservePortsAndWriteState(
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
     const basePort = await chooseBasePort(spec, kept, paths, options);
-    if (spec.port === null && kept === null && options.firstPort === undefined && basePort !== DEFAULT_BASE_PORT) {
+    const wantsDefaultPorts = spec.port === null && kept === null && options.firstPort === undefined;
+    if (wantsDefaultPorts && basePort !== DEFAULT_BASE_PORT) {
       options.onStep?.(`ports from ${DEFAULT_BASE_PORT} are taken: using ${basePort} and up`);
     }
     const token = kept?.token ?? randomBytes(24).toString('hex');

@@ -1,8 +1,8 @@
 /**
  * Virtual time: what happens next, and when. Events of the same time happen in the order in which they were requested.
  *
- * Invariant: every time is a multiple of 2^-10 ms, rounded up, so that a node's own clock, which begins at its start, is exact,
- * and a timer is never early.
+ * Invariant: every time is a multiple of 1/1024 ms. A node's own clock is this time minus the time of its start, and floating-point numbers
+ * subtract such multiples without a rounding error. Times are rounded up, so that a timer is never early.
  */
 import { Heap } from '../../lib/heap.ts';
 import type { Ms } from '../../lib/units.ts';
