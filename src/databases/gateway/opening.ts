@@ -183,6 +183,8 @@ export class Opening {
   async #compareAllReplicas(phase: PrimaryPhase): Promise<string | null> {
     if (phase.name !== 'opening' && phase.name !== 'outdated') return null;
     const { leadership, replicas, servers, processes, time } = this.#context;
+    // An interrupted promotion has already chosen this log. It is completed without a comparison, in which the logs that it replaces would
+    // seem to be ahead.
     if (await this.#hasPromotedLog(phase)) {
       replicas.recordPromotion(leadership.roles.primary);
       leadership.foundCurrent(phase);

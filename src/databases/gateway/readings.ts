@@ -54,6 +54,7 @@ export class SettingsReadings {
     this.#lastWithDataSetting.delete(node);
   }
 
+  /** Returns the node's last reading. A reading from another epoch, or from before the primary's restart, counts as one without drifts. */
   of(node: number): SettingsReading {
     const { roles, phase } = this.#leadership;
     const reading = this.#byNode.get(node);
