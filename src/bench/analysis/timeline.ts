@@ -86,7 +86,8 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   const writes = requests.filter(({ op }) => op === 'put');
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
   const writesBeforeFirstEvent = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
-  // Under a fault, a write may wait for a slower follower than its floor assumes, so its overhead is unknown.
+  // `judgePhase` marks the mean of a phase as unreliable if too much of it is overhead. Under a fault, a write may wait for a slower
+  // follower than its floor assumes. So the overhead of a load that begins under a fault is unknown, and 0 leaves its phases unmarked.
   const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent) : 0;
   const phases = cutLoad(requests, boundaries).map((cut, index) => {
     const pastMarks = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);

@@ -78,6 +78,7 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
     ...row,
     conditions: row.conditions ?? inferConditions(row, stored, run),
     load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
+    // Today, `caveats` has a code for each sentence of `reasons`. An older row lacks codes, so they are parsed from its sentences.
     caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(parseCaveat),
   }));
   const upgraded = { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };

@@ -158,6 +158,7 @@ class LoadGenerator {
       writes: spec.writes,
       durationMs,
       isWrite: (index) => this.#mix.isWrite(index),
+      // In an open loop, a read is due early by a random fraction of the interval, so that it can closely follow a write and see a lag.
       advanceOf: (index) => this.#mix.advanceOf(index),
     });
   }
@@ -299,5 +300,7 @@ const SERVER_TIMEOUTS: readonly (string | null)[] = ['quorum_not_met', 'not_caug
 
 /** A sleep of the machine stops the nodes, too. When they wake, the timeouts of all waiting requests have expired. */
 function hasTimedOutInSuspension({ error, startMs, endMs }: LoadResponse): boolean {
-  return SERVER_TIMEOUTS.includes(error) && stillMsBetween(startMs, endMs) > 0;
+  if (!SERVER_TIMEOUTS.includes(error)) return false;
+  const suspendedMs = stillMsBetween(startMs, endMs);
+  return suspendedMs > 0;
 }

@@ -71,16 +71,16 @@ function isLikeBench(experiment: LoadExperiment): boolean {
   return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(showsFailedRequests);
 }
 
-/** Returns the sentences that `bench` would print. `rows` are the loads of this sweep, and `all` the loads of the whole run. */
-function explainQuorumSweep(rows: LabelledLoads, all: LabelledLoads): string[] {
-  const [first] = rows;
+/** Returns the sentences that `bench` would print. `loads` are those of this sweep, and `all` those of the whole run. */
+function explainQuorumSweep(loads: LabelledLoads, all: LabelledLoads): string[] {
+  const [first] = loads;
   if (first === undefined) return [];
   const { sweep } = first;
   const isOnlySweep = distinctSweeps(all).filter(isSwept).length === 1;
   // The conclusion may advise more writes. A scenario file sets them with a field, and not with the option `--writes`.
   const sampleOption = '`writes`';
   const conclusion = explainConclusion(analyseSweep(sweep), sampleOption, isOnlySweep ? null : sweep.step);
-  return explainOnlyReads(rows) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(rows)];
+  return explainOnlyReads(loads) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
 }
 
 /** Returns a sentence if a read of a load was stale. */

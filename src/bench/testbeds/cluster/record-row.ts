@@ -67,6 +67,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     ...common,
     ...traceFacts,
     ...settingsFor(settings),
+    // The row shows how often messages overtook each other only for kvctl's own store, whose messages can do that.
     hasOwnTrace: !traitsOf(context.cluster.store).hasGateway,
     row: step.step,
     beganMs: load.beganMs,
@@ -76,6 +77,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     elapsedMs: load.elapsedMs,
     offeredMs: load.offeredMs,
     dropped: load.dropped,
+    // Despite its name, `changes` takes any caveat that the caller has found: a further reason why the mean is not reliable.
     changes: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     losses: observed.losses,
   });

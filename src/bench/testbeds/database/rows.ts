@@ -55,6 +55,7 @@ export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite
   // as after a load: as many replicas as the quorum count as in sync, or none if the write failed. The server has not counted its `acks`.
   const { lags, applyLags } = observed.at(-1) ?? {};
   const lastLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
+  // The wait until all lags of the last write were known is the longest of these lags. A lag is null after a timeout, and is left out.
   const waitedMs = Math.max(0, ...lastLags.map((ms) => ms ?? 0));
   const reachedQuorum = samples.at(-1)?.ok ? quorum : 0;
   return { ...row, parity: parityAfterLoad(found.replicas, { quorum: reachedQuorum, acks: null, lags, applyLags, waitedMs }) };
@@ -110,7 +111,8 @@ export function summarizeDatabaseRow(
  * interval is longer than a write takes.
  */
 function meanReplicaWaitMs({ database, observed }: Circumstances, quorum: number): Ms | null {
-  if (database.stages === undefined) return null;
+  const doesServerReportReplicaTimes = database.stages !== undefined;
+  if (!doesServerReportReplicaTimes) return null;
   if (quorum === 0) return 0;
   const waits = timedWrites(database.found, observed)
     .map((write) => waitFor(write, quorum))
