@@ -94,7 +94,8 @@ export async function changeQuorum(
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
     // `typed_quorums` lists the quorums that the user has set with `kvctl quorum` during the benchmark.
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
-    // The quorum that the nodes store overrides the state file. Only the gateway of an earlier version needs it, after a restart.
+    // A failure to write the state file gives no warning here, because the nodes store the quorum themselves. Only the gateway of an
+    // earlier version needs the quorum of the state file, after a restart.
     await changeState(cluster, { signal }, (state) =>
       stateAfterQuorumChange(state, node.id, { quorum, previous: answer.previous, isForced }),
     );

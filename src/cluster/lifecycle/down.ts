@@ -55,6 +55,7 @@ export async function purgeOwned(name: string, owner: ProcessIdentity): Promise<
   return withLock(paths.lock, { doing: 'kvctl down' }, async () => {
     const state = readState(paths);
     const isOwned = state?.owner?.pid === owner.pid && state.owner.start_time === owner.start_time;
+    // A start that has failed may leave only the logs. No state file names an owner then, and there are no data to lose.
     const hasOnlyLogs = state === null && !existsSync(paths.dataRoot);
     if (!isOwned && !hasOnlyLogs) return false;
     await stopCluster(paths, true, { purge: true });
@@ -116,8 +117,9 @@ function removeClusterDirectory({ directory, dataRoot }: ClusterPaths): Pick<Dow
     throw new KvctlError('node_failed', `process ${holder} uses the data of ${id}: end that process first`);
   }
   const leftPaths = linkedPaths(directory);
+  // A link in the data directory leaves data behind only if its target is outside the cluster's directory, too.
   const leavesData = isLink(directory) || linkedPaths(dataRoot).some((path) => leftPaths.includes(path));
-  // The state file goes last, so that it still names the owner if this fails.
+  // The state file goes last, so that it still names the owner if this fails. If the directory is a link, only the link is removed.
   if (!isLink(directory)) removePath(dataRoot);
   removePath(directory);
   return { isPurged: !leavesData, leftPaths };

@@ -15,9 +15,6 @@
  *
  * The trait `successor` says how a store gets its next leader: the nodes elect one (`elected`), an operator promotes one with the votes of
  * a majority (`by majority`), or an operator promotes `any` node without votes.
- *
- * `keepsAllWrites(losslessQuorum(missing, false), kMin)` is true if no acknowledged write can be only on the missing nodes. For example, a
- * write of quorum 2 is on three nodes with its leader, so two nodes may be missing.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -233,8 +230,18 @@ export function canElect(cluster: SeenCluster): boolean {
 function safeElectorates(cluster: SeenCluster): (readonly SeenNode[])[] {
   const { nodes, lastLeader, quorum, kMin = quorum } = cluster;
   const hasAllWrites = (voters: readonly SeenNode[]): boolean =>
-    voters.some(({ id }) => id === lastLeader) || keepsAllWrites(losslessQuorum(nodes.length - voters.length, false), kMin);
+    voters.some(({ id }) => id === lastLeader) || keepsAllWritesWithout(nodes.length - voters.length, kMin);
   return electorates(cluster).filter(hasAllWrites);
+}
+
+/**
+ * Returns true if no acknowledged write can be only on the missing nodes, even if the last leader is one of them. For example, a write of
+ * quorum 2 is on three nodes with its leader, so two nodes may be missing.
+ * @param kMin the smallest quorum of a write that some node may lack
+ */
+function keepsAllWritesWithout(missingNodes: number, kMin: number): boolean {
+  const isLastLeaderPresent = false;
+  return keepsAllWrites(losslessQuorum(missingNodes, isLastLeaderPresent), kMin);
 }
 
 /**
@@ -529,7 +536,7 @@ function becomesSafe({ nodes, store, quorum, kMin = quorum }: SeenCluster, step:
   const candidate = intactNodes(nodes).find(({ id }) => step.nodes.includes(id));
   if (returning.length === 0 || candidate?.candidacy?.kind !== 'unsafe') return false;
   const present = [...intactNodes(nodes), ...returning.filter(({ isOutdated }) => !isOutdated)];
-  const areEnough = ({ length }: readonly SeenNode[]): boolean => keepsAllWrites(losslessQuorum(nodes.length - length, false), kMin);
+  const areEnough = ({ length }: readonly SeenNode[]): boolean => keepsAllWritesWithout(nodes.length - length, kMin);
   if (traitsOf(store).successor !== 'any') return present.length >= majorityOf(nodes.length) && areEnough(present);
   // A database's replica that starts again counts only after it has caught up with a primary.
   const { complete = [] } = candidate.candidacy;
@@ -539,7 +546,7 @@ function becomesSafe({ nodes, store, quorum, kMin = quorum }: SeenCluster, step:
 /** The last leader has lost data, and no dry run is safe yet. All nodes with data return, and one is promoted. */
 function promotionAfterReturn({ nodes, lastLeader, quorum, kMin = quorum }: SeenCluster, returning: readonly SeenNode[]): NextStep[] {
   const nodesWithData = [...intactNodes(nodes), ...returning].filter(({ id }) => id !== lastLeader);
-  const isForced = !keepsAllWrites(losslessQuorum(nodes.length - nodesWithData.length, false), kMin);
+  const isForced = !keepsAllWritesWithout(nodes.length - nodesWithData.length, kMin);
   const emptied = nodes.filter((node) => !isAvailable(node) && !returning.includes(node));
   const lacking = Math.max(0, quorum + 1 - (nodes.length - emptied.length));
   const promotion = nodesWithData.slice(0, 1).map(({ id }): NextStep => ({ kind: 'promote', nodes: [id], isForced }));

@@ -277,8 +277,10 @@ class ParityCheck {
     if (this.#query.waitsForAll) return true;
     // Without a second reading, each difference of a stuck replica would count as lag, even a row that was altered.
     if (replica.stuck) return true;
-    // An experiment without time to wait asks for the lag of this moment, which a second reading would hide.
-    return this.#mayCatchUp(replica) && (waitMs > 0 || replica.lag_records === 0 || suspects.has(replica.node));
+    // An experiment without time to wait asks for the lag of this moment, which a second reading would hide. A follower is still read
+    // again if lag does not explain its differences: the leader reports no lag for it, or it has a suspect row.
+    const differsWithoutLag = replica.lag_records === 0 || suspects.has(replica.node);
+    return this.#mayCatchUp(replica) && (waitMs > 0 || differsWithoutLag);
   }
 
   #mayCatchUp({ node, is_up: isUp, stuck }: ReplicaStatus): boolean {
