@@ -4,7 +4,7 @@
  *
  * With `gather: 'all'`, the candidate catches up from the longest log, and with `none` it leads with its own data. A replica has *diverged*
  * if it and the primary each have writes that the other lacks. A log *fits* the primary if a comparison has shown that its replica can
- * follow.
+ * follow. A log is `ahead` of another one if it has records that the other lacks, and that no promotion has given up.
  */
 import { tryWithin, within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
