@@ -38,13 +38,16 @@ export function sweepsCaptionParts(sweeps: readonly BenchResult[]): string[] {
   if (sweeps.length < 2) return sweeps.flatMap(captionParts);
   const rows = sweeps.flatMap(({ results }) => results);
   const stores = sweeps.map(({ name, results }) => ({ name, conditions: sharedConditions(results) }));
+  // The store is left out, because `versions` names it below. So is the quorum, which the chart of a sweep of quorums shows itself.
   const differences = groupByDifferingConditions(stores, () => ['store', 'quorum']);
   const ofSomeStores = [...differences].map(([text, differingStores]) => `${text} on ${list(differingStores.map(({ name }) => name))}`);
   // The version of a database begins with its name. For kvctl's store, the name of the sweep is put in front.
   const versions = stores.map(({ name, conditions: { store } }) =>
     store?.startsWith(name) ? store : `${name} (${store ?? 'unknown store'})`,
   );
-  return [...describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1)), ...ofSomeStores, list([...new Set(versions)])];
+  // Each store ran the same sweep, so the amount is worded as for one sweep: `100 writes per quorum`, and not `per load`.
+  const shared = describeWithAmount(sharedConditions(rows), sweeps.slice(0, 1));
+  return [...shared, ...ofSomeStores, list([...new Set(versions)])];
 }
 
 /**

@@ -87,6 +87,7 @@ const ENTRIES = {
     observedAs: 'lost',
     isClientFailure: true,
     read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
+    // Each lost write is proven, so any difference counts.
     isBeyondNoise: () => true,
   },
   failed: {
@@ -102,6 +103,7 @@ const ENTRIES = {
     axis: 'writes that failed, %',
     countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
     read: failedWrites,
+    // If writes failed only in loads with an outage, the metric `outage` already explains them.
     isRedundant: (measurements) => measurements.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
   },
   outage: {

@@ -5,6 +5,8 @@
  * - `covers` names the problem that a met threshold makes acceptable. Failed writes do not fail a run that meets `failed<5`.
  * - `omitsFailed` says that the value leaves out failed requests, so that a met threshold must not hide these failures.
  * - `whenSlow` says in which direction a slow machine moves the value, and `ideal` is the value on a machine that takes no time.
+ *
+ * The field `share` of a count names the metric that has the same quantity as a fraction: `failed_share` for `failed`.
  */
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';

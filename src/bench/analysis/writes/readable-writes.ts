@@ -17,6 +17,7 @@ import { threatTo } from './leader-history.ts';
 import type { WriteLedger } from './ledger.ts';
 import type { LossProof } from './loss-proof.ts';
 
+/** The loss of a write that may have been gone since before the load. */
 const POSSIBLE_LOSS = { fromMs: Number.NEGATIVE_INFINITY, isCertain: false };
 
 /** The newest write of each key before a load. */
@@ -34,6 +35,8 @@ export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
+    // If the last reading of the leader was not final, a lost write may not have that fate yet. So the proof of that reading is asked,
+    // too, but it can judge only the writes that were acknowledged before it.
     const isLost = entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry));
     const isUncheckedSinceSuccession = lastSuccessionMs > Math.max(readMs, entry.sentMs);
     const write = toAcknowledgedWrite(ledger, entry, beganMs);
@@ -77,9 +80,10 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
     // key: only the newest earlier write of a key is listed here, and an older one may have survived.
     const isCertain = threatMs === changesMs.at(-1) && !(isEarlier && stored !== undefined);
     if (proof.isLost(entry)) return { fromMs: threatMs - beganMs, isCertain };
-    // A key that is missing from a leader that was read, and that proves no loss, may have been deleted.
-    const isPresent = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;
-    if (isPresent || (!isPromiseBroken && history.isProtected(entry, beganMs))) return undefined;
+    // The write is not proven lost here. So if the leader was read and lacks the key, the key may have been deleted, and the write counts
+    // as having survived.
+    const hasSurvived = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;
+    if (hasSurvived || (!isPromiseBroken && history.isProtected(entry, beganMs))) return undefined;
     return { fromMs: threatMs - beganMs, isCertain: false };
   };
   const judged = entries.map((entry, index) => ({

@@ -95,7 +95,10 @@ function awaitedClause(store: MeasuredStore, { setting }: Evaluation, topology: 
 function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology: Topology): readonly string[] {
   const { setting, may_be_down: mayBeDown, zones } = evaluation;
   const awaited = membersOf(setting, topology);
-  const down = setting.is_ordered && mayBeDown > 0 ? 'disconnected' : 'down';
+  // An ordered setting passes over a replica only if it is disconnected. One that is down but still connected blocks commits, even if
+  // another replica could take its place.
+  const needsDisconnection = setting.is_ordered && mayBeDown > 0;
+  const down = needsDisconnection ? 'disconnected' : 'down';
   // A silent replica is connected, but has not stored the writes of the run.
   const areAllUp = awaited.every((replica) => isConnected(replica) && !replica.is_silent);
   const someAreDown = (number: number): string => `${number} ${areAllUp ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
@@ -110,7 +113,7 @@ function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology
   }
   if (mayBeDown === 0) sentences.push(`If ${awaited.length === 1 ? 'that replica is down' : someAreDown(1)}, ${consequence}.`);
   else sentences.push(`Writes go on while ${someAreDown(mayBeDown)}; with more, ${consequence}.`);
-  if (down === 'disconnected') sentences.push('A replica that stops responding blocks commits until the server disconnects it.');
+  if (needsDisconnection) sentences.push('A replica that stops responding blocks commits until the server disconnects it.');
   if (neededZones.length > 0) sentences.push(`That also happens without zone ${neededZones.join(' or ')}.`);
   if (setting.has_wildcard) sentences.push('The * in the list lets any other receiver acknowledge, too, such as a WAL archive.');
   return sentences;

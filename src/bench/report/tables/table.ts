@@ -121,7 +121,7 @@ function wrapLastCell(row: readonly string[], room: number): string[][] {
   return [[...cells, first], ...others.map((line) => [...blanks, line])];
 }
 
-/** Returns the table for a page, which has room for all columns but the details. */
+/** Returns the table for a page, which has room for all columns except those with the priority `wide`. */
 export function mainColumns(table: Table): Table {
   return selectColumns(
     table,

@@ -123,7 +123,7 @@ class Trial {
    */
   async #restoreLeader(promotion: PromoteResponse | null): Promise<boolean | null> {
     this.#reportProgress('starting n1 again');
-    // `missing` names the nodes of a database that need a new copy of the data after the promotion.
+    // `missing` names the nodes that do not follow the new leader, such as those of a database that need a new copy of the data.
     await restartWithFailpoint(this.#context, promotion?.missing ?? []);
     if (promotion === null) return this.#hasWrite(this.#leader, 'committed');
     this.#reportProgress('promoting n1 back');

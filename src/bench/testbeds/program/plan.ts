@@ -33,11 +33,11 @@ export interface LabPlanOptions {
   readonly delay: DelayRange | null;
 }
 
-/** The duration of a write in addition to the delays that estimates assume, in ms. */
+/** How long a write is estimated to take without its replication delays, in ms. */
 const WRITE_MS = 20;
 /** How long a program takes to start with another quorum, and how long its replicas are compared. */
 const ROW_MS = 5_000;
-/** How long the build and the start of a submission take, if its images are known. */
+/** How long the build and the start of a submission take, if its container images were built before. */
 const START_MS = 20_000;
 /** How often a run at most makes further writes to find out why followers stay different (`#needsExperiment` in testbed.ts). */
 const MAX_EXPERIMENTS = 2;
@@ -52,6 +52,7 @@ export function planLab({ name, isSubmission, followers, quorums, load, seed, de
     // The warm-up and the single writes are not measured, and neither is the wait for the slowest follower after the last write.
     const warmUpWritesPerClient = Math.ceil((WARM_UP_WRITES + load.warmup) / load.concurrency);
     const singleWrites = quorum === quorumOfSingleWrites ? SINGLE_WRITES : 0;
+    // The last write has already waited `modelMs` for its quorum, so only the rest of the slowest follower's delay remains.
     const slowestFollowerMs = expectedKth(delays, delays.length);
     const unmeasuredMs = (warmUpWritesPerClient + singleWrites) * (WRITE_MS + modelMs) + slowestFollowerMs - modelMs;
     return {
