@@ -39,7 +39,7 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
   }
 }
 
-/** Returns false if `readBackup` cannot tell whether a benchmark on this cluster was killed. */
+/** Returns true if `readBackup` also returns the backup of a killed benchmark. Without a state file it does not (`readBackupFile`). */
 export function keepsBackupOfKilledRun(cluster: Cluster): boolean {
   return resolveToLocalState(cluster).target !== 'remote';
 }

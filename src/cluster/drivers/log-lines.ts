@@ -15,7 +15,10 @@ export interface LogLine {
 type LogFields = Readonly<Record<string, unknown>>;
 
 const LEVELS: Readonly<Record<number, string>> = { 10: 'trace', 20: 'debug', 30: 'info', 40: 'warn', 50: 'error', 60: 'fatal' };
-/** Fields that are already in the prefix of a line, or are the same in every line. `damage` is followed by a line that has it in words. */
+/**
+ * The fields that are not printed as `key=value`, because a rendered line begins with them, or they are the same in every line. `damage` is
+ * the report of a node that cannot start with damaged data, and the next line of its log says the same in words.
+ */
 const HIDDEN = new Set(['level', 'time', 'pid', 'hostname', 'node', 'node_id', 'name', 'msg', 'damage']);
 
 export function parseLogLine(node: string, text: string): LogLine {

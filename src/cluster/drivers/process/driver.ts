@@ -15,7 +15,7 @@ import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
 import { followLogs, tailLog } from '../log-files.ts';
 import { endProcesses, KILL_MS, spawnNode, untilGone } from './spawn.ts';
 
-/** How long a killed node may take to end, in ms. Before it ends it answers the requests it has accepted. */
+/** How long a node may take to end after a signal other than SIGKILL, in ms. It first responds to the requests that it has accepted. */
 const GRACE_MS = 10_000;
 const POLL_MS = 5;
 /** How long pausing a process may take, in ms. It usually happens at once, unless the process is inside a system call. */
@@ -50,6 +50,7 @@ export const localDriver: Driver = {
   removeData: async ({ nodes }, ids) => {
     for (const { id, data_dir } of nodes) if (ids.includes(id) && data_dir !== null) removePath(data_dir);
   },
+  // A copied cluster (`adopt`) and a moved one both get new ports, while their data still have the old addresses.
   adopt: changeMembers,
   move: changeMembers,
   release: async () => {},

@@ -48,12 +48,12 @@ export async function spawnNode(command: NodeCommand, record: (identity: Process
   let end: NodeExit | null = null;
   try {
     const program = command.entry ?? resolveEntry('node/main');
-    // Descriptor 3 becomes the pipe.
-    const inherited = host
+    // The launcher closes the files that kvctl has inherited. Descriptors 0 to 3 are left out, because `stdio` below replaces them.
+    const descriptorsToClose = host
       .inheritedFiles()
       .filter((descriptor) => descriptor > 3)
       .map(String);
-    const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program, ...inherited], {
+    const child = execa(process.execPath, [...NODE_FLAGS, resolveEntry('cluster/launcher'), program, ...descriptorsToClose], {
       detached: true,
       windowsHide: true,
       // execa takes any descriptor, although its types end at 9.
@@ -88,6 +88,7 @@ export async function spawnNode(command: NodeCommand, record: (identity: Process
       if (start_time === null)
         throw new KvctlError('node_failed', `${command.id} did not start within ${REGISTER_MS / 1000} s: see ${command.log}`);
       record({ pid, start_time });
+      // The launcher waits for one byte before it loads the program.
       pipe.write('.');
     } finally {
       pipe.end(() => pipe.destroy());
