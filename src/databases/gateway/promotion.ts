@@ -81,7 +81,8 @@ export async function promote(
     // If `kvctl exec --hold` keeps the replicas from applying the log, they may apply it during the promotion.
     return await whileReleased(context, { reason: 'promotion', skipsDelays: false }, async () => {
       const outcome = isAlreadyPrimary ? unchanged : await replacePrimary(context, opening, order, verdict);
-      // Another promotion may begin while this one waits for the followers.
+      // Once the claim is released, another promotion may change the epoch while this one waits for the followers. So the epoch of the
+      // response is read now.
       const { epoch } = leadership.roles;
       leadership.release(claim);
       if (isAlreadyPrimary) await changeQuorum(context, quorum);

@@ -103,6 +103,7 @@ export class Reconciler {
       if (!isSameRole(desiredRole(this.#state, node), role)) throw new Error('its role has changed');
     };
     const isNewRole = !isSameRole(server.role, role);
+    // `#takeRole` does nothing for a replica. It is `maintain` that makes a server a replica, so a new replica always needs that call.
     const needsMaintenance = (isNewRole && role.name === 'replica') || server.isMaintenanceDue;
     server.isMaintenanceDue = false;
     if (isNewRole) {
@@ -120,7 +121,7 @@ export class Reconciler {
     }
     const needsSetting = isNewRole || server.isSettingUncertain || settingOf(server.role) !== settingOf(role);
     if (!needsSetting) {
-      // Repairing the replication may have started a replay.
+      // A repair may have made the replica apply the log again, even during a hold, so its hold is set once more.
       if (needsMaintenance && role.name === 'replica') await this.#applySetting(node, role);
       return;
     }

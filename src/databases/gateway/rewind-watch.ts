@@ -51,7 +51,10 @@ export class RewindWatch {
     return this.#rewindCounts.has(node) ? `${start}+${this.#rewindCounts.get(node)}` : start;
   }
 
-  /** Begins to watch a log, or updates its highest position. A new log is ignored while a rewind is unrecorded. */
+  /**
+   * Begins to watch a log, or updates its highest position. While a rewind is unrecorded, the caller may still pass the log from before
+   * that rewind, so no log begins to be watched then.
+   */
   watch(log: WatchedLog): void {
     if (this.#isWatched(log)) this.recordPosition(log, log.highest);
     else if (!this.isUnrecorded) this.#log = log;
