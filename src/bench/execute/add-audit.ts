@@ -30,9 +30,9 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
     return contradiction === undefined ? step : { ...step, contradiction };
   });
   const thresholds = plan.expectations.filter(({ subject }) => subject === WHOLE_RUN);
-  // While a run may still lose writes, a count of 0 says nothing. A proven loss is a lower bound at any time.
-  // The audit is *complete* once all steps have ended. It is *settled* if, in addition, kvctl could read the leader at the end.
-  // Only a settled audit can show that nothing was lost, so the thresholds need that.
+  // The audit is *complete* once all steps have ended. It is *settled* if, in addition, kvctl could read the leader at the end. Only a
+  // settled audit can show that nothing was lost, so until then a count of 0 meets no threshold. A count above 0 can be judged at any
+  // time, because it is a lower bound.
   const isKnown = isSettled(audit) || total.lost > 0;
   const expectations = thresholds.map(({ threshold }) => judgeTotal(threshold, isKnown ? total : null));
   return {
@@ -55,7 +55,7 @@ function judgeTotal(threshold: Threshold, total: LossTotal | null): ExpectationR
   const lookup = lookupOf(LOSS_TOTAL_METRICS, total);
   const { got, isMet } = judge(threshold, lookup);
   const bound = boundSideOfMetric(threshold, LOSS_TOTAL_METRICS, total);
-  // The stored result has the count as a plain number, and its bound beside it.
+  // If the count is only a lower bound, `got` is a text like `>2`. The result then stores the plain count instead, and `bound` beside it.
   const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: total.lost, is_met: isMet, bound };
   return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;
 }

@@ -249,9 +249,10 @@ function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
   return labelsBeside(values, COLORS.measured, 'middle');
 }
 
-function labelOffset(share: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
-  if (share > NEAR_TOP_FRACTION) return next > NEAR_TOP_FRACTION ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
-  return share < expected && share > NEAR_BOTTOM_FRACTION ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
+/** `next` is the fraction at the next quorum. The line leads there, so a label to the right would lie on it if both are near the top. */
+function labelOffset(lost: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
+  if (lost > NEAR_TOP_FRACTION) return next > NEAR_TOP_FRACTION ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
+  return lost < expected && lost > NEAR_BOTTOM_FRACTION ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
 }
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */

@@ -253,7 +253,10 @@ export const labSchema = z.object({
       /** The values that both sides had in the end; null: none. */
       leader: z.string().nullable(),
       follower: z.string().nullable(),
-      /** The last writes of the key and the follower's own, in the order in which they were sent, in ms since the first of them. */
+      /**
+       * The last writes of the key, and the write of the value that the follower has, which can be much older. They are in the order in
+       * which they were sent, and their times count from the first of them.
+       */
       writes: z.array(z.object({ value: z.string(), sent_ms: number, answered_ms: number, ok: z.boolean() })),
     }),
   ),

@@ -112,11 +112,12 @@ interface SweepDetails {
 }
 
 export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): ReportSection {
-  // `onPage` are the small pictures in which the web page shows a chart. The overview must not repeat those of a shown chart either.
-  const names = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
+  // The web page shows a chart as small pictures (`onPage`). A single chart has one, and the overview of a sweep has those of all its
+  // single charts. So the picture of a chart that is already shown must also be removed from the overview.
+  const shownNames = new Set(shown.flatMap((chart) => [chart?.name, chart?.onPage?.[0]?.name]));
   const charts = chartsOfSweep(input, sweep)
-    .filter(({ name }) => !names.has(name))
-    .map((chart) => ({ ...chart, onPage: (chart.onPage ?? []).filter(({ name }) => !names.has(name)) }));
+    .filter(({ name }) => !shownNames.has(name))
+    .map((chart) => ({ ...chart, onPage: (chart.onPage ?? []).filter(({ name }) => !shownNames.has(name)) }));
   const blocks = [
     ...textBlocks(...sentences),
     tableBlock(detailsTable(sweep), `Details of ${sweep.name}, one row per load`),

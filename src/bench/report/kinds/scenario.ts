@@ -76,7 +76,8 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
     ...unprefixedCharts(input),
     loneLoadsTimeline(input, loads),
   ];
-  // A violation displaces the headline, which would name the lost writes and the outages of all steps.
+  // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
+  // replaces the headline with that finding, so the summary names them instead.
   const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
@@ -103,7 +104,8 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
 /** A load that has nothing to be compared with gets a timeline. Scripts rely on its file, so it exists whatever the headline is about. */
 function loneLoadsTimeline({ requests, lag }: RunInput, loads: readonly LabelledLoad[]): Chart | null {
   const loneLoads = findLoadExperiments(loads).flatMap((experiment) => (experiment.loads.length === 1 ? experiment.loads : []));
-  // A scenario that begins with an unnamed sweep of one value has this file, and keeps it when a second sweep is appended.
+  // The first unnamed sweep is called `sweep`. If it has only one load, the timeline shows that load, so that appending a second sweep to
+  // the scenario does not remove the file.
   const ofFirstSweep = loads.filter(({ sweep }) => sweep.name === 'sweep');
   return timelineChart(ofFirstSweep.length === 1 ? ofFirstSweep : loneLoads, requests, lag);
 }
@@ -136,6 +138,7 @@ function benchLayout(input: RunInput, sweep: BenchResult, firstScreen: readonly 
 function generalLayout(input: RunInput, firstScreen: readonly Block[], isOneSweep: boolean): Layout {
   const { result } = input;
   const responses = result.loads.length === 0 ? responseBlocks(result) : [];
+  // The full parity table appears once: in the summary of a single steady sweep, and otherwise in its own section.
   const parity = isOneSweep ? parityTable(result) : briefParityTable(result);
   const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, firstScreen, explainLatency(sweep)));
   return {
@@ -159,7 +162,10 @@ function timeSection({ result, requests }: RunInput): ReportSection {
   return { title: 'The run over time', level: 'reference', blocks };
 }
 
-/** Without any measurement, the responses are the result. */
+/**
+ * Returns the responses of a scenario without loads. If it has not measured stale reads either, the responses are its result, and get a
+ * table. Otherwise only the notable ones are listed.
+ */
 function responseBlocks(result: RunResult): Block[] {
   return result.stale_reads.length === 0 ? titledBlocks(responsesTable(result)) : listBlocks(notableResponses(result));
 }

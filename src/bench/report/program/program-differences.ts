@@ -26,18 +26,18 @@ interface MeasuredLoads {
 export function explainDifferences({ differences, experiments = [] }: DifferenceFindings, loads: MeasuredLoads): string[] {
   if (differences.length === 0) return [];
   const complete = experiments.filter(({ is_complete: isComplete }) => isComplete);
-  const failures = differences.some(({ writes }) => writes.some(({ ok }) => !ok)) ? [FAILED_WRITE] : [];
+  const failedWriteCauses = differences.some(({ writes }) => writes.some(({ ok }) => !ok)) ? [FAILED_WRITE] : [];
   if (complete.length === 0)
     return [
       'The cause of the differences between the replicas is unknown.',
-      possibleCausesText(['a write does not reach a follower', ...ORDER_CAUSES, ...failures]),
+      possibleCausesText(['a write does not reach a follower', ...ORDER_CAUSES, ...failedWriteCauses]),
     ];
   const wasValueRead = differences.some(({ follower }) => follower !== null);
   return complete.flatMap((experiment, index) => {
     // Only the first experiment that found reordered writes gets the advice on them.
     const wasAdvised = complete.slice(0, index).some(({ reordered }) => reordered.found > 0);
     const causes = [...explainMissingWrites(experiment, loads, wasValueRead), ...explainReorderedWrites(experiment, !wasAdvised)];
-    return causes.length > 0 ? causes : explainUnknownCause(experiment, failures);
+    return causes.length > 0 ? causes : explainUnknownCause(experiment, failedWriteCauses);
   });
 }
 
@@ -64,8 +64,10 @@ function explainMissingWrites(experiment: StoredExperiment, { followers, rows }:
   );
   // A spaced write begins when the delay of the previous one is over. If it is missing, the order of messages cannot be the cause.
   const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
-  const waitingForAll = rows.find((row) => row.quorum === followers);
-  if (isOrderExcluded && quorum !== followers && waitingForAll !== undefined && endedInSync(waitingForAll))
+  // At the highest quorum, the leader waits for every follower, and so cannot stop sending early. If writes are missing at a lower quorum
+  // but not at the highest, that points to a leader that stops sending.
+  const highestQuorumRow = rows.find((row) => row.quorum === followers);
+  if (isOrderExcluded && quorum !== followers && highestQuorumRow !== undefined && endedInSync(highestQuorumRow))
     return [
       finding,
       `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${followers}.`,
@@ -77,6 +79,7 @@ function explainMissingWrites(experiment: StoredExperiment, { followers, rows }:
   causes.push(
     isOrderExcluded ? 'a follower discards the write' : 'a follower discards a write, for example if it arrives after a later one',
   );
+  // If every key seems to be missing, and no follower has returned a value, kvctl may be reading the followers in the wrong way.
   if (found === keys && !wasValueRead) causes.push('a follower has another read than kvctl uses (see --mapping)');
   return [finding, possibleCausesText(causes)];
 }
@@ -98,13 +101,13 @@ function explainReorderedWrites({ quorum, reordered: { found, keys } }: StoredEx
 
 function explainUnknownCause(
   { quorum, missing_spaced: spaced, missing_concurrent: concurrent }: StoredExperiment,
-  more: readonly string[],
+  otherCauses: readonly string[],
 ): string[] {
   const keys = spaced.keys + concurrent.keys;
   const evidence = keys === 0 ? '' : `: none of ${keys} keys that were written only once was missing on a follower`;
   return [
     atQuorum(quorum, `the cause of the differences is unknown${evidence}.`),
-    possibleCausesText([...ORDER_CAUSES, 'a few writes do not reach a follower', ...more]),
+    possibleCausesText([...ORDER_CAUSES, 'a few writes do not reach a follower', ...otherCauses]),
   ];
 }
 

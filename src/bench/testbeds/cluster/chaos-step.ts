@@ -59,8 +59,9 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   let error: unknown = null;
   try {
     parity = await runFaultsAndCompare(context, step, clients, nemesis);
-    // `settleMs` is how long the replicas took to become equal; null if they did not.
     if (parity !== null && !signal.aborted) {
+      // `settleMs` is how long the replicas took to become equal; null if they did not. The final reads assume that the followers have
+      // the leader's data, so in that case only the leader is read.
       const areInSync = parity.settleMs !== null;
       await clients.readFinally(areInSync ? cluster.nodes : [cluster.leader]);
     }

@@ -54,6 +54,7 @@ function judgeReads(
     const freshness = judge.judge(sample);
     if (freshness.kind === 'unjudged') return { ...sample, isStale: false, isUnjudged: true };
     if (freshness.kind !== 'stale') return { ...sample, isStale: false };
+    // The follower lacked the write from `fromMs` to `toMs`. A stale read proves that for a single moment: the start of the read.
     missed.push({ node: sample.node ?? '', writtenMs: freshness.sinceMs, fromMs: sample.startMs, toMs: sample.startMs });
     return { ...sample, isStale: true };
   });

@@ -62,6 +62,7 @@ export async function prepareRow(context: StepContext, needs: RowNeeds): Promise
   if (cluster.mayChangeLeader) await control.leadership.refresh(FAILOVER_TIMEOUT_MS);
   // This comes last, because a node closes a connection that is idle for some seconds.
   await openUnlessAborted(connections, context.signal);
+  // A refill that did not succeed leaves values of another size only if an earlier row on this cluster had another size.
   return { samples, olderValues: refill?.followsOtherSize ? whyNotRefilled : undefined };
 }
 

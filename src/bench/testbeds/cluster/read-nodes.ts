@@ -42,6 +42,7 @@ export async function requireReadNodes(cluster: ExperimentCluster, plan: Experim
   if (first === undefined) return;
   const responding = nodes.filter((node) => !silent.includes(node)).map(({ id }) => id);
   const option = `--read-from ${responding.join(',') || AT_LEADER}`;
+  // `found` is the state of a cluster that was already running when the run began. A temporary cluster has none.
   const halted = cluster.found === undefined ? null : await describeHalted(cluster.found, silent);
   if (halted !== null) throw new KvctlError('unreachable', `--read-from: ${halted}, or use \`${option}\``);
   const finding = `${first.id} does not respond at ${first.url}`;

@@ -27,7 +27,8 @@ export function detectSlowDisk(
   // A database does not report the duration of its syncs, so kvctl measures the disk of its state directory. Only nodes that run as
   // processes on this machine are known to keep their data there.
   if (traitsOf(store).hasGateway) return place === 'processes' && isHomeSlow() ? { code: 'slow_disk' } : null;
-  // All nodes must agree, because a busy processor can delay every commit of the leader, which passes them to a thread.
+  // The disk counts as slow only if the fastest commit of all nodes is slow. The leader alone would prove nothing: it passes its commits to
+  // a thread, so a busy processor can delay every one of them.
   const syncing = statuses.filter(({ fsync }) => fsync !== false);
   const commitsMs = syncing.map((status) => status.fastest_commit_ms).filter((ms) => ms != null);
   if (commitsMs.length === 0 || Math.min(...commitsMs) <= SLOW_FSYNC_MS) return null;

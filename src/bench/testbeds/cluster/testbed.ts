@@ -76,10 +76,14 @@ export class ClusterTestbed implements Testbed {
       await this.#otherClients?.watchForWriters();
       if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
       const network = await cluster.client.network(cluster.leader.url);
+      // The lease takes any later difference from this record for a change by another client. Each row will set the seed of the plan, so
+      // the record has that seed already.
       lease?.recordNetwork({ ...network, seed: plan.seed });
       recorder.cluster = (await readRowSettings(cluster)).facts;
       const { quorum } = this.#control.settings;
-      if (rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum)) await cluster.requireRestorable();
+      const changesQuorum = rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum);
+      // Setting the quorum back after the run can need a majority of the nodes. If too few are up, the run fails before it changes it.
+      if (changesQuorum) await cluster.requireRestorable();
       await this.#warmUp(cluster, run, null);
     });
   }
@@ -107,7 +111,10 @@ export class ClusterTestbed implements Testbed {
     return { ...outcome, detail: details.join('; ') };
   }
 
-  /** A failed step may have made writes that the audit lacks, so its count is then only a lower bound. */
+  /**
+   * Ends the audit. Its `close` judges the remaining writes, and its `finish` also marks the count as complete. A failed step may have made
+   * writes that the audit lacks, so the count then stays incomplete.
+   */
   async finish(run: PlanRun, hasFailed: boolean): Promise<void> {
     const context = this.#contextOf(run);
     await (hasFailed ? this.#audit.close(context) : this.#audit.finish(context));
@@ -218,6 +225,7 @@ export class ClusterTestbed implements Testbed {
     // The samples lack the writes that Ctrl-C has cut off.
     if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);
+    // The audit calls the warm-up of a cluster `fill`. Its kind `warmup` is for the warm-up of a single load.
     this.#audit.addUnmeasured(context, samples, 'fill');
     if (warmUp.rehearsal !== null) await rehearse(context, warmUp.rehearsal, samples.length);
   }
