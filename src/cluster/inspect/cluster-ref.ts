@@ -205,6 +205,8 @@ export function accessTo(cluster: Cluster): Access {
     return { token, isGateway, stoppedUrls: stopped.map(({ url }) => url) };
   }
   const { gateway, target } = cluster;
+  // The client verifies a node before it sends the token. `pid` names the process that responds for the nodes of a database: the gateway.
+  // `areContainers` tells the client that Docker publishes the ports, so that no other program can have the port of a running node.
   const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isGateway ? gateway?.pid : undefined }));
   return { token, nodes, isGateway, areContainers: target === 'compose' && !isGateway };
 }

@@ -86,8 +86,10 @@ async function askOnce(cluster: Cluster, timeoutMs: Ms, signal?: AbortSignal): P
     const error = errors.get(id);
     if (error === undefined || isDisconnected) return false;
     if (cluster.target === 'remote') return isTimeout(error);
-    // The process of a local node is known to run, so any error of the network, even a closed port, means that it is starting.
-    return error.detail.reason !== undefined && !lacksGateway(cluster);
+    // The process of a local node is known to run, so any error of the network, even a closed port, means that it is starting. The nodes of
+    // a database are an exception if their gateway has ended, because that process responds for them.
+    const isNetworkError = error.detail.reason !== undefined;
+    return isNetworkError && !lacksGateway(cluster);
   };
   return { ...found, silent: running.filter(mayRespond).map(({ id }) => id) };
 }

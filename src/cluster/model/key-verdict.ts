@@ -79,36 +79,40 @@ export type KeyVerdict =
   /** Wrong, unless a native client (such as psql) changed or removed the row, and it was written again between the readings. */
   | 'wrong unless restored';
 
-export function judgeKey(readings: KeyReadings, circumstances: FollowerContext): KeyVerdict {
+export function judgeKey(readings: KeyReadings, context: FollowerContext): KeyVerdict {
   const { first, second } = readings;
   if (isSameRow(first.follower, first.leader)) return 'verified';
-  if (contradictsWatermark(first, circumstances)) return 'wrong';
-  if (second === null) return isWrittenSinceStart(first, circumstances) ? 'unverified' : 'lag';
+  if (contradictsWatermark(first, context)) return 'wrong';
+  if (second === null) return isWrittenSinceStart(first, context) ? 'unverified' : 'lag';
 
-  return judgeSecondReading({ ...readings, second }, circumstances);
+  return judgeSecondReading({ ...readings, second }, context);
 }
 
 /** Judges a key that differed in the first reading, by the row that the follower has in the second. */
-function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }, circumstances: FollowerContext): KeyVerdict {
+function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }, context: FollowerContext): KeyVerdict {
   const { first, second, wasWrittenInPlace, wasAbsent } = readings;
   const row = second.follower;
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
+  // The leader also had no row for a while, so the follower may have been read in that state.
   if (row === undefined && wasAbsent) return 'unverified';
-  if (circumstances.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
+  if (context.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
   // A row that is older than the leader's is wrong. Both readings of the leader count, because versions begin again after FLUSHDB of Redis.
   if (row !== undefined && compareRowVersions(row, first.leader) < 0 && compareRowVersions(row, second.leader) < 0) return 'wrong';
 
   // If the follower's row has changed between its readings, it may come from a write that the leader's readings do not show.
   if (!isSameRow(row, first.follower)) return 'unverified';
-  if (isWrittenSinceCheckpoint(row, circumstances)) return 'unverified';
-  if (circumstances.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
-  if (row !== undefined && isNewer(row.version, circumstances.lastHead)) return 'wrong';
+  if (isWrittenSinceCheckpoint(row, context)) return 'unverified';
+  if (context.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
+  // The leader has not given out this version, even after all readings, so none of its writes explains the row.
+  if (row !== undefined && isNewer(row.version, context.lastHead)) return 'wrong';
   // The follower has no row of a key that kvctl keeps writing. Only a native client could have removed the row in between.
-  if (row === undefined && isRewrittenByKvctl(first.leader, second.leader, circumstances))
+  if (row === undefined && isRewrittenByKvctl(first.leader, second.leader, context))
     return wasWrittenInPlace === false ? 'wrong' : 'wrong unless restored';
+  // The key was written between the leader's readings, so the follower may have a row that the leader had only in between.
   if (!isSameRow(first.leader, second.leader) || wasWrittenInPlace) return 'unverified';
 
-  // Neither row has changed, although the follower has applied everything.
+  // Neither row has changed, although the follower has applied everything. If the database cannot tell whether the key was written in
+  // place (null), a native client may still have changed the row and restored it.
   return wasWrittenInPlace === null ? 'wrong unless restored' : 'wrong';
 }
 
@@ -126,20 +130,20 @@ export function isSuspect({ leader, follower }: RowPair, head: DumpedVersion, ke
  * Returns true if the first reading alone proves a fault. That is possible only in kvctl's store, in three cases: the follower has another
  * value for the same version, it lacks a write below its own watermark, or it has a newer row that no write of the leader explains.
  */
-function contradictsWatermark({ leader, follower }: RowPair, circumstances: FollowerContext): boolean {
-  const { watermark, checkpoint } = circumstances;
+function contradictsWatermark({ leader, follower }: RowPair, context: FollowerContext): boolean {
+  const { watermark, checkpoint } = context;
   if (watermark === null) return false;
   const order = compareRowVersions(follower, leader);
   if (order === 0) return true;
   if (order < 0) return leader !== undefined && !isNewer(leader.version, watermark);
   // A follower that is still in an older epoch has writes that it will roll back (INTERNALS.md, "Opening an epoch").
-  return !isWrittenSinceCheckpoint(follower, circumstances) && watermark.epoch >= checkpoint.epoch;
+  return !isWrittenSinceCheckpoint(follower, context) && watermark.epoch >= checkpoint.epoch;
 }
 
 /** Returns true if a write during the comparison explains why the rows of the first reading differ. */
-function isWrittenSinceStart({ leader, follower }: RowPair, circumstances: FollowerContext): boolean {
-  const { acknowledgedStart: start } = circumstances;
-  return isWrittenSinceCheckpoint(follower, circumstances) || (leader !== undefined && start !== null && isNewer(leader.version, start));
+function isWrittenSinceStart({ leader, follower }: RowPair, context: FollowerContext): boolean {
+  const { acknowledgedStart: start } = context;
+  return isWrittenSinceCheckpoint(follower, context) || (leader !== undefined && start !== null && isNewer(leader.version, start));
 }
 
 /** Returns true if the leader gave out the version of this row during the comparison. */

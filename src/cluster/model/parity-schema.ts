@@ -36,10 +36,13 @@ export const parityRowSchema = z.object({
   status: z.enum(['match', 'lag', 'mismatch', 'unreachable', 'unknown']),
   /** Why the status is `unknown`; absent if it is not. */
   why: z.string().optional(),
-  /** Number of keys that the replica lacks. The next ones: too old; missing at the leader; another value of the same version. */
+  /** Number of keys that the replica lacks. */
   missing: count,
+  /** Number of keys of which the replica has an older version than the leader. */
   stale: count,
+  /** Number of keys that the leader lacks, or of which the replica has a newer version. */
   extra: count,
+  /** Number of keys for which the replica has another value of the same version. */
   corrupt: count,
   /** Up to five of the keys that differ, the worst first. */
   keys: z.array(z.string()),

@@ -1,6 +1,6 @@
 /**
- * Reads several streams at the same pace, so that the difference between them stays small. A silent stream delays the others only
- * for a short time, because their nodes disconnect a client that stops reading.
+ * Reads the data streams of several nodes at the same pace, so that none gets far ahead of the others. If one stream is silent, the others
+ * wait for it only briefly, because a node disconnects a client that stops reading.
  */
 import { awakeNow } from '../../io/suspension.ts';
 import { within } from '../../io/wait.ts';

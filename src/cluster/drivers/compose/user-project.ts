@@ -71,7 +71,8 @@ export async function findProjectWithPort(port: number): Promise<{ readonly name
 }
 
 function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = '' }: Labels, file: string): boolean {
-  // docker-compose 1 records the files as they were typed. A comma separates them, but may also be part of a path.
+  // docker-compose 1 records the files as they were typed, which may be relative paths, so only their names are looked up in the project's
+  // directory. A comma separates the files, but may also be part of a path, so the whole label is tried as well as its parts.
   const paths = [files, ...files.split(',')].map((name) => resolve(directory, basename(name)));
   // Only the native function corrects capitals, as in a drive letter.
   return paths.some((path) => existsSync(path) && realpathSync.native(path) === realpathSync.native(file));
