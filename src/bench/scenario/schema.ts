@@ -84,6 +84,7 @@ const EXPECTED_SHARE = 'expected a fraction from 0 to 1, or a percentage like 10
 const percentage = z
   .string()
   .regex(/^(100(\.0+)?|\d{0,2}\.\d+|\d{1,2}) ?%$/, EXPECTED_SHARE)
+  // Dividing by 100 can add a rounding error: 0.7 / 100 is 0.006999999999999999, but 0.7e-2 is 0.007.
   .transform((text) => Number(`${Number.parseFloat(text)}e-2`));
 /** A fraction, written as `0.1` or as `10%`. */
 const share = z.union([z.number().min(0).max(1), percentage]);
@@ -196,6 +197,7 @@ const sweep = z
   .strictObject(Object.fromEntries(SWEEP_PARAMETERS.map((parameter) => [parameter, values.optional()])))
   .refine((given) => Object.keys(given).length > 0, {
     message: `expected one of ${SWEEP_PARAMETERS.join(', ')}`,
+    // A sweep whose only parameter is misspelt already has an error, and should not also be reported as empty.
     when: ({ issues }) => issues.length === 0,
   })
   .describe(
@@ -363,7 +365,7 @@ export const scenarioSchema = z
       .describe('Set it to true so that unreliable means, failed or dropped requests, and a fault after its load do not give exit code 5.'),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')
-  // The loader leaves these out before it checks the rest.
+  // Editors must accept top-level fields like `x-load`, which hold YAML anchors. The loader removes them before it checks the rest.
   .meta({ patternProperties: { '^x-': {} } });
 
 export type Scenario = z.infer<typeof scenarioSchema>;

@@ -31,7 +31,10 @@ export interface LeaderSnapshot {
   readonly isFinal: boolean;
 }
 
-/** From the time at which a leader was last known to have a lost write, to the change of the leader after which it was missed. */
+/**
+ * From the time at which a leader was last known to have a lost write, to the change of the leader after which it was missed. The report
+ * names the faults of this period together with the loss.
+ */
 export interface LossPeriod {
   readonly fromMs: Ms;
   readonly toMs: Ms;
@@ -54,8 +57,9 @@ export class WriteLedger {
   /** The snapshots of the promotions since the last final reading. */
   #snapshots = new SnapshotChain();
   /**
-   * The stacks of kept writes by key, each in ascending order of the versions. The top of a stack decides for all of it, and a quorum can
-   * prove that a write has survived. So the writes that had the full quorum have stacks of their own.
+   * The stacks of kept writes by key, each in ascending order of the versions. The top of a stack decides for all of it. A write that
+   * waited for the cluster's quorum (`full`) survives a safe promotion, which says nothing about a write with a lower quorum. So the two
+   * kinds have separate stacks.
    */
   readonly #kept = { withQuorum: new Map<string, LedgerEntry[]>(), others: new Map<string, LedgerEntry[]>() };
   readonly #newest = new Map<string, LedgerEntry>();
@@ -184,6 +188,7 @@ export class WriteLedger {
       step.acknowledged += 1;
       step.own.lost += 1;
     }
+    // A write is *protected* if its quorum should have kept it. It is not, for example, at quorum 0 or after a forced promotion.
     const unprotected = lost.filter((entry) => !this.history.isProtected(entry, entry.sentMs, entry.acknowledgedMs));
     return { lost: lost.length, unprotected: unprotected.length };
   }
@@ -198,6 +203,7 @@ export class WriteLedger {
     const isMissed = version === null ? !this.mayBeDeleted(newest) : this.#precedes(version, newest);
     if (!isMissed) return null;
     if (newest.fate === 'lost') return newest.kind === 'delete' ? 'lost_delete' : 'lost';
+    // A read that missed the write is only stale if the leader certainly has that write. In the following cases, it may be lost instead.
     const hasLeaderChanged = this.history.changedMs >= this.#lastSeenMs(newest);
     const isOfReplacedLeader = newest.fate === 'open' && newest.node !== this.history.leader;
     if (hasLeaderChanged || isOfReplacedLeader || newest.fate === 'unknown') return 'stale_or_lost';
@@ -310,7 +316,10 @@ export class WriteLedger {
     return this.#isThreatenedByLaterRow(entry) ? blamed.ofEarlierRows : entry.step.later;
   }
 
-  /** Also counts the writes in the tallies of their steps, and records the period of a loss. */
+  /**
+   * Also counts the writes in the tallies of their steps, and records the period of a loss. `fill` writes do not extend that period,
+   * because it selects the faults that the report names for the lost writes, and no count includes a `fill` write.
+   */
   #setFinalFate(entries: readonly LedgerEntry[], fate: 'lost' | 'unknown'): void {
     let fromMs = Number.POSITIVE_INFINITY;
     for (const entry of entries) {

@@ -72,12 +72,13 @@ function summariseEnded(outages: readonly ShownOutage[], loadCount: number): str
   return joinWords([subject, 'had', object, `of ${range}`, commonTime(outages)]);
 }
 
-/** Returns the time of these outages if they all follow the same event; otherwise nothing. */
+/** Returns words like `after "kill n1"` if all these outages follow the same event; otherwise an empty string. */
 function commonTime(outages: readonly ShownOutage[]): string {
   const times = [...new Set(outages.map(({ when }) => when))];
   return times.length === 1 ? (times[0] ?? '') : '';
 }
 
+/** Names the row of the sweep in which the outage happened. It leaves out the step, with which the sentence already begins. */
 function describeRow({ load }: ShownOutage): string {
   return whereClause({ step: '', swept: load.swept }).trim();
 }

@@ -17,6 +17,7 @@ const MAX_LISTED = 5;
 export function describeLosses({ lost_writes: losses }: RunResult): string | null {
   if (losses === undefined || losses.lost === 0) return null;
   const { acknowledged, lost, is_exact: isExact, after } = losses;
+  // If all acknowledged writes are lost, no more can be, so even a lower bound is exact.
   const number = lostText({ lost, is_exact: isExact || lost === acknowledged });
   const loss = `${number} of ${count(acknowledged, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost`;
   const faults = after.map((fault) => `"${fault}"`);
@@ -37,8 +38,9 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
   const lostInOwnLoad = describeByLoad(lostIn);
   const destroyed = describeByLoad((row) => row.lost_writes?.of_earlier_rows);
   const sentences = total === null ? [] : [`${capitalised(total)}.`];
-  // A run of an older version has only the counts of its loads.
-  if (lostInOwnLoad.length > 0 && (loads.length > 1 || total === null))
+  // With a single load, the total is enough. But a run of an older version has no total, and only the counts of its loads.
+  const needsCountsByLoad = loads.length > 1 || total === null;
+  if (lostInOwnLoad.length > 0 && needsCountsByLoad)
     sentences.push(`Writes lost during their own load: ${shortList(lostInOwnLoad, 'more load')}.`);
   if (destroyed.length > 0) sentences.push(`Writes of earlier rows that a row destroyed: ${shortList(destroyed, 'more row')}.`);
   return sentences;

@@ -113,14 +113,15 @@ const COLUMNS: readonly QuorumColumn[] = [
     wrapAt: 4,
     tables: ['latency'],
     priority: 'high',
-    isShown: hasNewLeader,
+    isShown: hasNewLeaderOrLoss,
+    // The first of `leaders` led at the start of the load, so only the others took over.
     value: fromRow(({ leaders = [] }) => leaders.slice(1).join(' ') || null),
   },
   {
     heading: 'lost',
     ...COUNT,
     tables: ['latency'],
-    isShown: hasNewLeader,
+    isShown: hasNewLeaderOrLoss,
     value: fromRow((row) => lostCell(lostIn(row))),
   },
   {
@@ -367,15 +368,21 @@ function hasKnownRules(facts: TableFacts): boolean {
   return facts.hasKnownRules;
 }
 
+/** True if a follower was unreachable or partitioned from the leader in any row. The heading then speaks of *more* followers. */
 function lacksFollowers({ entries }: TableFacts): boolean {
   return entries.some(({ row }) => row !== undefined && row.parity_at_last_ack.unreachable + (row.cut_off ?? 0) > 0);
 }
 
+/**
+ * True if the table shows the copies and the followers that may be down. After a change of the leader or a loss, it shows the columns
+ * `took over` and `lost` instead.
+ */
 function hasProtectionColumns(facts: TableFacts): boolean {
-  return facts.showsProtection && !hasNewLeader(facts);
+  return facts.showsProtection && !hasNewLeaderOrLoss(facts);
 }
 
-function hasNewLeader({ entries }: TableFacts): boolean {
+/** A write can be lost without a new leader, for example if the leader restarts without its data. */
+function hasNewLeaderOrLoss({ entries }: TableFacts): boolean {
   return entries.some(({ row }) => row?.load.has_new_leader || (row?.lost ?? 0) > 0);
 }
 

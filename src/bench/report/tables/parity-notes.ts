@@ -93,7 +93,9 @@ function isSpreadByDelays(load: Load): boolean {
   // `usualFollower` is set if the same follower completed the quorum of nearly all writes. The fastest followers did not differ then.
   if (mayHaveFault || usualFollower != null || !hasAcknowledgedWrite(load) || !isParityFromTrace(load)) return false;
   const mostInSync = parity.match + (parity.unknown ?? 0);
-  return parity.lag > 0 && mostInSync < quorum && quorum < followersOf(load.lastRow);
+  // If each write waits for all followers, the fastest ones cannot differ between writes.
+  const waitsForOnlySome = quorum < followersOf(load.lastRow);
+  return parity.lag > 0 && mostInSync < quorum && waitsForOnlySome;
 }
 
 /** Says that the followers matched the leader after each load, or why that is unknown. Says nothing if one differed: its cell shows that. */
@@ -105,6 +107,7 @@ export function outcomeNotes(run: Run): string[] {
   const reached = reachedByLoad.flat();
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
   if (unread.length > 0) return [`The data of ${unread.join(', ')} were not read, because only the leader reaches them.`];
+  // Equal replication positions of an existing database do not show that the data match, so they allow no such note.
   const wasComparedByPosition = reached.some(({ compared_by: by }) => by === 'position');
   if (sent.length === 0 || !reachedByLoad.every(areInSync) || wasComparedByPosition) return [];
   const unverified = Math.max(...reached.map(({ unverified_keys: keys = 0 }) => keys));
@@ -113,7 +116,7 @@ export function outcomeNotes(run: Run): string[] {
   const who = matchingFollowers(sent);
   const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
   const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
-  // Null unless replication messages arrived out of order.
+  // If replication messages arrived out of order, the note also explains why the followers matched nevertheless.
   const reordering = totalReordering(sent.map(({ lastRow }) => lastRow));
   if (reordering === null) return [`${when} ${who} matched the leader.`, ...limits];
   return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
