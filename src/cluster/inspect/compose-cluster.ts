@@ -152,6 +152,8 @@ async function observeProject(projects: readonly UserProject[], query: ComposeQu
   if (project === undefined || runningIn(project).length === 0) return null;
   const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
   const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
+  // The first attempt has a short timeout, so that one silent node does not hold up the command. Only if no node has responded by then,
+  // a second attempt gets the rest of the time.
   const answers = await ask(Math.min(timeoutMs, REMOTE_RESPONSE_TIMEOUT_MS));
   const mayWaitLonger = timeoutMs > REMOTE_RESPONSE_TIMEOUT_MS && !signal.aborted;
   if (answers.length > 0 || !mayWaitLonger) return dropAddedContainers({ project, answers });
@@ -218,6 +220,7 @@ export async function findComposeCluster(directory: string | null, query: Compos
     const finding = `the containers of Compose project "${name}" are still starting`;
     throw new KvctlError('unreachable', `${finding}: try again, or see ${suggest('logs')}`);
   }
+  // The node that responded first describes the cluster.
   const [entry] = answers;
   const areAllFromContainers = answers.every((answer) => running.some((container) => isFrom(container, answer)));
   if (entry === undefined || !areAllFromContainers) {
@@ -266,6 +269,7 @@ function configuredQuorumOf(containers: readonly NodeContainer[]): number | null
 
 /** Returns true if the command need not wait for more responses, because the nodes that it needs have responded or are down. */
 function hasNeededNodes({ project, answers }: ProjectResponses, { needs = 'leader' }: ComposeQuery): boolean {
+  // No subset of the nodes is enough for such a command. Its wait ends when no node is starting any more (`isStarting`).
   if (needs === 'all') return false;
   // How many followers the leader must reach. Undefined stands for the cluster's quorum.
   let quorum: number | undefined = 0;

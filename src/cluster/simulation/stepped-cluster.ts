@@ -52,7 +52,10 @@ export const LIMITS: LeaderLimits = {
   tracedWrites: 5_000,
 };
 
-/** A cheap, non-cryptographic digest, which is enough to tell contents apart in a simulation. */
+/**
+ * A cheap, non-cryptographic digest, which is enough to tell contents apart in a simulation. Its 14 hexadecimal digits are repeated,
+ * because a `Hash` must have at least 32.
+ */
 export const digestOf: Hash = (text) => hash53(1, text).toString(16).padStart(14, '0').repeat(3);
 
 /** A request to the disk: `persist` stores rows, and `saveHard` stores the hard state (see `CoreNode.hard`). */

@@ -52,6 +52,7 @@ export function containerDriver(engine: EngineName): Driver {
     setDataAside,
     ...(traitsOf(engine).copiesOldLeader && { exportCopies }),
     start,
+    // A database can limit the grace period. etcd does, because its leader would wait ten seconds for a member that ends as well.
     stop: (living, graceMs) => composeDriver.stop(living, Math.min(graceMs, DATABASES[engine].server.end.graceMs)),
     setConnected: async ({ name }, nodes) => {
       const ids = nodes.map(({ node }) => node.id).join(', ');
@@ -119,7 +120,8 @@ async function startContainers(options: NodeStartOptions): Promise<readonly Star
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
   if (!traitsOf(state.spec.store).copiesOldLeader) return composeDriver.start(options);
   const others = nodes.filter((node) => node !== primary);
-  // A standby keeps its old data as a copy in its volume. The container of an earlier kvctl would overwrite that copy at its start.
+  // A standby may have a copy of its old data in its volume. If an earlier version of kvctl has created its container, that container
+  // would overwrite the copy at its start. So the copies of all standbys whose containers already exist are exported first.
   const existing = (await observeContainers(state)).filter(({ container }) => container !== null).map(({ node }) => node.id);
   const reused = others.map(({ id }) => id).filter((id) => existing.includes(id));
   await exportCopies(state, paths, reused);
