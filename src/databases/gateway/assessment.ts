@@ -7,7 +7,8 @@
  * it is not.
  *
  * A node is *complete* if it certainly has all writes that it has acknowledged, which is not so after a restart until it has caught up.
- * `received` is how far a node has received the log, and `position` is how far it has applied it. A primary is *open* when it takes writes.
+ * `received` is how far a node has received the log, and `position` is how far it has applied it. A primary is *open* when it takes writes,
+ * and only then counts as complete.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
@@ -108,7 +109,11 @@ export function notLosslessError(
   return new KvctlError('not_lossless', { finding, next }, { missing, complete });
 }
 
-/** Returns the node to suggest for `--force`. A diverged replica cannot catch up from another node, so the longest log keeps the most. */
+/**
+ * Returns the node to suggest for `--force`, which is usually the candidate. A diverged candidate cannot catch up from another node, so the
+ * diverged replica with the longest log keeps the most writes. If the length of the candidate's log is unknown, no other log is known to be
+ * longer, so the candidate stays.
+ */
 function nodeToForce(candidate: number, { observations, diverged }: Assessment): number {
   if (!diverged.includes(candidate) || observations[candidate]?.received === UNKNOWN_POSITION) return candidate;
   const divergedObservations = observations.map((seen, node) => (diverged.includes(node) ? seen : null));

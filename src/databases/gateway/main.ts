@@ -24,7 +24,7 @@ const LOG_POLL_MS = 50;
 
 /**
  * Makes the two ports for applications, which follow the roles. One leads to the present primary. The other leads to the first follower
- * that runs, or else to the primary.
+ * that runs, or else to the primary. A cluster without followers has only one port number, so both roles then use the same `RolePort`.
  */
 function rolePortsOf(
   roles: () => Roles,
@@ -51,6 +51,7 @@ async function main(): Promise<void> {
   const portsFromEnv = (name: string) => requireEnv(name).split(',').map(Number);
   const members = requireEnv('NODES').split(',').map(parseMember);
   const cluster = process.env['MANAGED_CLUSTER'] ?? 'default';
+  // The gateway's messages suggest commands, which need the option -n to select any cluster but the default one.
   if (cluster !== 'default') setInvocation({ clusterOptionFor: () => ` -n ${cluster}` });
   const log = openLog(() => 'gateway', 'info');
   const ports = portsFromEnv('ENGINE_PORTS');
@@ -86,7 +87,7 @@ async function main(): Promise<void> {
   // While no replica ran, the replica's port has led applications to the primary. Those connections end now.
   gateway.onReplicaStart = () => rolePorts?.replica.endFallbacks();
   await Promise.all(links.map((link) => link.open()));
-  // Both roles may have the same port.
+  // Without followers, both roles have the same port, which must be opened only once.
   const distinctRolePorts = new Set(rolePorts === null ? [] : [rolePorts.leader, rolePorts.replica]);
   for (const port of distinctRolePorts) {
     port.admits = (server) => gateway.admitsClient(ports.indexOf(server));

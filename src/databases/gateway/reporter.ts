@@ -61,6 +61,7 @@ export class Reporter {
       ...roleStatus,
       epoch: roles.epoch,
       lineage: config.lineage,
+      // In the API, this field identifies a data directory, and not one start of a server as in the gateway. It is fixed for a database.
       incarnation: servers.idOf(node),
       is_blank: false,
       ...(!isPrimary && this.#context.tracker.isBehind(node) && { is_behind: true }),
@@ -135,6 +136,7 @@ export class Reporter {
     };
   }
 
+  /** Observes a node. After a rewind of the primary, it waits at most `REOPEN_MS` for the primary to open, and observes it again. */
   async #observe(node: number): Promise<Observation> {
     const { servers, rewinds, leadership, time } = this.#context;
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
@@ -163,6 +165,7 @@ export class Reporter {
     const blocked = hasUnappliedLog ? await servers.whyReplayIsBlocked(node) : null;
     const following = { role: 'follower', phase: 'following', waiting_for: blocked, replicas: [] } satisfies RoleStatus;
     if (blocked !== null) return { ...following, is_blocked: true };
+    // An outdated primary reports the problem in its own status. The replicas with the writes that it lacks must not appear as stuck.
     const stuck = leadership.phase.name === 'outdated' ? null : await servers.whyReplicaIsStuck(node);
     if (stuck === null) return following;
     return { ...following, waiting_for: formatAdvice(stuck, currentCluster()), waiting_finding: stuck.finding, stuck: encodeAdvice(stuck) };

@@ -155,6 +155,7 @@ export class Writer {
   /** Returns the cluster's quorum, or a lower one that the server's setting may have during and after a change. */
   #lowestQuorumInForce(node: number): number {
     const { leadership, engine, quorums, reconciler } = this.#context;
+    // Only an engine whose quorum is a setting of the server has `setQuorum`. The others have no setting that could lag behind.
     if (engine.setQuorum === undefined) return leadership.quorum;
     const role = reconciler.roleOf(node);
     const isSettingKnown = role?.name === 'primary' && leadership.change?.kind !== 'quorum';
@@ -168,6 +169,7 @@ export class Writer {
    * server acknowledges that write with one copy, so the result is 1.
    */
   #metQuorum(write: EngineWrite, { acks }: WriteOutcome, { lowest }: WriteInFlight): Pick<AcceptedWrite, 'quorum' | 'acks'> {
+    // Unless the quorum is a setting of the server, a change of the cluster's quorum does not affect a write that already waits.
     if (this.#context.engine.setQuorum === undefined) return { quorum: write.quorum, acks };
     const quorum = Math.min(write.quorum, lowest);
     return { quorum, acks: quorum };
@@ -178,19 +180,24 @@ export class Writer {
     void Promise.allSettled([ended]).then(() => this.#hidden.delete(write));
   }
 
-  /** Throws `bad_request`. */
+  /** Converts the version of a compare-and-set to the engine's number of a write. Throws `bad_request` if that is not possible. */
   #expectedSeq(version: Version): number {
     const { title } = this.#context.servers;
     if (!this.#context.engine.comparesVersions) {
       const why = `which kvctl cannot ask of ${title}: its own nodes and etcd compare versions`;
       throw new KvctlError('bad_request', `expected a write without if_version (--if-version), ${why}`);
     }
+    // The version 0.0 requires that the key has no value. `seqOf` is negative for epoch 0, but the engine expects 0 in that case.
     const seq = Math.max(0, seqOf(version));
     if (Number.isSafeInteger(seq)) return seq;
     const got = `got ${version.epoch}.${version.seq}: nothing was written`;
     throw new KvctlError('bad_request', `expected if_version to be a version that ${title} gave to a write, ${got}`);
   }
 
+  /**
+   * Returns the delay of the slowest replica that the quorum needs: at quorum 2 with delays of 10, 30 and 50 ms, it is 30 ms. A replica
+   * counts only if it is not cut off, and has streamed since all replicas last had to connect again (`linkGeneration`).
+   */
   #smallestLatencyMs(quorum: number): Ms | null {
     const { leadership, servers, replicas, network } = this.#context;
     const { primary } = leadership.roles;
