@@ -45,6 +45,7 @@ export async function listResults(root: string): Promise<RunListing> {
 }
 
 async function listFolder(dir: string): Promise<{ readonly run: ListedResult | null; readonly series: ListedResult | null }> {
+  // `contentsOf` throws if series.json is damaged. The series is then listed as unreadable, and a run in the same folder is still listed.
   const contents = await contentsOf(dir).catch(() => null);
   const run = contents === null ? await runIn(dir) : contents.run;
   const listedRun = run === null ? null : describeRun(run);

@@ -49,6 +49,8 @@ export function isHigherFraction({ counts: high }: MetricValue, { counts: low }:
 /** Treats the two means as independent, and allows for an overhead that varies by itself. */
 export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
   const noiseMs = Math.hypot(marginOfErrorMs(high.measurement, z), marginOfErrorMs(low.measurement, z));
+  // Only the part of the overhead that exceeds `noiseMs` widens the margin. With an overhead of 10 ms and 4 ms of noise, the means must
+  // differ by more than 4 + 0.5 * (10 - 4) = 7 ms.
   const varyingMs = VARYING_FRACTION * Math.max(0, overheadMs(high.measurement) - noiseMs);
   return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
 }

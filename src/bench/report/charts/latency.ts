@@ -106,7 +106,7 @@ function latencyAlt(facts: SweepFacts): string {
 /** The title states the trend only for a sweep of the quorum in which no fault or change of the leader fell into a load. */
 function latencyTitle(facts: SweepFacts): string {
   const title = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
-  const hasPhases = facts.rows.some(({ load }) => isDisturbed(load));
-  if (hasPhases) return `${title}, over all phases of a row`;
+  const hasDisturbedLoad = facts.rows.some(({ load }) => isDisturbed(load));
+  if (hasDisturbedLoad) return `${title}, over all phases of a row`;
   return facts.isQuorumSweep ? describeTrend(facts) : title;
 }

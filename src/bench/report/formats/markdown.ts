@@ -1,7 +1,7 @@
 /**
  * Lays out a report as GitHub's Markdown. With `isWide`, tables have all their columns, and not only the main ones.
  *
- * In this file, a *part* is one paragraph of Markdown, such as a heading or a table, and the parameter `level` is the `##` of a heading.
+ * In this file, a *part* is one paragraph of Markdown, such as a heading or a table, and the parameter `hashes` is the `##` of a heading.
  */
 import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
 import { markdownText } from '../../../lib/text.ts';
@@ -28,8 +28,8 @@ export function reportMarkdown(document: ReportDocument, isWide: boolean): strin
 
 /** Returns what a terminal shows, for `-o md`: the summary and, with `isWide`, the details. Charts are files, so they are left out. */
 export function screenMarkdown(document: ReportDocument, isWide: boolean): string {
-  const partsOf = (blocks: readonly Block[], level: string): string[] =>
-    blocks.flatMap((block) => (block.kind === 'charts' ? [] : blockParts(block, level, isWide)));
+  const partsOf = (blocks: readonly Block[], hashes: string): string[] =>
+    blocks.flatMap((block) => (block.kind === 'charts' ? [] : blockParts(block, hashes, isWide)));
   // A section is either a `detail` or a `reference`, which a terminal never shows.
   const details = document.sections.filter(({ level }) => isWide && level === 'detail');
   return [
@@ -51,8 +51,8 @@ function closingParts({ advice, verdict, headlineAt }: ReportDocument): string[]
   return texts.map(markdownText);
 }
 
-function blockParts(block: Block, level: string, isWide: boolean): string[] {
-  const heading = (title: string | undefined): string[] => (title === undefined ? [] : [`${level} ${markdownText(title)}`]);
+function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
+  const heading = (title: string | undefined): string[] => (title === undefined ? [] : [`${hashes} ${markdownText(title)}`]);
   switch (block.kind) {
     case 'text':
       return [markdownText(block.text)];

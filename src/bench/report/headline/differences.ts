@@ -98,7 +98,8 @@ export function findTrend({ series, values, low, high }: Levels): MetricChange |
   const [before, after] = [values[0], values.at(-1)];
   if (!series.isOrdered || before === undefined || after === undefined) return null;
   const areExtremes = (low.includes(before) && high.includes(after)) || (high.includes(before) && low.includes(after));
-  // The times of a `stale-reads` step are points on one curve, so its first and last point may have equals. The rows of a sweep may not.
+  // In a sweep, no other row may be as low or as high as the first and the last. A `stale-reads` step is exempt, because its times are
+  // points on one curve.
   const areOnlyExtremes = series.variable.kind === 'time' || (low.length === 1 && high.length === 1);
   return areExtremes && areOnlyExtremes ? { before, after } : null;
 }

@@ -37,6 +37,7 @@ export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[
     ...titledBlocks(firstTable(result, loads, focus)),
     ...loadCharts(input, loads, focus).flatMap((chart) => chartBlocks([chart])),
   ];
+  // A `stale-reads` step is the only experiment without loads.
   const isAboutStaleReadsStep = focus?.loads.length === 0;
   return isAboutStaleReadsStep ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
 }
@@ -47,7 +48,8 @@ function loadCharts({ result, requests, lag }: RunInput, loads: readonly Labelle
   const withTimeline = loadsWithTimeline(loads, focus);
   const changes = focus && changesChart(result, focus, loads);
   const areAllLoadsDrawn = changes !== null && loads.every((load) => isCompared(load) || withTimeline.includes(load));
-  // If the headline names only the latency, the changes chart is a chart of the latency, which the steady charts may have, too.
+  // The steady charts are added only if the other two leave a load out, or if there is no changes chart. If the headline names only the
+  // latency, the changes chart is a latency chart, so a steady chart of the same name is dropped as a duplicate.
   const others = areAllLoadsDrawn ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
   const all = [
     { chart: changes, loads: compared },
@@ -82,8 +84,9 @@ export function onlySteadySweep(loads: readonly LabelledLoad[]): BenchResult | u
 function firstTable(result: Run, loads: readonly LabelledLoad[], focus: LoadExperiment | null): TitledTable | null {
   if (loads.length === 0) return null;
   const sweep = onlySteadySweep(loads);
-  const isFocusShown = focus !== null && focus.loads.length > 0;
-  const named = isFocusShown ? namedMetricNames(focus) : [];
+  // The table gets the metrics whose values the headline gives, unless the headline is about a `stale-reads` step, which has no loads.
+  const isFocusInTable = focus !== null && focus.loads.length > 0;
+  const named = isFocusInTable ? namedMetricNames(focus) : [];
   const { title, table } = sweep === undefined ? loadTable(loads, named) : sweepTable(sweep, loads, named);
   const notes = [
     ...table.notes,
@@ -104,6 +107,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: r
     named,
     showsProtection: isQuorumSweep,
     showsReads: true,
+    // A percentile that rests on too few writes is left to the details of the report.
     omitsThin: true,
   });
 }

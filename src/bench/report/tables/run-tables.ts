@@ -62,7 +62,10 @@ const CONTRADICTIONS: Readonly<Record<Contradiction, string>> = {
   stale_or_lost: 'stale, or the acknowledged write is lost',
 };
 
-/** Returns the responses that are results even beside a measurement: those that contradict a write, or that the file does not expect. */
+/**
+ * Returns a note for each `put`, `get` or `del` step that failed, or whose response contradicts an acknowledged write. A report shows
+ * these notes even if it is mainly about loads.
+ */
 export function notableResponses(result: RunResult): string[] {
   const requests = result.steps.filter(({ kind }) => REQUEST_KINDS.includes(kind));
   const notable = requests.filter(({ status, contradiction }) => status === 'failed' || contradiction !== undefined);

@@ -85,6 +85,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
 
     const sent = { settings, before, load, observer, leaders: leadersSoFar() };
     const observed = await observeAfter(context, step, sent, warmUp.samples).catch(async (error: unknown) => {
+      // The row has failed, but its writes still belong in the ledger, and its raw data are stored. There is no trace for them.
       const { samples, lag } = await judgeLoad(context, step, sent, []);
       dataSoFar = [{ ...emptyData, samples: [...warmUp.samples, ...samples], lag }];
       throw error;
@@ -106,6 +107,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     watching.abort();
     await connections?.close();
     await observer.stop();
+    // A row is beyond the model of the latency if it has simulated loss or a slow disk.
     for (const data of dataSoFar) await context.keep(isBeyondModel(context, settings) ? withoutFloors(data) : data);
   }
 }
@@ -126,6 +128,8 @@ async function observeAfter(
   const traceOfAllClients = await traceSince(cluster, before.status.head);
   const trace = otherClients === null ? traceOfAllClients : ownTrace(traceOfAllClients, [...warmUp, ...load.samples]);
   const changesByOtherClients = otherClients?.changesIn({ step, settings, network: before.network, trace }) ?? [];
+  // `trace` is that of the present leader. After a change of the leader it may lack a part of the load, so it is not checked for
+  // missing writes, and the changes of the settings that were found with it are not reported.
   const hasNewLeader = leaders.length > 1;
   const after = hasNewLeader ? state : withChanges(state, changesByOtherClients);
   if (!hasNewLeader) warnOfShortTrace(context, step, trace, load);

@@ -75,6 +75,7 @@ export class WriteAudit {
   readonly #contradictions = new Map<string, Contradiction>();
   /** True if the present cluster takes a snapshot at each promotion. */
   #hasSnapshots = false;
+  /** True if the leader was killed, restarted or replaced after a write. */
   #isDisturbed = false;
   #hasEndedWithoutLeader = false;
   #isComplete = false;
@@ -104,9 +105,10 @@ export class WriteAudit {
   /** Call it when `context` has the present leader. It does not wait for a leader, because the step may be meant to find none. */
   async beforeStep(context: AuditedRun, step: Step): Promise<void> {
     this.#enterNewMarks(context);
-    // An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss.
     const isSingleWrite = step.kind === 'put' || step.kind === 'del';
     const mayHideLoss = isSingleWrite ? this.has(step.key) : ['measure', 'stale-reads', 'undo'].includes(step.kind);
+    // The ledger is settled before a step that may overwrite a lost write. It is also settled before an `undo`, which ends the faults of a
+    // row. An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss.
     if (mayHideLoss) await this.#settle(context);
     // What an `undo` does to the leader belongs to the row that it ends.
     if (step.kind === 'undo') return;
@@ -118,11 +120,15 @@ export class WriteAudit {
   /** Call it right before a load, whose reads depend on what the leader has now. */
   async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
     this.#enterNewMarks(context);
-    const acceptsNonFinal = load.readShare > 0;
-    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, acceptsNonFinal));
+    // A read that misses a lost write must not count as stale. So for a load with reads, a reading that is not final is better than none.
+    const hasReads = load.readShare > 0;
+    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, { acceptsNonFinal: hasReads }));
   }
 
-  /** Enters requests that are not measured. They have a clock of their own, and that of the run begins only with its first step. */
+  /**
+   * Enters requests that are not measured. Their times are not on the clock of the run, so all of them get the present time. That is 0
+   * before the first step, because the clock of the run begins only then.
+   */
   addUnmeasured({ cluster, nowMs }: AuditedRun, samples: readonly Sample[], kind: 'warmup' | 'fill'): void {
     const atMs = this.#steps.length === 0 ? 0 : nowMs();
     const writes = toLedgerWrites(samples, cluster.leader.id, 0).map((write) => ({ ...write, kind, sentMs: atMs, acknowledgedMs: atMs }));
@@ -142,7 +148,7 @@ export class WriteAudit {
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
     const needsProof = isLostMeasured || mayMissLoss || ledger.needsReading;
     const acceptsNonFinal = isLostMeasured || mayMissLoss;
-    const proof = needsProof ? ledger.judge(await this.#read(context, acceptsNonFinal)) : null;
+    const proof = needsProof ? ledger.judge(await this.#read(context, { acceptsNonFinal })) : null;
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
     const losses = proof !== null && isLostMeasured ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
     if (!needsLossTotal(context)) ledger.forgetOverwritten();
@@ -150,10 +156,11 @@ export class WriteAudit {
   }
 
   #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly LedgerEntry[], proof: LossProof): AuditedLoad['losses'] {
-    const doubt = (open: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), open)]);
-    if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) doubt(LOAD_DOUBTS.later);
+    const recordDoubt = (doubt: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), doubt)]);
+    // A threshold on `lost` covers only this load, so it says nothing about writes that a later step loses.
+    if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) recordDoubt(LOAD_DOUBTS.later);
     const wasLeaderRead = proof.rows !== null;
-    if (!wasLeaderRead) doubt(LOAD_DOUBTS.unread);
+    if (!wasLeaderRead) recordDoubt(LOAD_DOUBTS.unread);
     const { lost, unprotected } = this.#ledger.countLost(entries, proof);
     // Without the leader's data, versions and snapshots can prove a loss, but not that there was none. So a count of 0 is left out.
     if (!wasLeaderRead && lost === 0) return {};
@@ -239,14 +246,18 @@ export class WriteAudit {
 
   /** Settles the ledger if it needs that, and if a leader accepts writes. */
   async #settle(context: AuditedRun): Promise<void> {
-    const reading = await this.#read(context, false);
+    const reading = await this.#read(context, { acceptsNonFinal: false });
     if (reading !== null) this.#ledger.judge(reading);
   }
 
-  /** @param acceptsNonFinal true if a reading that is not final is better than none */
-  async #read(context: AuditedRun, acceptsNonFinal: boolean): Promise<LeaderSnapshot | null> {
+  /**
+   * Reads the leader's data. With `acceptsNonFinal`, it always tries, because the caller needs a proof now. Otherwise it reads only if the
+   * ledger needs a reading and the leader can give a final one. Returns null if the data were not read.
+   */
+  async #read(context: AuditedRun, { acceptsNonFinal }: { readonly acceptsNonFinal: boolean }): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
-    // Even without a change, a final reading saves the next one from judging the same writes again.
+    // If the leader is read anyway in a run with a total, the ledger is settled even without a change of the leader. Later readings then
+    // need not judge the same writes again.
     const maySettle = ledger.needsReading || (acceptsNonFinal && needsLossTotal(context));
     const isFinal = maySettle && (await hasFinalLeader(context, ledger));
     if (!isFinal && !acceptsNonFinal) return null;

@@ -27,17 +27,20 @@ export interface DatabaseParity {
 
 /** Returns the parity after single writes, from the time that each replica took for the last one. */
 export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: readonly ObservedWrite[], quorum: number): DatabaseParity {
-  const last = writes.findLast((write) => write.sample.ok && waitFor(write, quorum) !== null);
-  const ackMs = last === undefined ? null : storedAndAckedAt(last, quorum);
+  // The last write that this quorum would have acknowledged. A later write may have reached too few replicas.
+  const lastAcknowledged = writes.findLast((write) => write.sample.ok && waitFor(write, quorum) !== null);
+  const ackMs = lastAcknowledged === undefined ? null : storedAndAckedAt(lastAcknowledged, quorum);
   const atLastAck = replicas.map((replica) => {
-    const lagMs = last?.lags.get(replica.id) ?? null;
+    const lagMs = lastAcknowledged?.lags.get(replica.id) ?? null;
     if (ackMs === null || lagMs === null) return positionRow(replica, 'unknown');
     return positionRow(replica, lagMs <= ackMs ? 'match' : 'lag');
   });
+  // A replica is in sync in the end if it has the last write of the primary, whether or not that write reached the quorum.
   const { lags, levelLags, applyLags } = writes.findLast(({ sample }) => sample.ok) ?? {};
   const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && isKnownToHaveStored(replica, lags), applyLags));
   // A replica that did not apply the write in time counts with the timeout.
   const applyTimes = [...(applyLags?.values() ?? [])].map((ms) => ms ?? WRITE_MS);
+  // A replica that did not store the write in time adds nothing to the wait. It is `unknown` in `settled`, so `settleMs` is null.
   const storeTimes = [...(lags?.values() ?? []), ...(levelLags?.values() ?? [])].map((ms) => ms ?? 0);
   const waitedMs = ackMs === null ? 0 : Math.max(ackMs, ...storeTimes, ...applyTimes) - ackMs;
   return {
@@ -45,6 +48,7 @@ export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: 
     settled,
     totals: parityTotals(atLastAck),
     settleMs: ackMs !== null && settled.every(({ status }) => status === 'match') ? waitedMs : null,
+    // `trace` means that the parity is computed from the times of single writes, and not read after the load.
     method: { source: 'trace', read_after_ms: null, waited_ms: waitedMs },
   };
 }
@@ -72,6 +76,7 @@ export function parityAfterLoad(
   const isInSync = settled.every(({ status }) => status === 'match');
   // If the server did not count its acknowledgements, the replicas beyond the quorum may or may not have had the last write.
   const rest = acks === null && !haveAllStored ? { unknown: others } : { lag: others };
+  // If all replicas had stored the last write at its acknowledgement, and storing also applies it, they were already in sync then.
   const settleMs = haveAllStored && applyLags === undefined ? 0 : waitedMs;
   return {
     atLastAck: replicas.map((replica) => positionRow(replica, haveAllStored ? 'match' : 'unknown')),
