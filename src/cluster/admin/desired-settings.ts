@@ -55,7 +55,10 @@ export class DesiredSettings {
     return this.#settings.cut.get(`${from} ${to}`) ?? false;
   }
 
-  /** Returns the previous quorum, once writes need the new one. */
+  /**
+   * Returns the previous quorum, once writes need the new one.
+   * @param isForced true to lower the quorum at once, even if most nodes are down; ignored if the cluster has a lease
+   */
   async setQuorum(quorum: number, isForced = false): Promise<number> {
     const { access, leader, lease } = this.#cluster;
     this.record({ kind: 'quorum', quorum });

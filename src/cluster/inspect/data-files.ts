@@ -49,7 +49,12 @@ export function lostFilesWarning(cluster: Cluster, { nodes, leader }: ClusterSta
   return [finding, `first save the keys with ${save}${saveOthers}`, `then ${remedyFor(lost, intact, leader, option)}`].join('\n');
 }
 
-/** A purge is advised only if no node has files that it would delete. */
+/**
+ * Returns the next step after the keys were saved. `lost` are the live nodes without files, and `intact` the nodes that have their files.
+ * - If no node has files, the cluster is made anew. A purge is advised only then, because it would delete the remaining files.
+ * - If the leader has its files, a restart copies its data to the other nodes.
+ * - Otherwise a node with files must lead first: those that are down are restarted, and if all run, one of them is promoted.
+ */
 function remedyFor(lost: readonly string[], intact: ClusterStatus['nodes'], leader: string | null, option: string): string {
   if (intact.length === 0)
     return `run ${suggest('down --purge', option)}, ${suggest('up', option)} and ${suggest('put --from keys.ndjson', option)}`;

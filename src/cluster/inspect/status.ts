@@ -153,8 +153,9 @@ export async function clusterStatus(cluster: Cluster, { isBrief = false } = {}):
   const statusOf = ({ id }: InspectedNode) => statuses.find(({ node }) => node === id) ?? null;
   const reports = await Promise.all(inspected.map(async (item) => ({ item, ...(await completeReport(client, item, statusOf(item))) })));
   const leader = leaderOf(statuses);
-  // The leader of a remote cluster may run although kvctl cannot reach it, so the reports of its followers count. Containers of Compose
-  // are an exception: they all publish their ports, so a leader that does not respond there is down.
+  // The leader of a remote cluster may run although kvctl cannot reach it, so the reports of its followers count. They do not count if
+  // kvctl knows the processes of the nodes. That includes containers of Compose, which all publish their ports, so a leader that does
+  // not respond there is down.
   const reported = !areProcessesKnown(cluster) && leader === null ? reportedLeaderOf(statuses) : null;
   const cutFromLeader = reports.find(({ item }) => item.id === leader?.node)?.cutFrom ?? [];
   const responses: ClusterResponses = { cluster, statuses, leader, reported, cutFromLeader };
@@ -216,6 +217,7 @@ function buildNodeRow(node: InspectedNode, report: NodeReport, responses: Cluste
   let row = toNodeRow(node, report, leader);
 
   if (status !== null) {
+    // A leader that is not open may list no replicas. The lag then comes from the positions that the nodes report themselves.
     const leaderReportsLag = leader !== null && (leader.phase === 'open' || leader.replicas.length > 0);
     if (!leaderReportsLag) row = { ...row, ...lagWithoutLeader(status, statuses) };
   }
@@ -283,8 +285,9 @@ function reportedByOthers(id: string, leader: NodeStatus | null, reported: Repor
 async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[], isBrief: boolean): Promise<NodeStatus[]> {
   const lineage = cluster.target === 'remote' ? cluster.lineage : null;
   if (!areProcessesKnown(cluster)) {
-    const hasLeader = (answers: readonly NodeStatus[]): boolean => isBrief && certainLeader(answers, true) !== null;
-    return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage, lingerMs: LINGER_MS }, hasLeader);
+    const isRemote = true;
+    const mayStopWaiting = (answers: readonly NodeStatus[]): boolean => isBrief && certainLeader(answers, isRemote) !== null;
+    return askNodes(running, { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage, lingerMs: LINGER_MS }, mayStopWaiting);
   }
   const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS, lineage });
   const leader = leaderOf(quick);
@@ -351,7 +354,7 @@ async function clusterRow(state: ClusterState): Promise<ClusterRow> {
   const running = count('running');
   const paused = count('paused');
   const all = state.nodes.length;
-  const conditionOf = (): ClusterRow['state'] => {
+  const overallState = (): ClusterRow['state'] => {
     if (observed === null) return 'unknown';
     if (running === all) return 'running';
     if (count('elsewhere') > 0) return 'elsewhere';
@@ -360,7 +363,7 @@ async function clusterRow(state: ClusterState): Promise<ClusterRow> {
   return {
     name: state.name,
     target: state.target,
-    state: conditionOf(),
+    state: overallState(),
     nodes: all,
     running,
     paused,

@@ -37,10 +37,10 @@ export function delayInForce({ links }: SettingsInForce): string | null {
 /** Returns a phrase for each difference from a new cluster, except for the quorum and the delays. */
 export function describeDeviations(settings: SettingsInForce): string[] {
   const down = settings.down.length === 0 ? [] : [`${list(settings.down)} down`];
-  return [...describeTuning(settings), ...describeCuts(settings), ...down];
+  return [...describeTuning(settings), ...describeCutsAndHold(settings), ...down];
 }
 
-/** Returns the deviations that the states of the nodes do not show. */
+/** Returns the losses, slow disks and changed settings: the deviations that `kvctl status` does not show in the states of the nodes. */
 export function describeTuning(settings: SettingsInForce): string[] {
   const losses = describeLosses(settings.links).map((loss) => `loss ${loss}`);
   const changed = Object.entries(settings.changed).map(([name, value]) => describeSetting(name, value));
@@ -51,14 +51,14 @@ type Faults = Pick<SettingsInForce, 'cuts' | 'slow_disks' | 'is_held'>;
 
 /** Returns the faults of nodes that are up. */
 export function describeFaults(settings: Faults): string[] {
-  return [...describeSlowDisks(settings), ...describeCuts(settings)];
+  return [...describeSlowDisks(settings), ...describeCutsAndHold(settings)];
 }
 
 function describeSlowDisks({ slow_disks: slowDisks }: Faults): string[] {
   return Object.entries(slowDisks).map(([id, delay]) => `disk delay ${delay} ms at ${id}`);
 }
 
-function describeCuts({ cuts, is_held: isHeld }: Faults): string[] {
+function describeCutsAndHold({ cuts, is_held: isHeld }: Faults): string[] {
   const phrases = cuts.length === 0 ? [] : [`${list(cuts)} cut`];
   return isHeld ? [...phrases, 'followers held'] : phrases;
 }

@@ -65,7 +65,7 @@ export class PlaygroundSession {
     this.#advance(this.#present, until);
   }
 
-  /** Lets time go by until a node has received a message, or something is done. */
+  /** Lets time go by until a node has received a message or the next planned action is performed, but for at most `STEP_MS`. */
   step(): void {
     const until = Math.min(this.now + STEP_MS, this.actions[this.#present.performedActions]?.atMs ?? Number.POSITIVE_INFINITY);
     for (;;) {
