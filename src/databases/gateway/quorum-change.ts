@@ -37,8 +37,8 @@ export async function changeQuorum(context: GatewayContext, quorum: number): Pro
   try {
     // This comes first, so that no write uses a quorum that a crash of the gateway would leave unrecorded.
     quorums.willUse(quorum);
-    if (engine.setQuorum !== undefined)
-      await servers.awaitResponse(roles.primary, deadline - time.now(), reconciler.enforce(roles.primary));
+    const isSettingOfServer = engine.setQuorum !== undefined;
+    if (isSettingOfServer) await servers.awaitResponse(roles.primary, deadline - time.now(), reconciler.enforce(roles.primary));
     const isCommitted = leadership.commitQuorum(change);
     if (!isCommitted) throw notOpenError(context);
   } finally {
@@ -90,7 +90,10 @@ function mayStillAcknowledgeBelow(context: GatewayContext, primary: number, quor
   return isAnotherChangeUnderWay || !isServerUpToDate || hasWritesBelow(context, quorum);
 }
 
-/** Forgets the lower quorums whose writes are on all nodes. Returns true if there was none to forget. */
+/**
+ * Forgets the lower quorums whose writes are on all nodes. Returns true if no lower quorum was left when the call began, which the monitor
+ * takes as a sign that the primary has settled.
+ */
 export async function forgetReplicatedQuorums({ leadership, quorums, servers, replicas, readings }: GatewayContext): Promise<boolean> {
   const { phase, roles } = leadership;
   if (quorums.kMin >= readings.effectiveQuorum(leadership.quorum)) return true;

@@ -32,18 +32,19 @@ export interface Records {
 export function openRecords(termFile: string, nodes: number, quorum: number): Records {
   const directory = dirname(termFile);
   const term = readTerm(termFile, nodes);
-  // After a promotion, a marker file must exist, which would show the loss of the term's file.
+  // Without the term's file, n1 is the primary. After a promotion that would be wrong, so a marker file beside it shows that the file must
+  // exist. Earlier versions of kvctl wrote no marker, so it is added here.
   markTerm(termFile, term);
-  // This default applies if quorums.json cannot be read. If the file exists, it is damaged, and any quorum may have been in force, even 0.
-  // A new cluster and one of an earlier version have no such file.
-  const recent = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
+  // This quorum is assumed if quorums.json cannot be read. If that file exists, it is damaged, and any quorum may have been in force, even
+  // 0. A new cluster and one of an earlier version have no such file, and get their present quorum.
+  const assumedQuorum = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
   const holdFile = join(directory, 'hold');
   return {
     term: cachedFile(
       () => readTerm(termFile, nodes),
       (next) => persistTerm(termFile, next),
     ),
-    quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent, earlier: [] }),
+    quorums: new RecordFile(directory, 'quorums.json', quorumsSchema, { recent: assumedQuorum, earlier: [] }),
     refills: new RecordFile(directory, 'refills.json', refillsSchema, []),
     diverged: openDiverged(directory),
     hold: cachedFile(
