@@ -18,7 +18,10 @@ interface PaceSpec {
   readonly writes: number | null;
   readonly durationMs: Ms | null;
   readonly isWrite: (index: number) => boolean;
-  /** The fraction of an interval, from 0 to below 1, by which a request of an open loop is due before its turn. */
+  /**
+   * The fraction of an interval, from 0 to below 1, by which a request of an open loop is due before its regular time. Reads get a random
+   * advance. At 10 requests per second, a read would otherwise always come at least 100 ms after a write, and never see a lag of 50 ms.
+   */
   readonly advanceOf?: (index: number) => number;
 }
 

@@ -20,9 +20,11 @@ import { type ColumnDefinition, type Table, tableOf } from './table.ts';
  * and the latency table shows what it protects.
  */
 export function hasSettingsTable({ advice, source }: QuorumTradeoffs): boolean {
-  return (
-    advice !== undefined && (source === 'model' || advice.topology.source === 'observed' || advice.topology.primary.zone !== undefined)
-  );
+  if (advice === undefined) return false;
+  const isFromDelaysAlone = source === 'model';
+  const isExistingDatabase = advice.topology.source === 'observed';
+  const hasZones = advice.topology.primary.zone !== undefined;
+  return isFromDelaysAlone || isExistingDatabase || hasZones;
 }
 
 /** A longer list would not let the table fit 80 columns. */
@@ -193,5 +195,7 @@ export function linesNotes(store: MeasuredStore, { source }: Topology): readonly
   const { hasQuorumPerWrite, withoutQuorum } = traitsOf(store);
   if (hasQuorumPerWrite) return [];
   const notReplicated = 'Settings are not replicated, so a promoted replica needs its own.';
-  return withoutQuorum === 'waits for a time' ? [SEMI_SYNC_NOTES[source], notReplicated] : [notReplicated];
+  // With semi-synchronous replication, a commit that misses its quorum waits for a time, and then succeeds unprotected.
+  const isSemiSynchronous = withoutQuorum === 'waits for a time';
+  return isSemiSynchronous ? [SEMI_SYNC_NOTES[source], notReplicated] : [notReplicated];
 }

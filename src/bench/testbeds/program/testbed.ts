@@ -135,7 +135,9 @@ export class LabTestbed implements Testbed {
 
   /**
    * Returns true if kvctl should make more writes to find out why followers stay different (cause-experiment.ts). One such experiment is
-   * usually enough. But whether writes go missing often depends on whether the quorum is *full*: whether it includes all followers.
+   * usually enough, and a run has at most two. A leader may stop sending a write once its quorum is reached, which cannot happen at the
+   * *full* quorum of all followers. So a second experiment follows if the first had the full quorum, and could not show that mistake. It
+   * also follows at the full quorum if the first found missing writes, because writes that are missing there have another cause.
    */
   #needsExperiment(quorum: number): boolean {
     const { length: followers } = this.#lab.servers.followers;
@@ -230,6 +232,7 @@ export class LabTestbed implements Testbed {
       nodes: [leader, ...followers].map(({ name: id, url }) => ({ id, url })),
       leader: leader.name,
       leaderUrl: leader.url,
+      // If the program's delays are unknown, this removes the '0' above from the conditions of the row.
       conditions: delay === null ? { delay: undefined } : {},
     };
   }
