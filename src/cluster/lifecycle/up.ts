@@ -4,9 +4,6 @@
  * The *spec* is the set of options that the user has asked for. In the state file, `born_at` is null until the cluster has been ready once,
  * and `owner` names the command to which a temporary cluster belongs. A leader is *open* when it accepts writes.
  *
- * The wait for nodes ignores the responses that the leader got before `stoppedAt`, because they came from earlier processes. With null, it
- * ignores none.
- *
  * Invariant: a first start that fails leaves no data, because the first start needs every node to be empty.
  */
 
@@ -70,7 +67,8 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
       throw new KvctlError('cluster_differs', `a cluster "${spec.name}" exists already: run the command again`, {
         name: spec.name,
       });
-    // A quorum that differs from the one in the state file counts as asked for, too.
+    // Unless a quorum was asked for, a cluster with data keeps the one that its nodes have stored. A quorum that differs from the one in
+    // the state file counts as asked for, too.
     const isQuorumExplicit = options.isQuorumExplicit || existing?.spec.quorum !== spec.quorum;
     if (existing !== null && hasRunningNodes(await observeForChange(existing))) {
       const running = await withQuorumInForce(existing, options);
@@ -131,6 +129,7 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
     } catch (error) {
       // The nodes of a cluster with data keep running, because `promote` and `restart --purge` need them for a repair.
       if (reused !== null && reused.born_at !== null && isNotReady(error)) {
+        // `stoppedAt` is null, so the wait counts every response that the leader has got from a follower, however old it is.
         await waitForSurvivors(
           { state: loadState(spec.name, paths.home), wanted: nodeIdsOf(reused), stoppedAt: null },
           deadlineMs,
@@ -156,6 +155,7 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const leader = await untilReady(started, options);
   await sendSettingsAfterStart(started.state, nodeIdsOf(started.state));
   if (reused === null) return recordReady(started.state, leader, paths);
+  // A node in a container may have copied its old data while it rejoined. Such copies move from its volume to the cluster's directory.
   await exportNewCopies(started.state, paths, options);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);

@@ -107,6 +107,7 @@ function removeLeftovers(engine: EngineName, { nodes }: ClusterState, ids: reado
 async function start(options: NodeStartOptions): Promise<readonly StartedNode[]> {
   const { state, paths, onStarted } = options;
   const engine = state.spec.store as EngineName;
+  // Throws `no_engine` if the database is not installed, before any process is started.
   findProgram(engine);
   const { prepare, commandOf, dataIn: signOfData } = DATABASES[engine].server;
   const all = planOf(state, paths).nodes;

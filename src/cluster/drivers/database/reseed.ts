@@ -70,6 +70,7 @@ export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
 export async function requireRefill(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void> {
   // Without any data the cluster begins again.
   if (ids.length === state.nodes.length) return;
+  // With a timeout of 0, the members of etcd are asked once, without waiting for an election.
   if (traitsOf(state.spec.store).successor === 'elected') await findMajority(state, paths, ids, 0);
   else {
     requireOtherPrimary(state, paths, ids);
@@ -102,6 +103,7 @@ export async function findStuck(
 
   const primaryStatus = await client.status(primary.url).catch(() => null);
   if (primaryStatus?.phase !== 'open') return [];
+  // If the primary restarts too, a stuck replica can get a copy of its files, and so does not need its whole log.
   if (!isRestarted(primary.id)) await requireWholeLog(state, paths, ids, timeoutMs);
   return ids;
 }
