@@ -34,7 +34,10 @@ import { type Roles, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import type { Term } from './term.ts';
 
-/** `incarnation` identifies the start of the primary's server. It is null until the server's first response, whose time is `since`. */
+/**
+ * `incarnation` identifies the start of the primary's server. It is null until the server's first response. `since` is the time of that
+ * response, and 0 before it. For a limited time after `since`, the opening waits for running replicas whose logs it has not compared yet.
+ */
 export type PrimaryPhase =
   | { readonly name: 'opening'; readonly incarnation: string | null; readonly since: Ms }
   | { readonly name: 'outdated' | 'installing' | 'open'; readonly incarnation: string }
@@ -42,8 +45,12 @@ export type PrimaryPhase =
   | { readonly name: 'promoting'; readonly incarnation: string | null; readonly step: PromotionStep };
 
 /**
- * With an open primary: draining, fencing, catching up, retiring. Without one: detaching, catching up, retiring. Only PostgreSQL
- * retires. etcd: draining if its leader responds, then handing over.
+ * A promotion takes these steps:
+ * - With an open primary: draining, fencing, catching up, retiring.
+ * - Without an open primary: detaching, catching up, retiring.
+ * - In etcd: draining if its leader responds, then handing over.
+ *
+ * Only PostgreSQL has the step `retiring`, because its old primary cannot become a replica while it runs.
  */
 export type PromotionStep =
   /** The gateway admits no write, and waits for those that are under way. */
@@ -115,7 +122,10 @@ export class Leadership {
     return this.#change;
   }
 
-  /** Grows whenever the connections of all replicas have to end. */
+  /**
+   * Grows whenever the connections of all replicas have to end, as when the source changes. The reconciler then resets every link, so that
+   * none delivers what it still has of the old source.
+   */
   get linkGeneration(): number {
     return this.#linkGeneration;
   }
