@@ -79,6 +79,7 @@ export function provenLag({ polls, pollMs, missedByReads, traced, writes, starts
     return [...polled, ...peaks];
   });
   samples.sort((a, b) => a.atMs - b.atMs);
+  // A sample has `pollMs` only if a greater lag may lie between two polls. That marks the peak as a lower bound.
   return isComplete(traced, samples) ? samples : samples.map((sample) => ({ ...sample, pollMs }));
 }
 
@@ -132,6 +133,7 @@ function fillUnreachedPolls(polls: readonly LagPoll[], missed: readonly MissedWr
     if (epoch === undefined) return pollsOfEpoch.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
     const firstMs = pollsOfEpoch[0]?.atMs ?? 0;
     const lastMs = pollsOfEpoch.at(-1)?.atMs ?? 0;
+    // A write with a `loss` proves no lag, because the leader itself may no longer have it.
     const writesOfLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
     const meanwhile = missed.filter(({ toMs }) => firstMs <= toMs && toMs <= lastMs);
     const times = [...writesOfLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
@@ -153,7 +155,8 @@ export function tracedWrites(trace: readonly WriteTrace[], samples: readonly Sam
     return admittedAtMs === undefined ? [] : startMs - admittedAtMs;
   });
   if (offsets.length === 0) return { writes: [], coversLoad: writes.length === 0 };
-  // The write that reached the leader fastest relates the two clocks best.
+  // Each offset is the true difference of the two clocks minus the time that the write took to reach the leader. So the greatest offset,
+  // which is that of the fastest write, is closest to the true difference.
   const offsetMs = offsets.reduce((greatest, ms) => Math.max(greatest, ms));
   const traced = trace.flatMap(({ admittedAtMs = 0, followers }) => {
     const writtenMs = admittedAtMs + offsetMs;

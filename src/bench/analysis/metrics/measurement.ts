@@ -16,7 +16,7 @@ export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum'
   readonly isMeanUnreliable?: boolean;
   /** The longest time without an acknowledged write, or the one that had not ended. */
   readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
-  /** True if the outages of its load explain its failed writes. */
+  /** True if its load had an outage. The metric `outage` then counts as the explanation of its failed writes. */
   readonly isInLoadWithOutage?: boolean;
   readonly lost?: LossCount | undefined;
   /** For the metrics that only a whole row has, such as its rate. */

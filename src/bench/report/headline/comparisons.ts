@@ -153,7 +153,10 @@ function joinClauses(clauses: readonly string[]): string {
   return clauses.length === 1 ? clauses.join('') : `${clauses.slice(0, -1).join(', ')}, and ${clauses.at(-1)}`;
 }
 
-/** Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. */
+/**
+ * Gives the values of a metric that differs in no series. It neither ranks them nor calls them equal. `isDiffering` can still be true,
+ * because it compares any two values of the experiment, even those of different series.
+ */
 function describeValues(metric: NamedMetric, experiment: LoadExperiment): string {
   const { name, values, isDiffering } = metric;
   // A metric that counts requests, such as the failed writes, has a `countText`, and is given as one total.
@@ -164,6 +167,7 @@ function describeValues(metric: NamedMetric, experiment: LoadExperiment): string
   if (values.length === 1) return joinWords([subject, 'is', highText, describePlaceIn(experiment, highest.measurement.place)]);
   const scope = describeScope(values, experiment);
   if (values.every((value) => describeValue(name, value) === highText)) return `${subject} is ${highText} ${scope}`;
+  // If a value is only a limit, the true range is unknown, so the sentence gives only the highest value.
   if (values.some(({ bound }) => bound !== null)) return `${subject} reaches ${highText} ${scope}`;
   const range = `between ${lowText} and ${highText} ${scope}`;
   if (highest.value <= (1 + NEARLY_EQUAL) * lowest.value) return `${subject} stays ${range}`;
@@ -174,6 +178,7 @@ function describeValues(metric: NamedMetric, experiment: LoadExperiment): string
 function describeScope(values: readonly MeasuredValue[], experiment: LoadExperiment): string {
   const { loads, measurements } = experiment;
   const steps = [...new Set(values.map(({ measurement }) => `"${measurement.place.step}"`))];
+  // A single load is no row of a sweep and has no phases, so the name of its step identifies its measurement.
   const areSingleLoads = loads.every(isSingleLoad);
   if (areSingleLoads && steps.length <= MAX_LISTED) return `in ${list(steps)}`;
   const hasPhases = measurements.some(({ place }) => place.events !== null);

@@ -1,8 +1,8 @@
 /**
  * The report of `bench` on a user's own program.
  *
- * `lab` is the stored name for the data about that program. The run has one *sweep*, with a row for each quorum; `sweep` is undefined if no
- * row was measured. A *difference* is a key whose value on a follower stayed different from the leader's.
+ * `lab` is the stored name for the data about that program. The run has one *sweep*, with a row for each quorum. A *difference* is a key
+ * whose value on a follower stayed different from the leader's.
  */
 import type { Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
@@ -29,6 +29,7 @@ export function programReport(result: Run, lab: LabResult): ReportKind {
 
 function programBody(input: RunInput, lab: LabResult): ReportBody {
   const { result } = input;
+  // These two are the same sweep, except if it has no rows. `sweep` is then undefined, and `planned` still describes the setup.
   const [planned] = result.sweeps;
   const [sweep] = measuredSweeps(result);
   const shown = sweep === undefined ? null : mainChart(input, sweep);

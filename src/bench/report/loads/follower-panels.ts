@@ -116,6 +116,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
     return { data: { values }, mark, encoding: { y } };
   });
   const names = byNode.map(([node, ofNode], lane) => {
+    // An *unjudged* read has missed a write that may have been lost, so it is not counted as stale.
     const stale = staleText(countStale(ofNode) ?? 0, countUnjudged(ofNode));
     const failed = ofNode.filter(({ ok }) => !ok).length;
     const failures = failed === 0 ? '' : `, ${failed} failed`;

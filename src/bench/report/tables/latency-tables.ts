@@ -114,8 +114,9 @@ function quorumEntries(sweep: BenchResult): QuorumEntry[] {
   const tradeoffs = sweep.answer?.quorums ?? [];
   return rowsInRunOrder(sweep).map((row) => {
     const index = tradeoffs.findIndex(({ quorum }) => quorum === row.quorum);
-    const [before, tradeoff] = [tradeoffs[index - 1], tradeoffs[index]];
-    return { row, tradeoff, isIncreaseUnreliable: tradeoff?.is_doubted === true || before?.is_doubted === true };
+    const [ofLowerQuorum, tradeoff] = [tradeoffs[index - 1], tradeoffs[index]];
+    // `is_doubted` marks an unreliable mean. The increase is the difference of these two means, so it is unreliable if either of them is.
+    return { row, tradeoff, isIncreaseUnreliable: tradeoff?.is_doubted === true || ofLowerQuorum?.is_doubted === true };
   });
 }
 
