@@ -59,7 +59,10 @@ export async function fetchFailures(client: Pick<KvClient, 'health'>, nodes: rea
   return failures;
 }
 
-/** Returns why nodes that are stopped could not start, by their ids. Those that were stopped, or have no log here, are left out. */
+/**
+ * Returns, by node id, the error with which each stopped node gave up its start. A node is left out if it ended without such an error, as
+ * after `kvctl down`, or if its log is not on this machine.
+ */
 export async function readStartFailures(nodes: readonly InspectedNode[]): Promise<ReadonlyMap<string, NodeFailure>> {
   const stopped = nodes.filter(({ process }) => process === 'stopped');
   const refusals = await Promise.all(stopped.map(readStartFailure));
@@ -85,6 +88,8 @@ async function readStartFailure({ id, log, failedContainer }: InspectedNode): Pr
 function failureFromHealthError(error: unknown): string | null {
   if (!(error instanceof KvctlError)) return null;
   if (error.code !== 'unreachable') return error.message;
+  // The client also reports `unreachable` for an HTTP response that is not in the format of kvctl's API. If its status is 500, the server
+  // runs but cannot handle requests. Any other `unreachable` does not show that the node has failed.
   return error.detail.status === 500 ? 'it handles no more requests' : null;
 }
 

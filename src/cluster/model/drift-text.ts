@@ -23,6 +23,7 @@ export function driftWarnings({ drifts = [], write_quorum: quorum }: DriftReport
     if (isExternalReplica({ name }))
       return `${nodes} counts ${count(Number(value), 'replica')} outside the cluster for the quorum; \`${restore}\` on a replica detaches it`;
     const finding = `${name} is ${visible(value)} on ${nodes}, instead of ${expected}`;
+    // `restore` has the statements that reset the setting. It is null if setting the write quorum again resets it.
     const command = restore === null ? suggest(`quorum ${quorum}`, option) : separateStatements(restore);
     // A data setting, such as a replication filter, lets a replica get other data than the leader. Resetting it is then not enough.
     if (!isDataSetting({ name })) return `${finding}; ${command} restores it`;
@@ -39,7 +40,10 @@ export function ownWritesWarnings(drifts: readonly Drift[], restarted: readonly 
   );
 }
 
-/** `psql -c` would run several statements as one transaction, in which PostgreSQL refuses ALTER SYSTEM. */
+/**
+ * Quotes each statement as a command of its own, because `psql -c` would run several statements as one transaction, in which PostgreSQL
+ * refuses ALTER SYSTEM.
+ */
 function separateStatements(text: string): string {
   const statements = text.split(/(?<=;) /);
   return statements.map((statement) => `\`${statement}\``).join(' and then ');

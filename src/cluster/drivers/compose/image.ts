@@ -1,8 +1,8 @@
 /**
  * Names and builds the image of a node.
  *
- * Invariant: images of equal names have equal contents. The name holds a hash of everything that the stage `node-only` is made of, so an image is
- * built again only when the sources change, and a container never runs other code than the kvctl that started it.
+ * Invariant: images of equal names have equal contents. The name holds a hash of everything that the stage `node-only` is made of, so an
+ * image is built again only when the sources change, and a container never runs other code than the kvctl that started it.
  */
 
 import { createHash } from 'node:crypto';
