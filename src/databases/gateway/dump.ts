@@ -86,6 +86,7 @@ export async function listRows(
 ): Promise<{ readonly rows: readonly EngineRow[]; readonly next: string | null }> {
   const rows: EngineRow[] = [];
   let bytes = 0;
+  // The engine may return fewer rows than it was asked for, so only an empty result shows that there are no more.
   for (;;) {
     const last = rows.at(-1)?.key ?? after;
     // One row more than the page holds shows whether there is a next page.

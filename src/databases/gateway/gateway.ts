@@ -156,6 +156,7 @@ export class Gateway {
     return linkedAt === null ? null : time.now() - linkedAt;
   }
 
+  /** Reports which followers have applied the primary's log. Waits up to `waitMs` for them, even for a stopped one, unlike `catchUp`. */
   logStatus(waitMs: Ms, signal: AbortSignal): Promise<FollowerLog[]> {
     return logStatusOf(this.#context, { waitMs, signal, waitsForStopped: true });
   }
@@ -192,10 +193,12 @@ export class Gateway {
     return endHold(this.#context);
   }
 
+  /** Waits until the followers have applied all earlier writes. With `skipsDelays`, these writes are sent without the simulated delay. */
   catchUp(waitMs: Ms, signal: AbortSignal, { skipsDelays = true } = {}): Promise<FollowerLog[]> {
     return catchUp(this.#context, waitMs, signal, skipsDelays);
   }
 
+  /** How many catch-ups began to release writes while another one did, as those of parallel tests do. */
   get overlappingCatchUps(): number {
     return this.#context.hold.overlaps;
   }
@@ -206,7 +209,9 @@ export class Gateway {
 
   /** Decides whether a replica that has just connected to its link may reach the primary. */
   async #admitsReplica(node: number): Promise<boolean> {
+    // A replica may follow only after its log was compared with the primary's. If it accepts no queries yet, its files are compared here.
     await this.#opening.compareIfStillStarting(node).catch(() => undefined);
+    // A replica that connects in vain retries up to ten times a second and logs each failure, so its connection is made to wait.
     await this.#backoff.wait(node);
     const isAdmitted = await admitsReplica(this.#context, this.#opening, node).catch(() => false);
     if (!isAdmitted) return false;

@@ -102,7 +102,7 @@ export class ReplicaLog {
     const entry = this.#entries[node] as LoggedReplica;
     const { contact } = entry;
     if (typeof contact !== 'string') return;
-    // `recordContact` reports a server that has ended.
+    // A probe that fails leaves the last fault unchanged. If the server has ended, the monitor reports that through `recordContact`.
     const fault = await this.#findFault(node).catch(() => entry.fault);
     if (contact !== entry.contact) return;
     entry.fault = fault;

@@ -97,6 +97,8 @@ export class Servers {
       return state.refills.isComplete(node, incarnation);
     };
     const wasComplete = isComplete();
+    // The log is read before the call. A later response may overtake this one and raise the log's highest position, so that this response
+    // would look like a rewind.
     const { log } = state.rewinds;
     const status = await engine.status(node);
     if ((await this.incarnationOf(node)) !== incarnation) throw new Error('it has started again');
@@ -143,6 +145,7 @@ export class Servers {
     const { engine, state, time } = this.#options;
     const { phase, roles } = state.leadership;
     const sample = await engine.sampleLog?.(roles.primary);
+    // Each restart of the primary and each promotion replaces `phase`. After that, the sample may not belong to `phase.incarnation`.
     if (sample === undefined || phase !== state.leadership.phase) return;
     state.tracker.history.record(`${roles.primary} ${phase.incarnation}`, sample, time.now());
     state.tracker.recordContact(roles.primary, time.now());
@@ -185,7 +188,8 @@ export class Servers {
     const { primary } = state.leadership.roles;
     const excluded = this.whyNeverOpens(node) ?? state.replicas.whyExcluded(node, await this.incarnationOf(node), primary);
     if (excluded === null) return engine.whyReplicaIsStuck(node, behind, primary);
-    // The first plan is always to reseed the replica, which gives it a new copy of the data. Some databases need other steps for that.
+    // `next` lists alternative repairs, and may be empty. The first is to reseed the replica, which gives it a new copy of the data.
+    // A database for which a restart is not always enough has `withRemedy`, whose steps replace that first repair.
     const [reseeding, ...otherPlans] = excluded.next;
     if (reseeding === undefined || engine.control?.withRemedy === undefined) return excluded;
     const { finding, next } = await engine.control.withRemedy(excluded.finding, node, primary);
@@ -195,6 +199,8 @@ export class Servers {
   /** Returns why a replica that runs will never accept queries; null if no reason is known. */
   whyNeverOpens(node: number): Advice | null {
     const { state, processes } = this.#options;
+    // A *stranded* replica never finishes its start, because it waits for a part of the log that the primary lacks. That was found for one
+    // process, so it no longer holds when that process has ended.
     const pid = state.replicas.strandedProcessOf(node);
     if (pid === null || pid !== processes.pidOf(node) || !processes.isRunning(node)) return null;
     const finding = `${this.idOf(node)} cannot start without the rest of a log that ${this.idOf(state.leadership.roles.primary)} has lost`;
