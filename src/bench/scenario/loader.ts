@@ -68,11 +68,14 @@ function describePlace(path: Path, source: YamlSource): string {
 function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<LoadedScenario> {
   const where = (path: Path): string => describePlace(path, source);
   const isInFile = (path: Path): boolean => Number.isFinite(source.offsetOf(path));
-  // `why` is another name for `description`. A value of --set replaces that of the file under either name.
+  // `why` is another name for `description`, which is empty by default. If the file has one name and --set the other, --set wins. It is a
+  // mistake if both names come from the same source. `isInFile` is false only for a value of --set, so it is true for an absent field.
   const { why, description } = scenario;
-  if (why !== undefined && description !== '' && isInFile(['why']) === isInFile(['description']))
+  const isWhyFromSet = !isInFile(['why']);
+  const isDescriptionFromSet = !isInFile(['description']);
+  if (why !== undefined && description !== '' && isWhyFromSet === isDescriptionFromSet)
     return fail(`${where(['why'])}: expected either description or why, got both`);
-  const usesWhy = why !== undefined && isInFile(['description']);
+  const usesWhy = why !== undefined && !isDescriptionFromSet;
   // YAML reads `value: 1.10` as the number 1.1, so the step would write another text than the file shows.
   const changedValues = source.respelledNumbers().filter(({ path }) => path[0] === 'steps' && path.includes('value'));
   const warnings = changedValues.map(
@@ -124,7 +127,10 @@ function indentationMistake({ section, fields }: UnindentedFields): FileMistake 
 type Issue = z.core.$ZodIssue;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
 
-/** Returns the mistakes for these issues. If the file has `vus` in place of a required field, only the unknown field is reported. */
+/**
+ * Returns the mistakes for these issues, whose paths are relative to `base`. A required field under a wrong name causes two issues: an
+ * unknown field and a missing one. Only the unknown field is reported.
+ */
 function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): FileMistake[] {
   const mistakes = issues.flatMap((issue) => explain(issue, source, base));
   const replaced = new Set(mistakes.flatMap(({ insteadOf = [] }) => insteadOf.map((path) => formatPath(path))));
@@ -173,7 +179,8 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
   if (isMisplacedAction) return mistake(duringHint(action));
 
   if (meant !== null) return mistake(`kvctl calls it ${meant}${exampleAt([...path, meant])}`, [meant]);
-  // YAML ends a text at a comma within { }, as in `{ delay: 0-1000,n2=5 }`.
+  // Within { }, YAML ends a text at a comma, and reads the rest as a field without a value. So `{ delay: 0-1000,n2=5 }` has the field
+  // `n2=5`, and `{ quorum: 1,3 }` has the field `3`.
   const isRestOfText = /^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(mapping, [key]) === null);
   if (isRestOfText) return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
   const fields = `the fields here are ${allowed.filter((field) => field !== '$schema').join(', ')}`;
@@ -216,7 +223,7 @@ function explainUnion(issue: UnionIssue, source: YamlSource, path: Path, got: un
 function explainStepOrAction(issue: UnionIssue, source: YamlSource, path: Path, kinds: readonly string[]): FileMistake[] {
   const got = valueAt(source.data, path);
   const found = typeof got === 'object' && got !== null ? kinds.filter((field) => Object.hasOwn(got, field)) : [];
-  // `quorum` is an action, but it is also a valid field beside `load`.
+  // An action must not stand beside `load`. The exception is `quorum`, which is also a valid field of a step with a load.
   const action = found.includes('load') ? ACTION_KINDS.find((kind) => kind !== 'quorum' && found.includes(kind)) : undefined;
   if (action !== undefined)
     return [{ path: [...path, action], message: `${action} cannot be in the same step as load: ${duringHint(action)}` }];

@@ -43,8 +43,9 @@ function finalCounts(runs: Runs): Map<string, FollowerCounts> {
 }
 
 function finalComparisons({ parity }: Runs[number]): RunResult['parity'] {
-  // A row is compared at its last acknowledgement (`last ack`), and again when the followers have had time to catch up.
-  const final = parity.filter(({ moment, rows }) => moment !== 'last ack' && rows.length > 0);
+  // The replicas are compared at the last acknowledgement of a load (`last ack`), and again when the followers have had time to catch up.
+  // The `rows` of a comparison are not rows of the run: each is the result of one node. A comparison without any has nothing to count.
+  const final = parity.filter(({ moment, rows: nodes }) => moment !== 'last ack' && nodes.length > 0);
   const lastByStep = new Map(final.map((comparison) => [comparison.step, comparison]));
   return [...lastByStep.values()];
 }

@@ -98,15 +98,18 @@ export function existingLatency(database: DatabaseResult, { results }: BenchResu
   // `present` is the setting that the server has now. `levels` are real commits at each level of `synchronous_commit`.
   const present = topology?.present;
   return (setting) => {
-    const row = results.find(({ quorum }) => quorum === awaitedCount(setting));
+    // A commit waits for the quorum of its setting, or for no replica at the levels `off` and `local`.
+    const awaitedReplicas = awaitedCount(setting);
+    const row = results.find(({ quorum }) => quorum === awaitedReplicas);
     // Without a setting of the server, each write asks for its own quorum, so all rows are real commits.
     if (present === undefined) return measuredLatency(row);
+    // At quorum 0 a commit waits for no replica, so the lists of replicas do not matter.
     const matchesServer = hasSameList(present, setting) || (present.quorum === 0 && setting.quorum === 0);
     if (matchesServer) {
       const commits = levels.find(({ level }) => level === measuredLevelOf(setting));
       // If this level was not measured, the row of quorum 0 stands in for a commit that waits only for the primary's flush. A commit at
       // the level `off` does not even wait for that.
-      const waitsOnlyForPrimary = awaitedCount(setting) === 0 && setting.level !== 'off';
+      const waitsOnlyForPrimary = awaitedReplicas === 0 && setting.level !== 'off';
       return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
     }
     // Older versions of kvctl stored no estimates. A row of theirs can stand in only for a setting that waits as the row did: for a

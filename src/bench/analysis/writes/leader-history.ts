@@ -81,9 +81,11 @@ export function threatTo({ acknowledgedMs, node }: LedgerWrite, changes: readonl
   const next = countBefore(changes, ({ mark }) => beginningOf(mark) > acknowledgedMs);
   const previous = changes[next - 1];
   if (previous === undefined) return changes[next];
-  // The previous change can still lose the write if it was not done yet, or if the write was acknowledged by a node that it has replaced.
-  const isRestarting = previous.mark.kind === 'restart' && previous.mark.at_ms > acknowledgedMs;
-  return isRestarting || node !== previous.leader ? previous : changes[next];
+  // The previous change began before the acknowledgement, but can still lose the write in two cases. A replaced leader may have
+  // acknowledged it. Or the change is a restart that was not done yet: the leader stays the same node, so only the time can show that.
+  const isFromOtherLeader = node !== previous.leader;
+  const isDuringRestart = previous.mark.kind === 'restart' && previous.mark.at_ms > acknowledgedMs;
+  return isFromOtherLeader || isDuringRestart ? previous : changes[next];
 }
 
 function firstDoneSince(marks: readonly Mark[], atMs: Ms): Mark | undefined {

@@ -65,6 +65,7 @@ export function seriesRows(pooled: PooledRuns): SeriesRow[] {
 }
 
 function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): SeriesRow {
+  // `row` has the values of a sweep. It is undefined for a level of PostgreSQL's `synchronous_commit`, which belongs to no sweep.
   const { name, meansMs, writes, row, staleInterval } = pooled;
   const hasMeans = meansMs.length > 0;
   const reads = row?.reads;

@@ -146,6 +146,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     ...NUMBER,
     wrapAt: 7,
     priority: 'high',
+    // The mean of the reads comes from `wholeRow`, which a load with phases lacks. So the column is shown if no load has phases.
     isShown: (measurements) => areSteady(measurements.map(({ load }) => load)) && measurements.some(({ reads }) => reads > 0),
     isUnreliable: ({ writes, isMeanUnreliable }) => writes === 0 && isMeanUnreliable,
     value: ({ wholeRow }) => latencyCell(wholeRow?.reads?.avg_latency_ms),
@@ -163,6 +164,7 @@ const COLUMNS: readonly OptionalColumn[] = [
     priority: 'medium',
     metric: 'lag',
     neededBy: ['lag'],
+    // The lag of a phase is always shown. If all lines are whole loads (`phase` is null), the lag must be notable or in the headline.
     isShown: inAnyMeasurement(({ lag, phase }) => lag && phase !== null),
     value: (measurement) => metricCell(REPORTED_METRICS.lag, measurement),
   },
@@ -292,8 +294,8 @@ function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
 /** Explains failed writes and unreliable means. For a load with phases, `cellNotes` explains the timeouts instead. */
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
-  const revised = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
-  return loadNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(revised) })));
+  const withoutRepeatedNote = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
+  return loadNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(withoutRepeatedNote) })));
 }
 
 /** Returns the notes that explain the signs in the cells, such as `≥` and `?`, and the lines that could be misread. */

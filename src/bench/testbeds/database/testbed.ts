@@ -98,13 +98,13 @@ export class DatabaseTestbed implements Testbed {
   }
 
   complete(result: RunResult): RunResult {
-    const found = {
+    const collected = {
       levels: this.#levels,
       rows: this.#latencyByQuorum,
       storing: this.#storingReplicas,
       review: this.#review ?? { stopped: [] },
     };
-    return withDatabase(result, this.#plan, { ...this.#estimateInput(), database: this.#database, ...found });
+    return withDatabase(result, this.#plan, { ...this.#estimateInput(), database: this.#database, ...collected });
   }
 
   async close(): Promise<readonly string[]> {
@@ -163,16 +163,17 @@ export class DatabaseTestbed implements Testbed {
         let lags: Lags = new Map();
         let levelLags: Lags | undefined;
         if (sample.ok) [lags, levelLags] = await Promise.all([this.#awaitAllReplicas(), database.levelLags?.(signal)]);
-        // Only the last write gets times in `applyLags`, below.
+        // An absent `applyLags` means that a replica applies a write when it stores it, and an empty one that the time was not measured.
+        // That time is measured only for the last successful write, after this loop.
         const applyLags = database.applyLags === undefined ? undefined : new Map();
         if (sample.phase === 'load' && !signal.aborted) observed.push({ sample, lags, levelLags, applyLags });
       }
     } finally {
       this.#observedStallMs = endStallMeasurement();
     }
-    const index = observed.findLastIndex(({ sample }) => sample.ok);
-    const last = observed[index];
-    if (last !== undefined) observed[index] = { ...last, applyLags: await this.#awaitApplied() };
+    const lastOkIndex = observed.findLastIndex(({ sample }) => sample.ok);
+    const lastOk = observed[lastOkIndex];
+    if (lastOk !== undefined) observed[lastOkIndex] = { ...lastOk, applyLags: await this.#awaitApplied() };
     // If the server stopped waiting for its replicas, the writes until then are only those that happened to be fast enough.
     if (database.unreplicated !== undefined) this.#observedWrites = [];
   }
@@ -185,7 +186,10 @@ export class DatabaseTestbed implements Testbed {
     return lags;
   }
 
-  /** Returns how long the replicas that have stored the last write took to apply it; empty if that is unknown. */
+  /**
+   * Returns how long the replicas that have stored the last write took to apply it. The result is empty if that is unknown, and undefined
+   * for a database whose replicas apply a write when they store it.
+   */
   async #awaitApplied(): Promise<Lags | undefined> {
     if (this.#database.applyLags === undefined) return undefined;
     const lags = this.#signal.aborted ? null : await this.#database.applyLags(this.#signal, this.#storingReplicas ?? []).catch(() => null);
@@ -213,6 +217,7 @@ export class DatabaseTestbed implements Testbed {
     // sequential load, where its write is certainly the newest one.
     const acks = isSequential ? (lastAck?.acks ?? null) : null;
     return parityAfterLoad(this.#database.found.replicas, {
+      // Without `acks`, as many replicas as the quorum count as in sync. That is known only if a write was acknowledged.
       quorum: lastAck === undefined ? 0 : quorum,
       acks,
       lags: this.#signal.aborted ? undefined : lags,
@@ -294,7 +299,7 @@ export class DatabaseTestbed implements Testbed {
     return isDone ? { ...sequentialLoad(singles), samples: singles } : sendLoad(context, connect);
   }
 
-  async #recordRow({ step, run }: DatabaseStepContext, data: RowData, ownStallMs: Ms = 0): Promise<void> {
+  async #recordRow({ step, run }: DatabaseStepContext, data: RowData, loadStallMs: Ms = 0): Promise<void> {
     const { samples, trace, parity } = data;
     const { found, unreplicated } = this.#database;
     const wasStoppedBeforeAnyAck = this.#signal.aborted && !measured(samples, 'put').some(({ ok }) => ok);
@@ -303,15 +308,15 @@ export class DatabaseTestbed implements Testbed {
       return;
     }
     const { quorum } = step;
-    const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(ownStallMs, this.#observedStallMs)));
+    const summary = summarizeDatabaseRow(step, data, this.#circumstances(Math.max(loadStallMs, this.#observedStallMs)));
     // The latency of this quorum comes from real `commits`, from the `lags` of the replicas, or from nothing (`none`).
     const basis = latencyBasisOf(found, quorum);
     const estimated =
       basis === 'commits' ? null : estimate(this.#estimateInput(), { quorum, replicas: found.replicas.map(({ id }) => id) });
+    // An estimate is *withheld* if its method does not hold, as when a replica stalls. The samples are then not kept. The row keeps its
+    // times until `complete` removes them, so that such a replica still makes a threshold on the latency fail.
     const isWithheld = estimated?.ms === null && summary.successes > 0;
     this.#latencyByQuorum.set(quorum, isWithheld ? estimated : { ms: summary.avg_latency_ms });
-    // An estimate is *withheld* if its method does not hold, as when a replica stalls. The row keeps its times until `complete` removes
-    // them, so that such a replica still makes a threshold on the latency fail.
     const row = basis === 'none' ? withoutTimes(summary) : summary;
     const latencies = basis === 'none' ? [] : writeLatencies(samples);
     const comparedAtMs = { atLastAck: run.nowMs(), settled: run.nowMs() };
