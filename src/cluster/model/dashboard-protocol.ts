@@ -63,7 +63,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly hasProcesses: boolean;
   /** Present if `leader` is null only because kvctl cannot reach it: the leader that a follower reports. */
   readonly reportedLeader?: string;
-  /** The epoch of `lastLeader`; 0 before there was one. */
+  /** The epoch of `lastLeader`, which is the leader or else the last one that was seen; 0 before there was one. */
   readonly epoch: number;
   /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */
   readonly isForced: boolean;
@@ -91,8 +91,8 @@ export interface ShownNode extends SeenNode {
   /** Probability that a message to the node is lost, 0 to 1. */
   readonly loss: number;
   /**
-   * Only without a leader: the most acknowledged writes of the stream that the node lacks, by its own watermark. An ack that the
-   * leader got just before it died may be unknown here.
+   * How many acknowledged writes of the stream the node lacks at most, by its own watermark. It takes the place of `behind` while there is
+   * no leader, and is null otherwise. An ack that the leader got just before it died may be unknown here.
    */
   readonly lacks: number | null;
 }

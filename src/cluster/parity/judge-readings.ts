@@ -23,6 +23,7 @@ export interface ParityReadings {
   readonly inPlaceWrites: InPlaceWrites;
   /** The leader's status after all readings. */
   readonly last: NodeStatus;
+  /** True for a cluster that kvctl has not started. Its leader may reach followers that kvctl cannot reach. */
   readonly isRemote: boolean;
 }
 
@@ -64,15 +65,18 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
   const head = versionOf(first.checkpoint.head);
   const secondRows = second.followers.get(node);
   const hasAcknowledgedStart = last.replicas.some((replica) => replica.node === node && hasAcknowledged(replica, startVersion));
+  // A replica of a database that had not reached the checkpoint may still have caught up by its second reading.
+  const hadCaughtUpAtSecondReading = hadAppliedLog(secondRows);
   const circumstances: FollowerContext = {
     checkpoint: { epoch: first.checkpoint.epoch, head },
     acknowledgedStart: hasAcknowledgedStart ? versionOf(startVersion) : null,
     lastHead: versionOf(last.head),
+    // The watermark of a database proves nothing, because its commits become visible in another order than their versions.
     watermark: hasGateway ? null : versionOf(watermark),
-    isStuckBehind: !reached.has(node) && !isComplete(secondRows),
+    isStuckBehind: !reached.has(node) && !hadCaughtUpAtSecondReading,
     keepsTombstones,
     // With too few followers, a commit may still wait for its quorum. The leader then hides it, while this follower shows it.
-    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !isComplete(secondRows),
+    mayShowPendingCommit: locksRows && reached.size < (last.write_quorum ?? 0) && !hadCaughtUpAtSecondReading,
   };
   // A follower of kvctl's store is read again after it has reached the checkpoint. If its watermark is below the checkpoint now, it has
   // lost its data meanwhile, and the second reading is ignored.
@@ -85,7 +89,7 @@ function judgeFollower({ node, watermark, differences }: FollowerRows, readings:
 }
 
 /** The dump of a database has a watermark only if the replica had applied the primary's log, and no commit was waiting. */
-function isComplete(dump: PickedRows | undefined): boolean {
+function hadAppliedLog(dump: PickedRows | undefined): boolean {
   return dump !== undefined && dump.watermark !== '0.0';
 }
 

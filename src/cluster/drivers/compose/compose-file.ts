@@ -49,7 +49,7 @@ export function renderFile({ name, nodes }: ClusterPlan, serviceOf: (node: NodeP
     services: Object.fromEntries(nodes.map((node) => [node.id, { ...shared, ...serviceOf(node) }])),
     volumes: Object.fromEntries(nodesWithData.map(({ id }) => [id, {}])),
   };
-  // Compose replaces variables, too, and takes $$ for a dollar sign.
+  // Compose would read `$NAME` as a variable, so each dollar sign is doubled. In the replacement of `replaceAll`, `$$$$` gives `$$`.
   const text = JSON.stringify(file, null, 2).replaceAll('$', '$$$$');
   return `# Cluster "${name}", written by kvctl at each start of nodes: changes are lost.\n${text}\n`;
 }
