@@ -244,6 +244,7 @@ class ProxiedConnection {
       // During a hold, the link reads beyond its limit. Otherwise the data would pile up in the primary, which would close the connection
       // and so end the hold.
       if (this.#queuedBytes > MAX_QUEUED_BYTES && !this.#isHeld) this.#primary.pause();
+      // If older chunks wait, this one is forwarded after them, by the timer or the event that they wait for.
       if (this.#queue.length === 1) this.#forwardDueChunks();
     });
     replica.on('data', (data) => {
@@ -302,7 +303,7 @@ class ProxiedConnection {
       const [next] = this.#queue;
       if (next === undefined) return;
       if (next.leaveAt > performance.now()) {
-        // The first time is kept precisely. The second one is for a wake-up that may be late, which a link does not need.
+        // `arm` takes a precise deadline, and a lax one that may be met late. A link has no lax deadline.
         this.#clock.arm(next.leaveAt, Number.POSITIVE_INFINITY);
         return;
       }
