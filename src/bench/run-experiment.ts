@@ -179,6 +179,7 @@ export function exitCodeOf({ verdict }: Pick<RunResult, 'verdict'>, error: Pick<
 async function openTemporaryTestbed(plan: ExperimentPlan, options: OpenOptions): Promise<Testbed> {
   const { testbed } = plan;
   if (testbed.kind !== 'temporary') throw new Error(`a plan for a ${testbed.kind} testbed needs the option \`openTestbed\``);
+  // `rebuild` is null for the first cluster. Later, it is a step that replaces the cluster, for example with one of another store.
   return ClusterTestbed.open(plan, (rebuild) =>
     startTemporaryCluster(rebuild === null ? testbed.spec : clusterAfter(testbed.spec, rebuild), options),
   );

@@ -73,8 +73,10 @@ export function hadBusyMachine(row: Row): boolean {
 
 /** Returns the `overheadFraction` of a row. */
 function overheadFractionInDoubt(row: Row, effects: ReadonlySet<CaveatEffect>): number {
-  // A row with faults or lost messages has no overhead: its time above the floor is what it measures.
-  if (effects.has('disturbed') || (hadBusyMachine(row) && row.overhead_ms !== null)) return 1;
+  // A busy machine puts all overhead in doubt, even without a caveat. The exception is a row with faults or lost messages, whose
+  // `overhead_ms` is null: its time above the floor is the effect that the row measures.
+  const hasOverhead = row.overhead_ms !== null;
+  if (effects.has('disturbed') || (hadBusyMachine(row) && hasOverhead)) return 1;
   if (!effects.has('kvctl overhead')) return 0;
   // The overhead is that of kvctl itself. On an idle machine, only a part of it varies between runs. `others_busy` is the fraction of the
   // processors that other programs used.

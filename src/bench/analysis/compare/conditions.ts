@@ -60,11 +60,13 @@ function describeSide(values: readonly string[], side: string): string {
 function conditionsOfRuns(results: readonly RunResult[], row: string): Conditions[] {
   const recorded = results.flatMap((result) => conditionsOfRow(result, row) ?? []);
   const seed = `${results[0]?.seed}`;
+  // If no run has a row of this name, the seed is the only condition that is known.
   if (recorded.length === 0) return [{ seed }];
   return results.length === 1 ? recorded : recorded.map((conditions) => ({ ...conditions, seed }));
 }
 
 function conditionsOfRow({ sweeps, durability, seed }: RunResult, name: string): Conditions | undefined {
+  // A durability run has trials instead of sweeps, so the conditions of its cluster stand for all its rows.
   if (durability !== null) return { ...clusterConditions(durability.cluster), seed: `${seed}` };
   return sweeps.flatMap(({ results }) => results).find((each) => each.row === name)?.conditions;
 }
@@ -78,6 +80,7 @@ function valueText(conditions: Conditions, name: ConditionName): string {
   const value = conditions[name];
   const { unit } = CONDITIONS[name];
   if (value == null) return 'none';
+  // A rate or a concurrency that changes in stages has the word `CHANGING` instead of a number, and so gets no unit.
   if (unit === undefined || value === CHANGING) return value;
   return unit.startsWith('/') ? value + unit : `${value} ${unit}`;
 }

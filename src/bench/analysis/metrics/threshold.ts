@@ -79,8 +79,8 @@ const OPPOSITES: Readonly<Record<string, string>> = { '<': '>=', '<=': '>', '>':
 const ARITHMETIC: Readonly<Record<string, (a: Range, b: Range) => Range>> = {
   '+': (a, b) => [a[0] + b[0], a[1] + b[1]],
   '-': (a, b) => [a[0] - b[1], a[1] - b[0]],
-  // 0 times Infinity is NaN in JavaScript. Here Infinity stands for an unknown number, so the product is 0.
-  '*': (a, b) => rangeOfResults(a, b, (x, y) => ((x === 0 && !Number.isNaN(y)) || (y === 0 && !Number.isNaN(x)) ? 0 : x * y)),
+  '*': (a, b) => rangeOfResults(a, b, multiplyEnds),
+  // A divisor that may be 0 gives no value.
   '/': (a, b) => (b[0] <= 0 && b[1] >= 0 ? NO_VALUE : rangeOfResults(a, b, (x, y) => x / y)),
 };
 const NO_VALUE: Range = [Number.NaN, Number.NaN];
@@ -110,8 +110,8 @@ function parseComparison(text: string): ComparisonNode | null {
 function findMistake({ left, operator, right }: ComparisonNode, vocabulary: Vocabulary): string | null {
   const allowed = termNamed(vocabulary, nameOf(left))?.words;
   if (allowed === undefined) return findMistakeInOperand(left, vocabulary) ?? findMistakeInOperand(right, vocabulary);
-  const isRight = (operator === '==' || operator === '!=') && allowed.includes(nameOf(right));
-  return isRight ? null : `${nameOf(left)} == or != one of ${allowed.join(', ')}`;
+  const isValid = (operator === '==' || operator === '!=') && allowed.includes(nameOf(right));
+  return isValid ? null : `${nameOf(left)} == or != one of ${allowed.join(', ')}`;
 }
 
 /** Returns what was expected instead of one side of a comparison of numbers; null if there is no mistake. */
@@ -232,6 +232,7 @@ function evaluate(expression: Expression, lookup: Lookup): Range {
       return rangeOf(lookup(expression.name, null));
     case 'UnaryExpression': {
       const [least, most] = evaluate(expression.argument, lookup);
+      // `-x` would turn 0 into -0, and `0 - x` does not.
       return [0 - most, 0 - least];
     }
     case 'BinaryExpression':
@@ -255,6 +256,12 @@ function distanceFromZero([least, most]: Range): Range {
   if (Number.isNaN(least)) return NO_VALUE;
   const ends = [Math.abs(least), Math.abs(most)];
   return [least <= 0 && most >= 0 ? 0 : Math.min(...ends), Math.max(...ends)];
+}
+
+/** 0 times Infinity is NaN in JavaScript. Here Infinity stands for an unknown number, so the product is 0. NaN (no value) stays NaN. */
+function multiplyEnds(x: number, y: number): number {
+  if (Number.isNaN(x) || Number.isNaN(y)) return Number.NaN;
+  return x === 0 || y === 0 ? 0 : x * y;
 }
 
 /** Returns the range of all results of an operation that grows or falls with each of its operands. */

@@ -65,6 +65,7 @@ export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Pan
   const { sweeps, runs, caption } = plotted;
   const { title, axis } = metric;
   const format = valueFormatter(metric);
+  // The first sweep gives the swept parameter and the curves of the model for the whole panel.
   const facts = analyseSweep(sweeps[0]);
   const sweepCurve = (sweep: BenchResult, style: ChartCurve['style']): ChartCurve => {
     const color = lineColor(sweeps.findIndex((each) => each.name === sweep.name));
@@ -78,6 +79,7 @@ export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Pan
   if (runs.length > 0) legend.push('faint lines: the single runs');
   if (intervals.flat().length > 0) legend.push('bars: 95 % interval of the mean');
   if (strong.some(({ points }) => points.some(({ mark }) => mark))) legend.push(`${CAVEAT_MARK} not reliable`);
+  // The mark of failed writes is at the bottom of the plot and names no sweep, so it would be ambiguous with several sweeps.
   const marksFailures = metric === REPORTED_METRICS.latency && sweeps.length === 1;
   if (marksFailures) legend.push(...failureLegend(facts));
   legend.push(...noteLegend(sweeps.flatMap(rowsInAxisOrder), metric));
@@ -94,6 +96,7 @@ export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Pan
   };
 }
 
+/** Returns the 95 % intervals as bars from `y` to `high`. Only the latency and the stale reads have them, the stale reads in percent. */
 function intervalPoints(sweep: BenchResult, metric: ReportedMetric, { staleIntervals }: PlottedSweeps): ReturnType<typeof meanIntervals> {
   if (metric === REPORTED_METRICS.latency) return meanIntervals(analyseSweep(sweep).measured);
   if (metric !== REPORTED_METRICS.stale) return [];

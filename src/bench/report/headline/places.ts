@@ -34,7 +34,10 @@ export function sharedPlace({ measurements: [first], variable }: MeasurementSeri
   return withoutVariable(first.place, variable);
 }
 
-/** Names some rows of a sweep together, like `at delay 100 and 110 ms`. */
+/**
+ * Names some measurements of a series together: rows of a sweep, like `at delay 100 and 110 ms`, or the times of a `stale-reads` step,
+ * like `after 0 and 50 ms`. It is not for a series of phases or steps.
+ */
 export function describeRows({ variable }: MeasurementSeries, rows: readonly PlacedMeasurement[]): string {
   const places = rows.map(({ place }) => place);
   if (variable.kind !== 'parameter') return `after ${list(places.map(({ afterMs }) => `${afterMs}`))} ms`;

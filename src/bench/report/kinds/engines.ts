@@ -23,8 +23,8 @@ import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, readsTrad
 
 export function enginesReport(result: Run, names: readonly string[]): ReportKind {
   const loads = labelledLoads(result);
-  const findings = explainOnlyReads(loads) ?? [`${describeEngineLatencies(comparedEngines(result))}.`, ...explainStaleReads(loads)];
-  const headline = headlineFrom([...findings, ...explainSteps(result)]);
+  const sentences = explainOnlyReads(loads) ?? [`${describeEngineLatencies(comparedEngines(result))}.`, ...explainStaleReads(loads)];
+  const headline = headlineFrom([...sentences, ...explainSteps(result)]);
   return { headline, body: (input) => enginesBody(input, names) };
 }
 

@@ -58,7 +58,9 @@ export async function connectToLeader(
     delays: [],
   };
   const initial = hasActions ? currentSettings : { quorum, delays: [...up.values()] };
-  const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum: up.size < quorum }), cluster.leader.id);
+  // A connection to a database may sign in before the load. It skips that without the quorum, because the sign-in would only time out.
+  const lacksQuorum = up.size < quorum;
+  const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum }), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leadersSoFar: () => [] };
   const leaders = [cluster.leader.id];
   const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {

@@ -159,8 +159,8 @@ export class Nemesis {
   }
 
   /**
-   * Carries out an action. Ignores a node that does not answer: a new leader gets the setting anyway, and so does a node that
-   * restarts.
+   * Carries out an action. If the action only changes a setting of the nodes (`isSimulatedByNode`), its failure counts as "not observed"
+   * and does not end the run, because a new leader or a restarted node gets that setting anyway.
    */
   async #perform(action: Action): Promise<ActionResult> {
     const { control, onAction } = this.#options;

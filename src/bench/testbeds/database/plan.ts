@@ -52,6 +52,7 @@ interface DatabasePlanOptions {
 const WRITE_MS: Ms = 20;
 
 export function planDatabase({ found, rows, levels, load: wanted, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
+  // The first row is that of quorum 0. If it makes one write at a time, so do the others, because all rows of a table have the same load.
   const load = rows[0]?.method === 'single' ? { ...wanted, concurrency: 1 } : wanted;
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
@@ -71,6 +72,7 @@ export function planDatabase({ found, rows, levels, load: wanted, seed, initialW
       expectedMs: method === 'forecast' ? 0 : expectedMs,
     };
   });
+  // The rows of the levels have a table of their own, so they belong to no sweep.
   const levelSteps = levels.map((level): DatabaseStep => {
     const step = `${levelNameOf(found.engine)}=${level}`;
     return { ...common, step, title: step, label: step, method: 'level', sweep: null, value: level, quorum: 0, expectedMs };
@@ -100,12 +102,14 @@ export function isOneByOne({ concurrency, rate, readShare }: LoadOptions): boole
 /** Returns where the latencies of a quorum come from: from writes that really wait for it, from the times of the replicas, or nowhere. */
 export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
   const present = topology?.present;
+  // Without a setting of the server, each write names its quorum and waits for it.
   if (present === undefined) return 'commits';
   // If the server makes every write wait, only its present setting can be measured.
   if (alwaysWaits) {
     const isPresentSetting = quorum === present.quorum && replicas.every(({ id }) => present.replicas.includes(id));
     return isPresentSetting ? 'commits' : 'none';
   }
+  // Otherwise kvctl's commits wait for no replica, which is quorum 0. Higher quorums need the times of the replicas.
   if (quorum === 0) return 'commits';
   return untimed === undefined ? 'lags' : 'none';
 }
@@ -155,9 +159,10 @@ const VALUE_FACTOR = 2;
 export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, initialWarmUp }: DatabasePlan): string | null {
   if (space === null) return null;
   const bytes = steps.reduce((sum, { load }) => {
+    // A closed loop that ends by time has neither `writes` nor `rate`. Its number of writes is unknown, and counts as 0.
     const measured = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
     const written = measured === 0 ? 0 : measured + initialWarmUp + load.warmup;
-    // A server without a history keeps one value per key. If the number of writes is unknown (0), every key may be written.
+    // A server without a history keeps one value per key. If the number of writes is unknown, every key may be written.
     const storedValues = space.keepsHistory ? written : Math.min(load.keys, written || load.keys);
     return sum + storedValues * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
   }, 0);
@@ -194,6 +199,7 @@ export function describeDatabase(found: FoundDatabase, plan: DatabasePlan, runs 
 
 function describeServer(found: FoundDatabase): string[] {
   const lines: string[] = [];
+  // kvctl refuses to run if writes fail or block now (`outage`), or are not known to be harmless (`unverified`).
   const refusal = found.outage ?? found.unverified;
   if (refusal !== undefined) lines.push(visible(`${refusal} A run would write nothing.`));
   if (found.risk !== null) lines.push(visible(found.risk));
@@ -221,6 +227,7 @@ function describeRun({ hidesReplicas, limits, makes, topology, untimed }: FoundD
   lines.push(`makes     ${makes}`, 'changes   no setting');
   lines.push(...labelled('remarks', remarksOf({ limits }, plan)));
   if (untimed !== undefined) lines.push(...labelled('estimates', [`none, because ${untimed}`]));
+  // `obstacle` is the reason why kvctl cannot compare settings. If the replicas are hidden, the remarks already explain that.
   if (topology?.obstacle !== undefined && !hidesReplicas)
     lines.push(...labelled('compares', [`no settings, because ${topology.obstacle}`]));
   if (plan.expectations.length > 0) lines.push(`expects   ${describeThresholds(plan)}`);
