@@ -15,7 +15,10 @@ import type { GatewayContext } from './context.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 
 const POLL_MS: Ms = 5;
-/** How many writes may wait for their copies. Each keeps its value in memory, and the limit of connections no longer applies to it. */
+/**
+ * How many writes may wait for their copies. Each keeps its value in memory. The server has already responded to such a write, so the
+ * limited number of database connections does not limit these writes.
+ */
 const MAX_WAITING = 5_000;
 
 interface NumberedObservation {
@@ -68,6 +71,7 @@ export class CopyCounter {
       const isSamePrimary = goal?.incarnation === incarnation && leadership.phase.incarnation === incarnation;
       return isSamePrimary ? copies : 0;
     };
+    // The write itself may have used up the time until the deadline. The nodes then still get the time of one poll to respond.
     const polling = { withinMs: Math.max(POLL_TIMEOUT_MS, deadline - time.now()), everyMs: POLL_MS, slowingToMs: 4 * POLL_MS, time };
     this.#waiting += 1;
     try {
@@ -87,6 +91,7 @@ export class CopyCounter {
   async #observe(node: number): Promise<void> {
     const afterWrites = this.#lastWriteNumber;
     this.#observing.add(node);
+    // This call has no timeout, so a frozen node stays in `#observing` and gets no further calls.
     const seen = await this.#context.servers.observeWithoutLimit(node).catch(() => null);
     if (seen !== null) this.#latest.set(node, { afterWrites, seen });
     this.#observing.delete(node);

@@ -74,8 +74,8 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       maxValueBytes: MAX_VALUE_BYTES,
       tolerated: TOLERATED,
     }).callback();
-    // Without `mayOverlap`, the server handles the pipelined requests of a connection one at a time. If they overlapped, they would use
-    // different database connections, and could be reordered there.
+    // The option `mayOverlap` is left out on purpose, so the server handles the pipelined requests of a connection one at a time. If they
+    // overlapped, they would use different database connections, and could be reordered there.
     return createApiServer({ serve, checkHost, requestTimeoutMs: REQUEST_TIMEOUT_MS });
   });
 }
@@ -301,7 +301,7 @@ function applicationHandlers(gateway: Gateway, { leader, replica }: RolePorts): 
         endRequest('succeeded');
         return { followers };
       } catch (error) {
-        // The error says that the request had no effect.
+        // A request that fails must have no effect, so this turns the hold off again, unless another request has confirmed or awaits it.
         endRequest('failed');
         throw error;
       }
