@@ -106,16 +106,18 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
   const measured = results.flatMap(({ sweeps }) => sweeps).filter((sweep) => sweep.results.length > 0);
   return [...Map.groupBy(measured, ({ name }) => name).values()].map((runs) => {
     const rows = rowsIn({ sweeps: runs });
+    // `answer` is dropped, because it has the tradeoffs between the quorums as the first run alone has measured them.
     const { answer: _, ...first } = runs[0] as BenchResult;
     return { ...first, results: [...Map.groupBy(rows, ({ row }) => row).values()].map(poolRows) };
   });
 }
 
 /**
- * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, their greatest lag, and all their
+ * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, and all their peaks of the lag and
  * caveats. Percentiles cannot be pooled, so they are null. Its other fields are those of the first run.
  */
 function poolRows(rows: readonly Row[]): Row {
+  // `batch_ci95_ms` is dropped, because it is an interval of the first run's mean, and not of the pooled mean.
   const { batch_ci95_ms: _, ...first } = rows[0] as Row;
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
   // The predicted latency is kept only if it comes from simulated delays, and is equal in all runs. On an existing database, each run

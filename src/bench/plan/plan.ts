@@ -178,7 +178,10 @@ export interface MeasureStep extends StepBase {
   readonly quorumFrom?: string;
   /** The simulated delays, and the highest loss, that the plan expects to be in force. */
   readonly network?: { readonly delay: string; readonly loss: number };
-  /** Mean latency that the simulated delays alone cause at this quorum while all followers are up. Null without the leader, or with too few followers. */
+  /**
+   * Mean latency that the simulated delays alone cause at this quorum while all followers are up. Null without the leader, or with too few
+   * followers.
+   */
   readonly modelMs: Ms | null;
   /** The fraction of the writes whose delays are longer than the quorum timeout, from 0 to 1; absent without a prediction. */
   readonly timeout?: { readonly afterMs: Ms; readonly share: number };

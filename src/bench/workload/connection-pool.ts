@@ -24,6 +24,7 @@ export class ConnectionPool {
 
   async open(count: number): Promise<void> {
     const added = Array.from({ length: count }, () => this.#add());
+    // `send` takes the last idle connection, so the reversed order makes it begin with the first one that was added.
     this.#idle.push(...added.toReversed());
     await Promise.all(added.map((connection) => connection.open()));
   }

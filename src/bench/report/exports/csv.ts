@@ -30,8 +30,9 @@ function stepRows({ steps }: RunResult): FlatRow[] {
 }
 
 /**
- * Gives all rows the same columns. The header lists columns in the order of their first appearance, and a later row can have further ones,
- * such as those of stale reads. Without blanks in the first row, these would follow the columns that must be last.
+ * Keeps `lastColumns` at the end of the header. The header lists columns in the order of their first appearance. If a row of a load is
+ * followed by a row of stale reads, the columns that only the second row has would come after the last columns of the first. So each row
+ * begins with a blank for every column that is not a last one.
  */
 function alignColumns(rows: readonly FlatRow[], result: RunResult): FlatRow[] {
   const earlier = columnsOf(rows).filter((name) => !lastColumns(result).some(({ column }) => column === name));

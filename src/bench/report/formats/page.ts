@@ -114,8 +114,11 @@ function listItem({ text, tone }: TonedLine): string {
   return `<li${tone === undefined ? '' : ` class="${tone}"`}>${escapeHtml(text)}</li>`;
 }
 
-/** Returns the chart in one size for wide screens and one for phones. The headline is the title of a chart that begins the page. */
-function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): string {
+/**
+ * Returns the chart in one size for wide screens and one for phones.
+ * @param isBelowHeading true if the chart begins the page or a part. The heading above it then serves as its title
+ */
+function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boolean): string {
   const [mainChart] = block.charts;
   const { large } = mainChart;
   const figureHtml = (picture: ChartBlock['charts'][0]['large']): string | null => {
@@ -123,7 +126,7 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isFirst: boolean): 
 
     const svg = pictures.get(picture.name);
     if (svg === undefined) return null;
-    return isFirst ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
+    return isBelowHeading ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
   };
 
   const wide = figureHtml(large);

@@ -95,7 +95,9 @@ function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[
     estimated.length === 0
       ? ''
       : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
-  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: sweep.answer === undefined ? [] : [LEGEND + marking] });
+  // `answer` has the tradeoffs between the quorums, so a sweep with fewer than two quorums lacks it.
+  const comparesQuorums = sweep.answer !== undefined;
+  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: comparesQuorums ? [LEGEND + marking] : [] });
   const meanColumn = table.columns.findIndex(({ heading }) => heading === 'mean');
   const rows = table.rows.map((cells) => {
     const quorum = Number(cells[0]);

@@ -83,12 +83,15 @@ function measureLoads(loads: LabelledLoads, marks: readonly Mark[]): PlacedMeasu
 
 function measurePhase(measurement: LoadMeasurement, index: number): PlacedMeasurement {
   const { sweep, swept, timeline } = measurement.load;
+  // The events that have led to this phase, one text for each phase so far. Phase 0 is skipped, because it begins with the load.
   const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
+  // If an outage began with the next phase, the last writes of this phase may have waited through it.
+  const precedesOutage = timeline?.outages.some(({ began_in: beganIn }) => beganIn === index + 1) ?? false;
   return {
     ...measurement,
     place: { step: sweep.step, swept, events, afterMs: null },
     event: events.at(-1),
-    precedesOutage: timeline?.outages.some(({ began_in: beganIn }) => beganIn === index + 1) ?? false,
+    precedesOutage,
   };
 }
 

@@ -38,7 +38,9 @@ export function failoverTable(tradeoffs: QuorumTradeoffs): TitledTable {
 
 /** Returns the table of --dry-run: the latency that the delays predict for each quorum, and what the quorum protects. */
 export function forecastTable(tradeoffs: QuorumTradeoffs): Table {
-  return tradeoffTable('forecast', tradeoffs, [QUORUM_LEGENDS[traitsOf(tradeoffs.store ?? 'sqlite').withoutQuorum]]);
+  // Only the tradeoffs of older releases lack `store`.
+  const { withoutQuorum } = traitsOf(tradeoffs.store ?? 'sqlite');
+  return tradeoffTable('forecast', tradeoffs, [QUORUM_LEGENDS[withoutQuorum]]);
 }
 
 function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
