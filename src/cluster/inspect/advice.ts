@@ -193,6 +193,7 @@ export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: 
 export async function adviceOnDamage(cluster: Cluster, changed: readonly string[]): Promise<string | null> {
   const facts = await inspectCluster(cluster, await clusterStatus(cluster), { changed });
   const purge = { kind: 'purge', nodes: changed, isForced: false } as const;
+  // While a node leads, the damaged nodes can be purged, and then get the leader's data. Without a leader, the diagnosis decides.
   const plans = facts.leader === null ? (diagnose(facts)?.plans ?? []) : [[purge]];
   const acceptsDamage = plans.flat().some(({ kind }) => kind === 'accept');
   return acceptsDamage ? null : formatPlans(plans, commandsFor(cluster));
@@ -323,7 +324,9 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
   const hasFault = ({ state, cut_from: cut }: NodeRow): boolean => ['stopped', 'paused', 'failed'].includes(state) || Boolean(cut?.length);
   if (!isNew || nodes.some(hasFault)) return false;
   const isSlow = (row: NodeRow): boolean => ['unreachable', 'connecting'].includes(conditionOfRow(row));
-  return nodes.some(isSlow) || nodes.every(({ head }) => head === '0.0' || head === '1.0');
+  // The head is 0.0 before the first epoch, and 1.0 in the first epoch before its first write.
+  const hasNoWrite = ({ head }: NodeRow): boolean => head === '0.0' || head === '1.0';
+  return nodes.some(isSlow) || nodes.every(hasNoWrite);
 }
 
 function isNewCluster(cluster: Cluster): boolean {

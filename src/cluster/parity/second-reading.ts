@@ -25,7 +25,7 @@ export interface SecondReading {
   readonly leader: PickedRows['rows'];
 }
 
-/** The body of an administrator's request may have 64 KiB. */
+/** A batch of keys ends once it has this size, which leaves room below the limit of 64 KiB for the body of an administrator's request. */
 const MAX_REQUEST_BYTES = 50_000;
 
 /** Throws if the leader cannot be read. */
@@ -90,6 +90,8 @@ export async function watchInPlaceWrites(
     return (key) => {
       const first = before.get(key);
       const last = after.get(key);
+      // Without a stamp of a row in either reading, a write cannot be ruled out: the database has no stamps (undefined), or a client may
+      // have inserted the row and deleted it again (NO_ROW).
       const canTell = [first, last].some((stamp) => stamp !== undefined && stamp !== NO_ROW);
       return { wasWrittenInPlace: canTell ? first !== last : null, wasAbsent: first === NO_ROW };
     };
