@@ -96,7 +96,7 @@ type ComparedRuns = readonly (readonly ComparedRowData[])[];
  * 0.01 is 1 % of a latency, and one percentage point of a fraction.
  */
 export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number): MetricComparison[] {
-  const unit = a.length === 1 && b.length === 1 ? 'write' : 'run';
+  const samplingUnit = a.length === 1 && b.length === 1 ? 'write' : 'run';
   const rowsOfB = Map.groupBy(b.flat(), ({ row }) => row);
   return [...Map.groupBy(a.flat(), ({ row }) => row)].flatMap(([row, before]) => {
     const after = rowsOfB.get(row);
@@ -104,8 +104,8 @@ export function compareRuns(a: ComparedRuns, b: ComparedRuns, minChange: number)
     const latency = { row, unit: 'ms', doubted_run: unreliableSide(before, after) } as const;
     const share = { row, unit: 'share', doubted_run: null } as const;
     return [
-      ...compareLatencies(before, after, unit).map((difference) => toChange(latency, difference, minChange)),
-      ...compareFractions(before, after, unit).map((difference) => toChange(share, difference, minChange)),
+      ...compareLatencies(before, after, samplingUnit).map((difference) => toChange(latency, difference, minChange)),
+      ...compareFractions(before, after, samplingUnit).map((difference) => toChange(share, difference, minChange)),
     ];
   });
 }
@@ -142,7 +142,7 @@ function unreliableSide(a: readonly TimedRow[], b: readonly TimedRow[]): MetricC
   return b.some(isMeanUnreliable) ? 'b' : null;
 }
 
-function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRowData[], unit: SamplingUnit): MetricDifference[] {
+function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRowData[], samplingUnit: SamplingUnit): MetricDifference[] {
   return COMPARED_FRACTIONS.flatMap(({ figure }): MetricDifference[] => {
     const trialsOf = (runs: readonly ComparedRowData[]): Trials[] =>
       runs.flatMap(({ shares }) => shares[figure] ?? []).filter(({ trials }) => trials > 0);
@@ -151,19 +151,19 @@ function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRow
     if (before.length + after.length === 0) return [];
     const from = before.length === 0 ? null : fractionOf(total(before));
     const to = after.length === 0 ? null : fractionOf(total(after));
-    const ci95 = from === null || to === null ? null : intervalOfChange(before, after, unit);
+    const ci95 = from === null || to === null ? null : intervalOfChange(before, after, samplingUnit);
     const bounds = ci95 ?? NO_INTERVAL.bounds;
-    // A fraction of 0 has not grown, whatever it was before.
+    // `bounds` decide the verdict, and a limit is met if it allows a change of `atMost`. A fraction that is 0 in b has not grown.
     const atMost = to === 0 ? Math.min(0, bounds[1]) : bounds[1];
     return [{ figure, a: from, b: to, isPaired: false, ci95, bounds, atMost }];
   });
 }
 
 /** Returns null if a series has too few runs. */
-function intervalOfChange(before: readonly Trials[], after: readonly Trials[], unit: SamplingUnit): Interval | null {
+function intervalOfChange(before: readonly Trials[], after: readonly Trials[], samplingUnit: SamplingUnit): Interval | null {
   const ofWrites = intervalOfFractions(total(before), total(after));
   // Failures come in bursts, so runs can differ by more than independent writes would.
-  const ofRuns = unit === 'run' ? welch(before.map(fractionOf), after.map(fractionOf)) : ofWrites;
+  const ofRuns = samplingUnit === 'run' ? welch(before.map(fractionOf), after.map(fractionOf)) : ofWrites;
   if (ofRuns === null) return null;
   // The result covers both intervals. A fraction cannot change by more than 1.
   const low = Math.min(ofWrites[0], ofRuns[0]);

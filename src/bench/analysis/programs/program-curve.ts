@@ -33,6 +33,7 @@ type LabFindings = Pick<LabResult, 'has_known_delays' | 'single_writes'>;
 
 export function labCurveOf(lab: LabFindings, { results, cluster, workload }: BenchResult): LabCurve {
   const delay = lab.has_known_delays ? recordedDelays(cluster.delay).all : null;
+  // No leader can reach a quorum above its number of followers, so such a row belongs to no curve.
   const rows = results.filter((row) => row.quorum <= cluster.followers && isUsableForFit(row));
   const evidence: FanOutEvidence = {
     means: rows.map((row) => ({ quorum: row.quorum, meanMs: row.avg_latency_ms ?? 0, isBusy: hadBusyMachine(row) })),
@@ -68,6 +69,8 @@ export function farFromModel(curve: LabCurve, side: 'above' | 'below'): Row[] {
 }
 
 function sideOfCurve(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
+  // A row with correlated latencies, as from a growing queue, has no `ci95_ms`, and so could never be far from a curve. The narrower
+  // interval of its batches is used instead.
   const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
   const farMs = FAR_FRACTION * Math.max(curveMs, meanDelayOf(evidence));

@@ -51,6 +51,13 @@ const reads = requests.extend({
   span_ms: number.optional(),
 });
 
+/**
+ * In a sweep of the value size with reads, kvctl writes each key again before a row, so that the reads find values of the row's size. These
+ * are the reasons why keys have kept values of other sizes:
+ * - `fault`: a fault was in force, and the writes would have changed what the row measures, such as the lag of a follower
+ * - `no_warmup`: the warm-up was off
+ * - `failed_writes`: some of these writes failed
+ */
 const olderValues = z.enum(['fault', 'no_warmup', 'failed_writes']);
 export type OlderValues = z.infer<typeof olderValues>;
 
@@ -66,7 +73,7 @@ const load = z.object({
   ended_without_leader: z.boolean(),
   /** How many keys the default warm-up has filled; present only if the load reads more keys. */
   filled_keys: count.optional(),
-  /** In a sweep of the value size with reads: why the keys were not written again, and so kept values of other sizes. */
+  /** Present if the reads may have found values of another size than that of the row. */
   older_values: olderValues.optional(),
 });
 

@@ -54,7 +54,7 @@ export function staleCurvesChart(steps: readonly LabelledReads[], cluster: strin
   return fractionsChart('stale-reads', steps.flatMap(byTime), { title, cluster, axis: timeAxis, names: namesAbove });
 }
 
-/** Returns the fractions of steps with one time, by their quorums. Steps with the same label share a line. */
+/** Returns a chart by the quorum, for steps that read at a single time after the ack. Steps with the same label share a line. */
 export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
   const points = steps.flatMap(byQuorum).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
@@ -155,6 +155,7 @@ function staleFinding(reads: StaleReads): string {
 
 /** The axis has ticks at the times that the scenario asked for, as far as there is room for their labels. */
 function timeAxis(points: readonly AnsweredPoint[], width: number): ChartSpec {
+  // The last time is a divisor below, so it must not be 0.
   const lastMs = Math.max(...points.map((point) => point.sent_ms), 1e-3);
   const positiveTimes = points.map((point) => point.after_ms).filter((time) => time > 0);
   const smallestMs = Math.min(...positiveTimes, lastMs);

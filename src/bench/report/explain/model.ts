@@ -1,7 +1,8 @@
 /**
  * Sentences about how far the measured latency is from the model, and why.
  *
- * The model (`model_ms`) is the mean that the configured delays predict. The floor (`floor_ms`) is what the delays cost that this run drew.
+ * The model (`model_ms`) is the mean that the configured delays predict. The floor (`floor_ms`) is the mean that results from the random
+ * delays which this run really drew.
  * With a model of 100 ms, a floor of 104 ms and a mean of 106 ms, sampling adds 4 ms and the overhead 2 ms.
  */
 import { capitalised } from '../../../lib/text.ts';

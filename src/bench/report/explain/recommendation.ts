@@ -21,7 +21,7 @@ import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
 type ExplainedQuorum = QuorumTradeoffs['quorums'][number];
-/** A quorum with what it costs more than the one before. */
+/** A quorum whose increase in latency over the quorum before is known. */
 type QuorumStep = ExplainedQuorum & { readonly more: NonNullable<ExplainedQuorum['more']> };
 
 /** A slow follower is named if the increase to its quorum is this many times as large as every other increase. */
@@ -45,10 +45,13 @@ export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Ro
     const [text, ...others] = sentences ?? [];
     if (text !== undefined) return { text, reason: others.join(' ') };
   }
+  // A database gets here only if its advice has neither a chosen setting nor an obstacle, and then gets no recommendation.
   const found = advice === undefined ? recommend(answer) : null;
   if (found === null) {
-    const isAsynchronous = answer.quorums.some(({ quorum, ms: took }) => quorum === 0 && took != null);
-    const text = isAsynchronous ? 'Writes succeeded only at quorum 0, which waits for no follower.' : 'No write succeeded at any quorum.';
+    const didQuorumZeroSucceed = answer.quorums.some(({ quorum, ms: took }) => quorum === 0 && took != null);
+    const text = didQuorumZeroSucceed
+      ? 'Writes succeeded only at quorum 0, which waits for no follower.'
+      : 'No write succeeded at any quorum.';
     return { text, reason: '' };
   }
   const { chosen } = found;
@@ -84,9 +87,9 @@ function estimateClause({ store = 'sqlite' }: QuorumTradeoffs): string {
 function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly Row[]): string {
   const { followers, leader_zone: zone } = answer;
   const survivableFailures = (quorum: number): number => toleratedFailures(answer, quorum);
-  const all = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
+  const possibleQuorums = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
   // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
-  const safest = all.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
+  const safest = possibleQuorums.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
   if (survivableFailures(safest) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
 
   const failures = survivableFailures(safest) === 1 ? 'any one failed node' : `any ${survivableFailures(safest)} failed nodes`;
@@ -111,12 +114,13 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
 
 /** Names the follower that makes one quorum far slower than the one before, as with means of 10, 12 and 400 ms at quorums 1 to 3. */
 export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string[] {
+  // With a single follower, it is obvious which one a write waits for.
   if (answer === undefined || answer.followers === 1) return [];
   const steps = answer.quorums.filter((quorum): quorum is QuorumStep => quorum.more !== null);
-  const [first, second] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
-  if (first === undefined || first.waits_for == null || !isSlower(first)) return [];
-  const isOutstanding = second === undefined || first.more.ms > OUTSTANDING_INCREASE * second.more.ms;
-  return isOutstanding ? [`At quorum ${first.quorum}, a write usually waits for ${first.waits_for}.`] : [];
+  const [largest, secondLargest] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
+  if (largest === undefined || largest.waits_for == null || !isSlower(largest)) return [];
+  const isOutstanding = secondLargest === undefined || largest.more.ms > OUTSTANDING_INCREASE * secondLargest.more.ms;
+  return isOutstanding ? [`At quorum ${largest.quorum}, a write usually waits for ${largest.waits_for}.`] : [];
 }
 
 /** Says whether the quorum protects against the failure of the leader's zone. Returns an empty text for a cluster without zones. */

@@ -111,9 +111,12 @@ function labelColumn(loads: readonly Load[]): ColumnDefinition<Load> {
 export function explainLag({ loads }: Run): string | null {
   const lagging = loads.filter((load) => {
     const { lag, match } = load.lastRow.parity_at_last_ack;
-    return hasAcknowledgedWrite(load) && lag > 0 && lag + match === followersOf(load.lastRow) && areInSync(load.settled);
+    // The sentence says that all the other followers caught up, so none may have been unreachable, unknown or wrong.
+    const wasLagOnlyDifference = lag > 0 && lag + match === followersOf(load.lastRow);
+    return hasAcknowledgedWrite(load) && wasLagOnlyDifference && areInSync(load.settled);
   });
   const [worst] = lagging.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b));
+  // Runs of older versions have no `parity_method`, so the time that their followers took is unknown.
   if (worst?.lastRow.parity_method === undefined) return null;
   const early = inSyncAtLastAck(worst) === 0 ? 'no follower' : `only ${inSyncText(worst)}`;
   const late = inSyncAtLastAck(worst) === 0 ? 'all' : 'the rest';
@@ -269,18 +272,22 @@ function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
 function loadCell(load: Load, node: string, absence: string): string | null {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
+  // Without an acknowledged write there is no last acknowledgement, so the cell begins with a state only for an unreachable node.
   const initialText = hasAcknowledgedWrite(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
+  // If Ctrl-C has ended the wait, a follower that still lags might have caught up.
   const wasCatchingUp = load.isInterrupted && settled?.status === 'lag';
   if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText;
   const settledText = stateText(settled, absence);
-  return !isCompared(settled) && initialText === settledText ? initialText : `${initialText ?? '-'}→${settledText}`;
+  // `down→down` is shortened to `down`. `3→3` is not, because `3` alone means that the follower caught up.
+  const stayedUncompared = !isCompared(settled) && initialText === settledText;
+  return stayedUncompared ? initialText : `${initialText ?? '-'}→${settledText}`;
 }
 
 /** Returns why a node did not respond to the comparison of this step: `down`, `paused`, or `unreachable` if it may have been running. */
-function absenceWord(node: string, step: string, { parity, marks, cluster_settings: found }: RunResult): string {
+function absenceWord(node: string, step: string, { parity, marks, cluster_settings: beforeRun }: RunResult): string {
   const faults = parity.filter((each) => each.step === step).flatMap((each) => faultsAt(marks, each.at_ms));
   const kinds = faults.filter(({ nodes }) => nodes.includes(node)).map(({ kind }) => kind);
-  if (kinds.includes('kill') || found?.stopped?.includes(node)) return 'down';
+  if (kinds.includes('kill') || beforeRun?.stopped?.includes(node)) return 'down';
   return kinds.includes('pause') ? 'paused' : 'unreachable';
 }
 
