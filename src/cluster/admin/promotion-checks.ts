@@ -17,6 +17,7 @@ export async function refuseReplacedLeader(cluster: Cluster, candidate: NodeStat
   const { node } = candidate;
   const leader = newestOf(answers)?.leader ?? null;
   const error = new KvctlError('not_leader', `${node} is cut off from ${leader}, which has replaced it as the leader`, { leader });
+  // The next steps are to heal the partition and to promote the node. With `isLastLeader`, the advice reads "make n1 lead again".
   const steps = [
     { kind: 'heal', nodes: [] },
     { kind: 'promote', nodes: [node], isForced: false, isLastLeader: true },

@@ -88,7 +88,8 @@ async function findContainers(home: string): Promise<OrphanWarning[] | null> {
     // A project of kvctl is named kvctl-NAME-HASH, with a hash of the state directory.
     const name = project.split('-').slice(1, -1).join('-');
     const paths = clusterPaths(name, home);
-    if (paths.project !== project || hasState(paths)) continue;
+    const belongsToThisHome = paths.project === project;
+    if (!belongsToThisHome || hasState(paths)) continue;
     const finding = `cluster "${name}" still runs in ${count(containers.length, 'container')}, although its state was deleted`;
     warnings.push({ finding, advice: `\`${containerProgram()} stop ${containers.map(({ id }) => id).join(' ')}\` ends it` });
   }

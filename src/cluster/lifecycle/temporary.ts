@@ -39,9 +39,11 @@ export async function startTemporary(spec: ClusterSpec, { canBeKept = false, ...
   const dismissWatchdog = startWatchdog(spec.name);
   const remove = (): Promise<string[]> => tryPurge(spec.name).finally(dismissWatchdog);
   try {
+    // While an exclusive owner runs, the cluster stays temporary even if the user stops it and starts it again.
     const { state } = await up(spec, { ...options, owner: { ...thisProcess(), is_exclusive: !canBeKept } });
     return { state, remove };
   } catch (error) {
+    // After a failed start, `up` has removed the data, but not the logs. They may show the cause, so they usually stay.
     if (options.signal?.aborted || options.discardsLogs) await remove();
     else await dismissWatchdog();
     throw error;

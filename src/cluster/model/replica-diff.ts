@@ -69,7 +69,10 @@ export interface JudgedFollower extends Pick<ParityRow, 'node' | 'url' | 'altere
   readonly judged: readonly JudgedKey[];
 }
 
-/** Returns the row of a follower whose rows were read. */
+/**
+ * Returns the row of a follower whose rows were read. `altered` names the nodes whose rows do not fit their own digest, because they were
+ * changed on disk. A key is `unverified` if a write during the comparison may explain its difference, so it does not count as compared.
+ */
 export function judgedRow({ node, url, altered, leaderKeys, judged }: JudgedFollower): ParityRow {
   // `wrong unless restored` means that only an unlikely sequence of writes outside kvctl could explain the row, so it counts as wrong.
   const wrong = judged.filter(({ verdict }) => verdict === 'wrong' || verdict === 'wrong unless restored');
@@ -81,6 +84,7 @@ export function judgedRow({ node, url, altered, leaderKeys, judged }: JudgedFoll
   let status: ParityRow['status'] = 'match';
   if (wrong.length > 0 || altered.length > 0) status = 'mismatch';
   else if (lagging.length > 0) status = 'lag';
+  // `leaderKeys` counts no deleted keys, so only the unverified keys that have a value at the leader are subtracted from it.
   const unverifiedValues = unverified.filter(({ leader }) => leader !== undefined && leader.content !== null);
   return omitUndefined<ParityRow>({
     url,
@@ -121,7 +125,10 @@ function versionText(row: ComparedRow | undefined): string | null {
   return row === undefined ? null : `${row.version.epoch}.${row.version.seq}`;
 }
 
-/** Returns the row of a follower that its leader reaches, but kvctl does not. */
+/**
+ * Returns the row of a follower that its leader reaches, but kvctl does not. Its acknowledgements can show that it lags, but not that its
+ * data are right, so its status is at best `unknown`.
+ */
 export function unreadRow(node: string, url: string, hasAcknowledgedAll: boolean): ParityRow {
   const row = hasAcknowledgedAll
     ? unknownRow(node, url, 'it is unreachable from here')

@@ -36,7 +36,7 @@ export interface ClusterPlan {
 
 /** All nodes share one address and differ by port, because macOS has no further loopback addresses without root. */
 export const HOST = '127.0.0.1';
-/** The port inside every container. The node is told explicitly, because some dialects have another default. */
+/** The port inside every container. It is set explicitly, because a node that serves the API of a lab may have another default. */
 export const CONTAINER_PORT = 8000;
 
 export function planCluster(
@@ -49,8 +49,8 @@ export function planCluster(
   const isLocal = target === 'local';
   const addresses = nodeIds(spec.followers).map((id, index) => ({ id, port: basePort + index, url: `http://${HOST}:${basePort + index}` }));
   const publishedNodes = addresses.map(({ id, url }) => `${id}=${url}`).join(',');
-  // The names by which containers know each other mean nothing outside, so clients get the published ports. The image sets the
-  // remaining variables.
+  // Containers reach each other by their ids. These names mean nothing outside, so clients get the published ports (PUBLIC_URLS).
+  // The image sets HOST and DATA_DIR itself.
   const containerNodes = addresses.map(({ id }) => `${id}=http://${id}:${CONTAINER_PORT}`).join(',');
   const nodes = addresses.map(({ id, port, url }, index): NodePlan => {
     const role = index === 0 ? 'leader' : 'follower';
