@@ -1,6 +1,7 @@
 /**
- * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean equal
- * data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts). This file only reads.
+ * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean
+ * equal data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts).
+ * This file only reads.
  *
  * In an observation of a node, `head` is the number of the newest write of kvctl that it has. `isComplete` is true if the node certainly
  * has all writes that it has acknowledged.
@@ -17,6 +18,7 @@ export async function findDoubts(context: GatewayContext, candidate: number, { s
   const { engine, leadership, readings, servers, time } = context;
   const doubts: Doubt[] = [];
   for (const node of new Set([candidate, source])) {
+    // These settings concern only replicas, and an engine without `readDataSettings` has none.
     if (node === leadership.roles.primary || engine.readDataSettings === undefined) continue;
     const { incarnation } = observations[node] as Observation;
     // The gateway reads the settings in the background, too, but that reading may be a second old.
@@ -45,11 +47,11 @@ export async function findHolderOfSkippedWrite(
   for (const [other, ofOther] of observations.entries()) {
     if (!ofOther?.isComplete || ofOther.head <= ofCandidate.head) continue;
     // The other node has a newer write of kvctl. If the candidate has applied the log up to there and still lacks it, it was skipped.
-    const goal = await observe(other);
-    const progress = await observe(candidate);
-    if (goal === null || progress === null || !hasApplied(progress, goal)) continue;
-    const result = await observe(candidate);
-    if (result !== null && result.head < ofOther.head) return other;
+    const otherForPosition = await observe(other);
+    const candidateForPosition = await observe(candidate);
+    if (otherForPosition === null || candidateForPosition === null || !hasApplied(candidateForPosition, otherForPosition)) continue;
+    const candidateForHead = await observe(candidate);
+    if (candidateForHead !== null && candidateForHead.head < ofOther.head) return other;
   }
   return null;
 }

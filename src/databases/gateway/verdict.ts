@@ -47,7 +47,10 @@ function skippedWriteError(candidate: string, holder: string): KvctlError {
   return new KvctlError('not_lossless', { finding, next }, { missing: [] });
 }
 
-/** Members that elect their leader change it only by a handover, which force cannot replace. */
+/**
+ * The members of etcd elect their leader, so a promotion can only ask the present leader to hand over, even with --force. Throws `not_open`
+ * unless the candidate reaches a majority that includes a leader. Only a member that considers itself the leader has `electedIn`.
+ */
 function requireElectedLeader({ servers }: GatewayContext, candidate: number, { observations, unreachable }: Assessment): void {
   const reached = observations.filter((seen) => seen !== null);
   if (reached.length >= majorityOf(observations.length) && reached.some(({ electedIn }) => electedIn !== undefined)) return;
@@ -78,6 +81,7 @@ export async function whyCannotCatchUp(
   if (await hasOtherLog(context, candidate, source)) return `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node`;
   const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - ofCandidate.position, source), time);
   if (stuck !== null) return stuck.finding;
+  // The candidate also waits for the source if that is a replica which has not applied all that it has received.
   const hasSourceApplied = source === leadership.roles.primary || goal.position >= goal.received;
   return (await whyNotReplaying(context, candidate)) ?? (hasSourceApplied ? null : whyNotReplaying(context, source));
 }
@@ -101,6 +105,7 @@ export async function isReplayed(
 ): Promise<boolean> {
   if (position >= received) return true;
   if (!engine.appliesLogOnPromotion) return false;
+  // The node only has to apply its own log, so it is also passed as the primary whose log it needs.
   const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(node, received - position, node), time);
   return stuck === null && (await servers.whyReplayIsBlocked(node)) === null;
 }
