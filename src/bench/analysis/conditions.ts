@@ -77,6 +77,7 @@ const ENTRIES = {
     of: 'load',
     noun: 'place of the reads',
     default: 'leader',
+    // If the caption has a read fraction, the phrase of `read_share` already names the place.
     phrase: (value, { read_share: share }) => (Number(share) > 0 ? null : readsAt(value)),
   },
   warmup: { of: 'load', noun: 'warm-up writes', isNumber: true, default: '0', phrase: (value) => count(Number(value), 'warm-up write') },
@@ -132,9 +133,10 @@ export function describeConditions(conditions: Conditions): string[] {
   });
 }
 
-/** Words `400,n2=100` as `delay 400 ms (100 ms at n2)`. A list of all nodes stays as it is. */
+/** Words `400,n2=100` as `delay 400 ms (100 ms at n2)`. A value that does not begin with a common delay, as `n2=100,n3=50`, is kept. */
 function describeDelay(value: string): string {
-  const [usual = '', ...exceptions] = value.split(/,(?=[^,=]*=)/);
+  const commaBeforeNodeEntry = /,(?=[^,=]*=)/;
+  const [usual = '', ...exceptions] = value.split(commaBeforeNodeEntry);
   if (exceptions.length === 0 || usual.includes('=')) return `delay ${value} ms`;
   const ofNodes = exceptions.map((entry) => entry.replace(/^([^=]*)=(.*)/, '$2 ms at $1'));
   return `delay ${usual} ms (${ofNodes.join(', ')})`;

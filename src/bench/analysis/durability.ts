@@ -74,8 +74,8 @@ export function durabilityRow(quorum: number, trials: readonly DurabilityTrial[]
   const alone = countLosses(unsafeTrials, expectedLoss(quorum, followers));
   const safeTrials = trials.filter(({ way }) => way === 'safe');
   // A promotion that was refused lost nothing and proves nothing.
-  const promoted = safeTrials.filter(({ fate }) => fate !== 'refused');
-  const safe = { ...countLosses(promoted, 0), refused: safeTrials.length - promoted.length };
+  const safePromotions = safeTrials.filter(({ fate }) => fate !== 'refused');
+  const safe = { ...countLosses(safePromotions, 0), refused: safeTrials.length - safePromotions.length };
   const meanHolders = trials.length === 0 ? null : mean(trials.map((trial) => trial.held_by.length));
   const violations = describeViolations(quorum, followers, trials);
   const caveats: string[] = [];
@@ -124,6 +124,7 @@ function describeViolations(quorum: number, followers: number, trials: readonly 
   return violations;
 }
 
+/** `expected` is the fraction of the trials that should lose their write, from 0 to 1. */
 function countLosses(trials: readonly DurabilityTrial[], expected: number): LossRow {
   const hits = trials.filter(({ fate }) => fate === 'lost').length;
   if (trials.length === 0) return { trials: 0, lost: 0, share: null, ci95: null, expected, is_expected: null };

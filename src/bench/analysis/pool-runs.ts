@@ -39,9 +39,9 @@ export interface PooledRow {
 }
 
 export function poolRuns(all: readonly RunResult[]): PooledRuns {
-  const leftOut = fragmentsToLeaveOut(all);
-  const leftOutRunsOf = (name: string): number => leftOut.flat().filter((each) => each === name).length;
-  const results = all.map((result, run) => withoutRows(result, leftOut[run] ?? []));
+  const leftOutByRun = fragmentsToLeaveOut(all);
+  const leftOutRunsOf = (name: string): number => leftOutByRun.flat().filter((each) => each === name).length;
+  const results = all.map((result, run) => withoutRows(result, leftOutByRun[run] ?? []));
   const sweeps = poolSweeps(results);
   const byName = Map.groupBy(results.flatMap(rowsIn), ({ row }) => row);
   const rows = rowsIn({ sweeps }).map((row): PooledRow => {
@@ -69,15 +69,18 @@ export function poolRuns(all: readonly RunResult[]): PooledRuns {
  * that ended first, which are the fast ones, so it would lower the mean of the series.
  */
 export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
-  const runs = results.map((result) => {
-    const isInterrupted = (name: string): boolean => result.steps.some(({ step, detail }) => step === name && detail === INTERRUPTED);
-    const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isInterruptedRow(row) }));
-    const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isInterrupted(row) }));
-    return [...ofSweeps, ...ofLevels];
-  });
+  const runs = results.map(completenessOfRows);
   const completeRows = runs.flat().filter(({ isComplete }) => isComplete);
   const completed = new Set(completeRows.map(({ name }) => name));
   return runs.map((rows) => rows.filter(({ name, isComplete }) => !isComplete && completed.has(name)).map(({ name }) => name));
+}
+
+/** A row of a sweep records its own interruption. For a level, only the step of the same name records it. */
+function completenessOfRows(result: RunResult): { readonly name: string; readonly isComplete: boolean }[] {
+  const isStepInterrupted = (name: string): boolean => result.steps.some(({ step, detail }) => step === name && detail === INTERRUPTED);
+  const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isInterruptedRow(row) }));
+  const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isStepInterrupted(row) }));
+  return [...ofSweeps, ...ofLevels];
 }
 
 export function withoutRows(result: RunResult, names: readonly string[]): RunResult {
@@ -156,8 +159,10 @@ function staleIntervalOf(rows: readonly Row[]): Interval | null {
 }
 
 /**
- * Stale reads come in bursts, so the interval follows from the differences between the runs, as for a ratio of two totals. Runs that
- * happen to agree prove no more than independent reads would, so it also covers Wilson's interval.
+ * Returns the 95 % interval of the fraction of the successful reads that `hitsIn` counts.
+ *
+ * Stale reads come in bursts, so the interval is computed from the differences between the runs. A few runs can agree by chance, which
+ * would make it too narrow. It is therefore widened to cover Wilson's interval, which treats all reads as independent.
  */
 function fractionInterval(runs: readonly ReadResult[], hitsIn: (reads: ReadResult) => number): Interval | null {
   const total = { hits: sum(runs, hitsIn), trials: sum(runs, ({ successes }) => successes) };

@@ -82,7 +82,9 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   const originMs = first.began_ms;
   const boundaries = phaseBoundaries(marks, originMs, load.lastRow.ended_ms);
   const requests = load.rows.flatMap(({ row, began_ms: beganMs }) => shiftedLoadRequests(samples.get(row) ?? [], beganMs - originMs));
-  if (boundaries.length === 1 || requests.length === 0) return null;
+  // The first boundary is the beginning of the load, and not an event.
+  const hasEvents = boundaries.length > 1;
+  if (!hasEvents || requests.length === 0) return null;
   const writes = requests.filter(({ op }) => op === 'put');
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
   const writesBeforeFirstEvent = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
@@ -134,10 +136,15 @@ function leaderAfter(pastMarks: readonly Mark[], { firstLeader }: Load): string 
 /** Returns the nodes that were down once the events `pastMarks` of a load had taken effect. The load began at `originMs`. */
 function downAfter(pastMarks: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
   const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
-  // The `until_ms` of a fault equals the `at_ms` of the mark that undoes it. Times are matched, and not compared: if a slow restart of this
-  // phase is done only after a later `resume`, the paused node must still count as down in this phase.
-  const endings = new Set(pastMarks.map((mark) => mark.at_ms));
-  const isInForce = ({ until_ms: untilMs }: Mark): boolean => untilMs !== null && untilMs > originMs && !endings.has(untilMs);
+  // A fault is over if an event of `pastMarks` has undone it. Its `until_ms` then equals the `at_ms` of that event. Comparing the times
+  // with `<` would be wrong: a slow restart of this phase can finish after a later `resume`, but the paused node is down in this phase.
+  const pastEventsMs = new Set(pastMarks.map((mark) => mark.at_ms));
+  const isInForce = ({ until_ms: untilMs }: Mark): boolean => {
+    // A mark without a duration is not a fault.
+    if (untilMs === null) return false;
+    const lastedIntoLoad = untilMs > originMs;
+    return lastedIntoLoad && !pastEventsMs.has(untilMs);
+  };
   return downNodes([...beforeLoad, ...pastMarks].filter(isInForce));
 }
 
@@ -146,7 +153,7 @@ function meanOverhead(writes: readonly Sample[]): Ms {
   return summarise(overheads)?.mean ?? 0;
 }
 
-/** The text of a quorum's mark also has the previous quorum, which differs between the rows of a sweep. */
+/** The mark `quorum 3 → 5` becomes the event `quorum 5`, because the previous quorum differs between the rows of a sweep. */
 function eventsOf(marks: readonly Mark[]): Phase['events'] {
   const events = marks.map(({ kind, text, quorum }) => ({ kind, text: quorum === undefined ? text : `quorum ${quorum}` }));
   // One action has several marks if its nodes recovered at different times.

@@ -81,14 +81,16 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
 
   return COMPARED_LATENCIES.map(({ figure, statistic, minWrites }, i) => {
     const values = { figure, a: averageOf(a, statistic), b: averageOf(b, statistic), isPaired };
-    const measured = asMeasured[i];
-    if (measured == null || Math.min(...writeCounts) < minWrites) return { ...values, ...NO_INTERVAL };
+    const measuredInterval = asMeasured[i];
+    const hasTooFewWrites = Math.min(...writeCounts) < minWrites;
+    if (measuredInterval == null || hasTooFewWrites) return { ...values, ...NO_INTERVAL };
     // The change is smallest if only b was disturbed, and largest if only a was.
-    const [smallest] = withFastestB[i] ?? measured;
-    const [, largest] = withFastestA[i] ?? measured;
-    const ci95: Interval = [Math.min(smallest, measured[0]), Math.max(largest, measured[1])];
+    const [smallest] = withFastestB[i] ?? measuredInterval;
+    const [, largest] = withFastestA[i] ?? measuredInterval;
+    const ci95: Interval = [Math.min(smallest, measuredInterval[0]), Math.max(largest, measuredInterval[1])];
     const bounds = withOpenEnds(ci95, a, b);
-    const [, atMost] = a.isMeanUnreliable ? bounds : withOpenEnds(measured, a, b);
+    // A limit of the user refers to the latencies that side a reported, unless side a itself marked them as unreliable.
+    const [, atMost] = a.isMeanUnreliable ? bounds : withOpenEnds(measuredInterval, a, b);
     return { ...values, ci95, bounds, atMost };
   });
 }
@@ -129,6 +131,7 @@ function statisticPerRun(runs: Latencies, statistic: 'mean' | number): number[] 
   return runs.map((latencies) => (statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic)));
 }
 
+/** Each side is a single run here. The result is empty if one of them has no successful write. */
 function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (Interval | undefined)[] {
   if (a === undefined || b === undefined) return [];
   const statistics = COMPARED_LATENCIES.map(({ statistic }) => statistic);

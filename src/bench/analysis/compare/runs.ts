@@ -153,7 +153,8 @@ function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRow
     const to = after.length === 0 ? null : fractionOf(total(after));
     const ci95 = from === null || to === null ? null : intervalOfChange(before, after, samplingUnit);
     const bounds = ci95 ?? NO_INTERVAL.bounds;
-    // `bounds` decide the verdict, and a limit is met if it allows a change of `atMost`. A fraction that is 0 in b has not grown.
+    // A limit is met if it allows a change of `atMost`. With 2 failures in a and none in b, the interval can reach above 0. But a run
+    // without failures must meet every limit on them, so its `atMost` is capped at 0.
     const atMost = to === 0 ? Math.min(0, bounds[1]) : bounds[1];
     return [{ figure, a: from, b: to, isPaired: false, ci95, bounds, atMost }];
   });
@@ -161,13 +162,16 @@ function compareFractions(a: readonly ComparedRowData[], b: readonly ComparedRow
 
 /** Returns null if a series has too few runs. */
 function intervalOfChange(before: readonly Trials[], after: readonly Trials[], samplingUnit: SamplingUnit): Interval | null {
-  const ofWrites = intervalOfFractions(total(before), total(after));
-  // Failures come in bursts, so runs can differ by more than independent writes would.
-  const ofRuns = samplingUnit === 'run' ? welch(before.map(fractionOf), after.map(fractionOf)) : ofWrites;
+  const ofWrites = intervalOfTotals(total(before), total(after));
+  if (samplingUnit === 'write') return limitToPossibleChange(ofWrites);
+  // Failures come in bursts, so runs can differ by more than independent writes would. The result therefore covers both intervals.
+  const ofRuns = welch(before.map(fractionOf), after.map(fractionOf));
   if (ofRuns === null) return null;
-  // The result covers both intervals. A fraction cannot change by more than 1.
-  const low = Math.min(ofWrites[0], ofRuns[0]);
-  const high = Math.max(ofWrites[1], ofRuns[1]);
+  return limitToPossibleChange([Math.min(ofWrites[0], ofRuns[0]), Math.max(ofWrites[1], ofRuns[1])]);
+}
+
+/** A fraction cannot change by more than 1. */
+function limitToPossibleChange([low, high]: Interval): Interval {
   return [Math.max(-1, low), Math.min(1, high)];
 }
 
@@ -180,7 +184,7 @@ function fractionOf({ hits, trials }: Trials): number {
 }
 
 /** Returns the 95 % interval of the change. If both fractions are 0, or both are 1, that counts as no change even with few trials. */
-function intervalOfFractions(before: Trials, after: Trials): readonly [number, number] {
+function intervalOfTotals(before: Trials, after: Trials): readonly [number, number] {
   const areBothZero = before.hits === 0 && after.hits === 0;
   const areBothOne = before.hits === before.trials && after.hits === after.trials;
   return areBothZero || areBothOne ? [0, 0] : newcombe(before, after);

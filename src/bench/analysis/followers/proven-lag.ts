@@ -16,7 +16,7 @@ import { type LagSample, lagInPart, sortKnownLags } from './lag.ts';
 import type { AcknowledgedWrite } from './staleness.ts';
 
 export interface LagPoll extends LagSample {
-  /** The epoch of the leader, if it has not reached the follower yet, and so cannot report its lag. */
+  /** Set if the leader has not reached the follower yet, and so cannot report its lag. The number is the epoch of that leader. */
   readonly unreachedIn?: number | undefined;
 }
 
@@ -91,6 +91,7 @@ function isComplete({ writes, coversLoad }: Traced, samples: readonly LagSample[
   const lastByNode = new Map(samples.map((sample) => [sample.node, sample]));
   const isLackedToTheEnd = ({ node, writtenMs }: TracedWrite): boolean => {
     const last = lastByNode.get(node);
+    // The lag of the last sample dates the oldest write that the follower still lacked. It covers this write unless this write is older.
     return last !== undefined && missedBeforePoll(last).some((oldest) => oldest.writtenMs <= writtenMs + POLL_TOLERANCE_MS);
   };
   return coversLoad && writes.every((write) => write.confirmedMs !== null || isLackedToTheEnd(write));
@@ -113,6 +114,7 @@ type Peak = Pick<LagSample, 'atMs' | 'isBound'> & { readonly lagMs: Ms };
 function peakBetween(startMs: Ms, endMs: Ms, missed: readonly MissedWrite[]): Peak {
   let peak: Peak = { atMs: startMs, lagMs: 0 };
   for (const { writtenMs, fromMs, toMs, isBound } of missed) {
+    // The lag grows while a write is missing, so it is greatest at the last moment of the period at which that is proven.
     const atMs = Math.min(toMs, endMs);
     const lagMs = Math.round(atMs - writtenMs);
     const isInPeriod = atMs >= Math.max(fromMs, startMs);
@@ -129,18 +131,20 @@ function peakBetween(startMs: Ms, endMs: Ms, missed: readonly MissedWrite[]): Pe
  * that leader, and those that its reads miss meanwhile. The age of the oldest of them is a lower bound of the lag.
  */
 function fillUnreachedPolls(polls: readonly LagPoll[], missed: readonly MissedWrite[], writes: readonly AcknowledgedWrite[]): LagSample[] {
-  return [...Map.groupBy(polls, ({ unreachedIn }) => unreachedIn)].flatMap(([epoch, pollsOfEpoch]): LagSample[] => {
-    if (epoch === undefined) return pollsOfEpoch.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
-    const firstMs = pollsOfEpoch[0]?.atMs ?? 0;
-    const lastMs = pollsOfEpoch.at(-1)?.atMs ?? 0;
-    // A write with a `loss` proves no lag, because the leader itself may no longer have it.
+  return [...Map.groupBy(polls, ({ unreachedIn }) => unreachedIn)].flatMap(([epoch, group]): LagSample[] => {
+    const hasReachedFollower = epoch === undefined;
+    if (hasReachedFollower) return group.map(({ node, atMs, lagMs }) => ({ node, atMs, lagMs }));
+    const firstPollMs = group[0]?.atMs ?? 0;
+    const lastPollMs = group.at(-1)?.atMs ?? 0;
+    // A write with a `loss` is or may be lost. It proves no lag, because the leader itself may no longer have it.
     const writesOfLeader = writes.filter(({ version, loss }) => version.epoch === epoch && loss === undefined);
-    const meanwhile = missed.filter(({ toMs }) => firstMs <= toMs && toMs <= lastMs);
+    const meanwhile = missed.filter(({ toMs }) => firstPollMs <= toMs && toMs <= lastPollMs);
     const times = [...writesOfLeader.map(({ acknowledgedMs }) => acknowledgedMs), ...meanwhile.map(({ writtenMs }) => writtenMs)];
-    const oldestMs = times.reduce((oldest, ms) => Math.min(oldest, ms), Number.POSITIVE_INFINITY);
-    return pollsOfEpoch.map(({ node, atMs }) => {
-      if (atMs <= oldestMs) return { node, atMs, lagMs: null };
-      return { node, atMs, lagMs: Math.round(atMs - oldestMs), isBound: true };
+    const oldestLackedMs = times.reduce((oldest, ms) => Math.min(oldest, ms), Number.POSITIVE_INFINITY);
+    return group.map(({ node, atMs }) => {
+      // Until the follower provably lacks a write, its lag stays unknown.
+      if (atMs <= oldestLackedMs) return { node, atMs, lagMs: null };
+      return { node, atMs, lagMs: Math.round(atMs - oldestLackedMs), isBound: true };
     });
   });
 }

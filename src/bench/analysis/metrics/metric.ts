@@ -112,13 +112,20 @@ export function isMetWhenFaster<Data>(threshold: Threshold, metrics: readonly Me
       const value = measured(name, argument);
       const whenSlow = termNamed(metrics, name)?.whenSlow;
       if (typeof value !== 'number' || whenSlow === undefined) return value;
-      const best = ideal(name, argument);
-      const distanceToIdeal = whenSlow === 'higher' ? value - (best ?? 0) : (best ?? Infinity) - value;
-      const gain = Math.min(slowdown, Math.max(0, distanceToIdeal));
-      return whenSlow === 'higher' ? value - gain : value + gain;
+      return movedTowardIdeal(value, slowdown, whenSlow, ideal(name, argument));
     };
     return judge(threshold, faster).isMet;
   });
+}
+
+/** Takes a slowdown out of a value, but stops at the ideal. Without a known ideal, a value can fall to 0, or rise without a limit. */
+function movedTowardIdeal(value: number, slowdown: number, whenSlow: 'higher' | 'lower', ideal: number | null): number {
+  if (whenSlow === 'higher') {
+    const aboveIdeal = Math.max(0, value - (ideal ?? 0));
+    return value - Math.min(slowdown, aboveIdeal);
+  }
+  const belowIdeal = Math.max(0, (ideal ?? Infinity) - value);
+  return value + Math.min(slowdown, belowIdeal);
 }
 
 /** A percentile sorts all latencies, so each value is computed once. */

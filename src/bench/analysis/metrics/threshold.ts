@@ -92,9 +92,10 @@ export function parseThreshold(text: string, vocabulary: Vocabulary): Result<Thr
   if (text.length > MAX_THRESHOLD_LENGTH)
     return fail(`expected a threshold of at most ${MAX_THRESHOLD_LENGTH} characters, got ${text.length}`);
   const comparison = parseComparison(text);
-  const expected = comparison === null ? 'a threshold like p(95)<900 or parity==match' : findMistake(comparison, vocabulary);
-  if (comparison !== null && expected === null) return ok({ text: text.trim(), comparison });
-  return fail(`expected ${expected}, got ${JSON.stringify(text)}`);
+  const refuse = (expected: string): Result<Threshold> => fail(`expected ${expected}, got ${JSON.stringify(text)}`);
+  if (comparison === null) return refuse('a threshold like p(95)<900 or parity==match');
+  const expectedInstead = findMistake(comparison, vocabulary);
+  return expectedInstead === null ? ok({ text: text.trim(), comparison }) : refuse(expectedInstead);
 }
 
 function parseComparison(text: string): ComparisonNode | null {
@@ -153,16 +154,18 @@ function splitCall({ callee, arguments: given }: Extract<Expression, { readonly 
 }
 
 export function judge({ comparison: { left, operator, right } }: Threshold, lookup: Lookup): ThresholdJudgement {
-  const found = left.type === 'Identifier' ? asWord(lookup(left.name, null)) : null;
-  if (found !== null) {
-    const named = nameOf(right);
-    const isTrue = operator === '==' ? named === found.word : named !== found.word;
-    return { got: found.word, isMet: isTrue && !found.mayHide.includes(named) };
-  }
+  const measuredWord = left.type === 'Identifier' ? asWord(lookup(left.name, null)) : null;
+  if (measuredWord !== null) return judgeWord(measuredWord, operator, nameOf(right));
   const got = evaluate(left, lookup);
   const wanted = evaluate(right, lookup);
   if (!isKnown(got) || !isKnown(wanted)) return { got: null, isMet: false };
   return { got: describeRange(got), isMet: COMPARISONS[operator]?.(rounded(got), rounded(wanted)) ?? false };
+}
+
+/** Judges `==` or `!=`. If `unreachable` may hide a `mismatch`, then neither `parity==mismatch` nor `parity!=mismatch` is met. */
+function judgeWord({ word, mayHide }: UncertainWord, operator: string, named: string): ThresholdJudgement {
+  const holds = operator === '==' ? named === word : named !== word;
+  return { got: word, isMet: holds && !mayHide.includes(named) };
 }
 
 /**
@@ -213,7 +216,7 @@ function rounded([least, most]: Range): Range {
   return [Number(least.toPrecision(14)), Number(most.toPrecision(14))];
 }
 
-/** Returns true if at least one end is a number. */
+/** Returns false for NO_VALUE, and for a range without a finite end, which says nothing about the number. */
 function isKnown([least, most]: Range): boolean {
   return !Number.isNaN(least) && !Number.isNaN(most) && (Number.isFinite(least) || Number.isFinite(most));
 }

@@ -92,9 +92,8 @@ const MIN_SINGLE_WRITES = 5;
 export function inferFanOut(evidence: FanOutEvidence): FanOut | null {
   const { means, single } = evidence;
   // The wider tolerance for a busy machine could accept a wrong curve. It is used only if there are single writes to check the result.
-  const mayBeDisturbed = acknowledgedWrites(single).length > 0 && means.some(({ isBusy }) => isBusy);
-  let best = bestFit(evidence, mayBeDisturbed ? BUSY_TOLERANCE : IDLE_TOLERANCE);
-  if (mayBeDisturbed) best ??= fitWithoutOneRow(evidence);
+  const mayBeDisturbed = usableSingleWrites(single).length > 0 && means.some(({ isBusy }) => isBusy);
+  const best = mayBeDisturbed ? (bestFit(evidence, BUSY_TOLERANCE) ?? fitWithoutOneRow(evidence)) : bestFit(evidence, IDLE_TOLERANCE);
   return best !== null && isConsistent(best, evidence) ? best : null;
 }
 
@@ -118,7 +117,7 @@ export interface Queueing {
 /** Returns null unless single writes were clearly faster than those of the load. */
 export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
   const { single, means } = evidence;
-  const latencies = acknowledgedWrites(single).map(({ latency_ms: ms }) => ms);
+  const latencies = usableSingleWrites(single).map(({ latency_ms: ms }) => ms);
   const row = means.find(({ quorum }) => quorum === single?.quorum);
   const [, upperBoundMs] = meanInterval95(latencies) ?? [];
   if (row === undefined || upperBoundMs === undefined) return null;
@@ -130,7 +129,7 @@ export function detectQueueing(evidence: FanOutEvidence): Queueing | null {
 
 /** Returns for each acknowledged single write the followers that had it; writes with a follower that could not be read are left out. */
 export function holdersOf(single: SingleWrites | null): (readonly string[])[] {
-  const holders = acknowledgedWrites(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
+  const holders = usableSingleWrites(single).flatMap(({ stored_on: nodes }) => (nodes === null ? [] : [nodes]));
   return holders.length < MIN_SINGLE_WRITES ? [] : holders;
 }
 
@@ -140,7 +139,8 @@ export function constantHoldersOf(single: SingleWrites | null): string[] {
   return (holders[0] ?? []).filter((node) => holders.every((nodes) => nodes.includes(node)));
 }
 
-function acknowledgedWrites(single: SingleWrites | null): SingleWrites['writes'] {
+/** Returns the acknowledged single writes, or none if they are too few to count as evidence. */
+function usableSingleWrites(single: SingleWrites | null): SingleWrites['writes'] {
   const acknowledged = single?.writes.filter(({ ok }) => ok) ?? [];
   return acknowledged.length < MIN_SINGLE_WRITES ? [] : acknowledged;
 }
@@ -199,8 +199,11 @@ function fitsQueueing({ way: strategy, isQueued }: FanOut, evidence: FanOutEvide
   const queueing = detectQueueing(evidence);
   // On a busy machine, a load is slower than single writes whatever the leader does.
   if (!isQueued) return queueing === null || queueing.isBusy;
-  const wouldShowQueue = single !== null && acknowledgedWrites(single).length > 0 && predictedWaitMs(strategy, delays, single.quorum) > 0;
-  return !wouldShowQueue || queueing !== null;
+  // Single writes can contradict a queue only if there are enough of them, and if they wait for a follower at all.
+  if (single === null || usableSingleWrites(single).length === 0) return true;
+  const waitsForFollower = predictedWaitMs(strategy, delays, single.quorum) > 0;
+  if (!waitsForFollower) return true;
+  return queueing !== null;
 }
 
 /** The *holders* of a single write are the followers that had it. They are read after the acknowledgement, so there may be more by then. */
@@ -256,6 +259,7 @@ function predictedWaitMs(strategy: FanOutStrategy, delays: readonly Distribution
 
 /** Returns the largest residual after a constant overhead is subtracted from all rows, plus a penalty for that overhead. */
 function misfitOf(distances: readonly number[], tolerance: Tolerance): number {
+  // Subtracting the middle of the distances leaves the smallest residual. An overhead cannot be negative, or exceed the tolerance.
   const middle = (Math.min(...distances) + Math.max(...distances)) / 2;
   const overhead = Math.min(tolerance.overhead, Math.max(0, middle));
   return Math.max(...distances.map((distance) => Math.abs(distance - overhead))) + OVERHEAD_WEIGHT * overhead;

@@ -133,10 +133,7 @@ export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placem
   return { ...tradeoffs, quorums: applyAdvice(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
 }
 
-/**
- * Replaces the values of each quorum by those that the advice has for the corresponding database setting. If the latency of this setting
- * or of the previous one is an estimate, the measured increase no longer applies, and is computed again from the two latencies.
- */
+/** Replaces the values of each quorum by those that the advice has for the corresponding database setting. */
 function applyAdvice(quorums: QuorumTradeoffs['quorums'], advice: Advice): QuorumTradeoffs['quorums'] {
   return quorums.map((row, index) => {
     const candidate = candidateAt(advice, row.quorum);
@@ -147,12 +144,14 @@ function applyAdvice(quorums: QuorumTradeoffs['quorums'], advice: Advice): Quoru
       survives: candidate.safe_failover_after,
       may_be_away: candidate.may_be_down,
     };
+    // The first row has no previous one, and no candidate has quorum -1.
     const previous = candidateAt(advice, quorums[index - 1]?.quorum ?? -1);
     // The measured increase is kept in two cases. On an existing database (`bench --database`), the rows of all quorums come from the same
     // writes, so their increases stay valid. On a cluster of kvctl, it is kept if neither latency is an estimate.
     const isExistingDatabase = advice.topology.source === 'observed';
     const areBothMeasured = !candidate.is_estimated && previous?.is_estimated !== true;
     if (isExistingDatabase || areBothMeasured) return { ...row, ...advised };
+    // One of the two latencies is an estimate, so the measured increase no longer applies, and is computed again from these latencies.
     if (previous?.ms == null || candidate.ms === null) return { ...row, ...advised, waits_for: null, more: null };
     const more = latencyIncrease(
       { quorum: previous.setting.quorum, forecastMs: previous.ms },
@@ -194,7 +193,8 @@ function measuredIncrease(previous: MeasuredCost, cost: MeasuredCost): LatencyIn
   if (measured === null) return null;
   const fromDelays = pairedDifference(previous.waits ?? [], cost.waits ?? []);
   const common = { than: previous.quorum, ms: measured.ms };
-  if (fromDelays === null || fromDelays.pairs < measured.pairs) {
+  const lacksSomeDelays = fromDelays === null || fromDelays.pairs < measured.pairs;
+  if (lacksSomeDelays) {
     const isUnreliable = previous.isUnreliable === true || cost.isUnreliable === true;
     return { ...common, ci95_ms: measured.ci95, basis: 'loads', verdict: isUnreliable ? 'undecided' : verdictOf(measured.ci95) };
   }

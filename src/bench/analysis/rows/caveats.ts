@@ -77,17 +77,18 @@ const QUEUED = 'the clients saturate the processors, so the latency includes the
 
 /**
  * Returns a function that gives the sentences to show for one of these rows. One overload often causes others, so the user gets advice
- * only for the first kind (in the order of `OVERLOADS`) that any row has. A row without that kind names its own first kind, without
- * advice.
+ * only for the first kind (in the order of `OVERLOAD_CODES`) that any row has. A row without that kind names its own first kind,
+ * without advice.
  */
 export function shownReasons(rows: readonly Reliability[]): (row: Reliability) => string[] {
   const advised = firstOverload(rows);
   return (row) => {
     const shown = reasonsWhere(row, ({ code }) => code === advised || !isOverload(code));
-    const overload = firstOverload([row]);
-    // A throttled row is always the advised kind, so the last condition only narrows the type.
-    if (overload === undefined || overload === advised || overload === 'throttled') return shown;
-    const [problem] = OVERLOADS[overload];
+    const ownOverload = firstOverload([row]);
+    if (ownOverload === undefined || ownOverload === advised) return shown;
+    // `throttled` comes first in `OVERLOAD_CODES`, so it is the advised kind whenever a row has it. This line only narrows the type.
+    if (ownOverload === 'throttled') return shown;
+    const [problem] = OVERLOADS[ownOverload];
     return [...shown, problem];
   };
 }

@@ -85,17 +85,21 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {
-    // Writes that failed in one row can go on failing at the beginning of the next row, until its new quorum is in force. `continues` then
-    // names the earlier row, whose thresholds accept these failures, too.
-    const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
-    const isAcceptedBy = (name: Acceptance): boolean => inEachRow.some((each) => RULES[name](each, policy, found));
-    const rule = CONSEQUENCES[finding.kind].acceptedBy.find(isAcceptedBy);
+    const rule = acceptingRule(finding, policy, found);
     return rule === undefined ? finding : { ...finding, accepted_by: rule };
   });
   const [worst] = decidingFindings(findings);
   if (worst === undefined) return { verdict: 'ok', findings };
   const { verdict, inScenario = verdict } = CONSEQUENCES[worst.kind];
   return { verdict: policy.isScenario ? inScenario : verdict, findings };
+}
+
+/** Returns the first rule that accepts a finding; undefined if none does. */
+function acceptingRule(finding: Finding, policy: Policy, all: readonly Finding[]): Acceptance | undefined {
+  // Writes that failed in one row can go on failing at the beginning of the next row, until its new quorum is in force. `continues` then
+  // names the earlier row, whose thresholds accept these failures, too.
+  const inEachRow = finding.continues === undefined ? [finding] : [finding, { ...finding, row: finding.continues }];
+  return CONSEQUENCES[finding.kind].acceptedBy.find((name) => inEachRow.some((each) => RULES[name](each, policy, all)));
 }
 
 /** Returns the findings that keep a run from passing, the worst first. */
@@ -119,7 +123,7 @@ export function worstFirst(a: Finding, b: Finding): number {
   return FINDING_KINDS.indexOf(a.kind) - FINDING_KINDS.indexOf(b.kind);
 }
 
-/** Returns true if two places have requests in common. A place is one row, a whole step (`row` equals `step`), or the whole run. */
+/** Returns true if two places have requests in common. A place is one row or a whole step (`row` equals `step`); `a` may be the run. */
 function overlaps(a: FindingPlace, b: FindingPlace): boolean {
   if (a.step === WHOLE_RUN) return true;
   const isEitherWholeStep = a.row === a.step || b.row === b.step;
@@ -169,9 +173,10 @@ function limitsLatency(step: string, requests: Metric['omitsFailed'], { threshol
  * out. For example, `reads_stale==0` counts only the reads that succeeded.
  */
 export function omittedFailures({ findings }: Decision, { thresholds }: Policy): Finding[] {
-  const unmentioned = findings.filter(({ accepted_by: rule }) => rule === 'during' || rule === 'expected_failures');
-  return unmentioned.flatMap(({ kind, step, row, text }) => {
+  const acceptedWithoutThreshold = findings.filter(({ accepted_by: rule }) => rule === 'during' || rule === 'expected_failures');
+  return acceptedWithoutThreshold.flatMap(({ kind, step, row, text }) => {
     const met = thresholds.filter((threshold) => threshold.isMet && overlaps(threshold, { step, row }));
+    // `omitsFailed` is `writes` or `reads`, and the finding is of the kind `failed_writes` or `failed_reads`.
     const metric = met.flatMap(({ metrics }) => metrics).find(({ omitsFailed }) => kind === `failed_${omitsFailed}`);
     return metric === undefined ? [] : [findingAt({ step, row }, 'unchecked', `${text}, and \`${metric.names[0]}\` leaves them out`)];
   });

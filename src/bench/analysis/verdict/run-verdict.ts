@@ -117,23 +117,28 @@ function parityFindings({ parity }: UnconcludedRun): Finding[] {
   return nodes.length === 0 ? [] : [runFinding('wrong_data', `${nodes.join(', ')} had other data than the leader`)];
 }
 
-/** A `parity` step without `within` passes even if a follower is down. A finding of its thresholds may have said that already. */
+/**
+ * A `parity` step without `within` passes even if a follower is down. Returns a remark that names such followers, unless a threshold of
+ * the step has already caused a remark.
+ */
 function uncomparedFindings(run: UnconcludedRun, ofThresholds: readonly Finding[]): Finding[] {
   const steps = run.steps.filter(({ kind, status }) => kind === 'parity' && status === 'done');
   return steps.flatMap(({ step }) => {
     const place = wholeStep(step);
     // Names the followers that the comparison of this step (stored as `looked`) could not read; null if it read all.
     const omission = uncomparedAt('looked')(scopeOf(place, run));
-    if (omission === null || ofThresholds.some((each) => each.step === step && each.kind === 'unchecked')) return [];
+    const hasRemark = ofThresholds.some((each) => each.step === step && each.kind === 'unchecked');
+    if (omission === null || hasRemark) return [];
     return [findingAt(place, 'unchecked', `the step ${omission}`)];
   });
 }
 
 /** Returns a finding if the user's own program could not be started with any quorum. `not_set` of a row says why its start failed. */
 function programFindings({ loads }: UnconcludedRun): Finding[] {
-  const refusals = loads.map(({ lastRow }) => lastRow.not_set);
-  const [first] = refusals;
-  return first === undefined || refusals.includes(undefined) ? [] : [runFinding('broken_cluster', first)];
+  const startFailures = loads.map(({ lastRow }) => lastRow.not_set);
+  const hasEverStarted = startFailures.includes(undefined);
+  const [first] = startFailures;
+  return hasEverStarted || first === undefined ? [] : [runFinding('broken_cluster', first)];
 }
 
 function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun): Finding[] {
@@ -158,7 +163,8 @@ export function worstNodeOf(expectation: ExpectationResult, run: UnconcludedRun)
 
 function scopeOf({ step, row }: FindingPlace, { loads, parity }: UnconcludedRun): Scope {
   const rowsOfLoad = loads.find(({ name }) => name === step)?.rows ?? [];
-  const rows = row === step ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
+  const isWholeStep = row === step;
+  const rows = isWholeStep ? rowsOfLoad : rowsOfLoad.filter((each) => each.row === row);
   return { rows, rowsOfLoad, comparisons: parity.filter((each) => each.step === step) };
 }
 
