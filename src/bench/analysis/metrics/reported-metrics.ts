@@ -4,8 +4,12 @@
  *
  * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
  *
- * metric.ts and row-metric.ts explain the fields that `ReportedMetric` inherits, such as `covers`, `source` and `ideal`. A `share` is a
- * fraction from 0 to 1, and a *bound* says that only a limit of the true value is known.
+ * `ReportedMetric` inherits the fields for thresholds from row-metric.ts. Three of them do not explain themselves:
+ * - `covers`: the problem that no longer fails the run if a threshold on the metric is met.
+ * - `needsOnly`: the metric also applies to a row of an existing database that has only the clients' records of their requests.
+ * - `ideal`: the value on a machine that takes no time, by which kvctl tells whether a slow machine explains a missed threshold.
+ *
+ * A `share` is a fraction from 0 to 1, and a *bound* says that only a limit of the true value is known.
  */
 import { count } from '../../../lib/text.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
@@ -93,7 +97,7 @@ const ENTRIES = {
   failed: {
     names: ['failed_share'],
     meaning: 'fraction of the writes that failed',
-    source: 'counts',
+    needsOnly: 'write counts',
     ...FAILURES,
     ...FAILURE_FRACTION,
     value: (evidence) => failedWrites(toMeasurement(evidence.row))?.value ?? null,
@@ -110,7 +114,7 @@ const ENTRIES = {
     names: ['gap'],
     headings: ['write outage', 'longest outage'],
     meaning: 'longest outage (downtime): the longest time without a successful write',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'gap_ms',
     whenSlow: 'higher',
     value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
@@ -128,7 +132,7 @@ const ENTRIES = {
   failedReads: {
     names: ['reads_failed_share'],
     meaning: 'fraction of the reads that failed',
-    source: 'commits',
+    needsOnly: 'timed requests',
     ...READ_FAILURES,
     ...FAILURE_FRACTION,
     // A load that only writes has the value 0, so it meets a threshold on failed reads.
@@ -162,7 +166,7 @@ const ENTRIES = {
     names: ['rate'],
     headings: ['writes/s'],
     meaning: 'acknowledged writes per second',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'writes_per_s',
     better: 'more',
     whenSlow: 'lower',
@@ -192,7 +196,7 @@ const ENTRIES = {
     names: ['mean', 'avg'],
     headings: ['mean'],
     meaning: 'mean latency',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'avg_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.avg_latency_ms,
@@ -234,7 +238,7 @@ const ENTRIES = {
     names: ['reads_mean'],
     headings: ['read mean'],
     meaning: 'mean latency of reads',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'reads_avg_latency_ms',
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.avg_latency_ms ?? null,

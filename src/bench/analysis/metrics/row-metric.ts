@@ -31,10 +31,10 @@ export interface RowMetric extends Metric<RowEvidence> {
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
   readonly column?: string;
   /**
-   * Set if the metric needs only what the clients saw: the number of their writes (`counts`), or the times of their requests (`commits`).
+   * Set if the metric needs only what the clients saw: the number of their writes, or their requests with the time that each took.
    * Some rows of an existing database have nothing else, so only thresholds on such metrics apply to those rows.
    */
-  readonly source?: 'counts' | 'commits';
+  readonly needsOnly?: 'write counts' | 'timed requests';
   /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */
   readonly comparedLatencies?: readonly { readonly figure: string; readonly statistic: 'mean' | number; readonly minWrites: number }[];
   /** `noun` completes "run b has more …". `count` gets the requests of a row, and the row unless the run ended before it had one. */

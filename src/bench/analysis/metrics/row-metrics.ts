@@ -2,8 +2,7 @@
  * The metrics of a row of a load, in the order of their columns. The entries of the metrics that reports show are in reported-metrics.ts.
  *
  * Thresholds use the `names` of an entry. These fields need an explanation (metric.ts and row-metric.ts declare all fields):
- * - `source` is set if the metric needs only what the clients saw: the number of their writes (`counts`), or the times of their requests
- *   (`commits`). Some rows of an existing database have nothing else.
+ * - `needsOnly` is set if the metric needs only what the clients saw. Some rows of an existing database have nothing else.
  * - `whenSlow` says how a slow machine changes the value, and `ideal` returns the value on a machine that takes no time.
  * - `omitsFailed` names the failed requests that the value leaves out, and `whyPartial` says what else it leaves out.
  * - `covers` names the problem that no longer fails the run if a threshold on this metric is met.
@@ -44,7 +43,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['n'],
     headings: ['writes'],
     meaning: 'number of writes',
-    source: 'counts',
+    needsOnly: 'write counts',
     column: 'requests',
     better: 'more',
     value: ({ row }) => row.requests,
@@ -53,7 +52,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['failed'],
     headings: ['failed'],
     meaning: 'number of failed writes',
-    source: 'counts',
+    needsOnly: 'write counts',
     column: 'fails',
     share: 'failed_share',
     ...FAILURES,
@@ -65,7 +64,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['ok'],
     headings: ['ok'],
     meaning: 'number of acknowledged writes',
-    source: 'counts',
+    needsOnly: 'write counts',
     column: 'successes',
     ...FAILURES,
     better: 'more',
@@ -76,7 +75,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['med', 'median'],
     headings: ['median'],
     meaning: 'median latency',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'median_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.median_latency_ms,
@@ -85,7 +84,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['min'],
     meaning: 'lowest latency',
-    source: 'commits',
+    needsOnly: 'timed requests',
     ...LATENCY,
     value: ({ latencies }) => lowestOf(latencies),
     ideal: (data) => lowestOf(floorsOf(data)),
@@ -94,7 +93,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['max'],
     headings: ['max'],
     meaning: 'highest latency',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'max_latency_ms',
     ...LATENCY,
     value: ({ row }) => row.max_latency_ms,
@@ -106,7 +105,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     headings: ['p95', 'p99', 'p99.9'],
     hasArgument: true,
     meaning: 'a percentile of the latency, for example `p(99.9)`',
-    source: 'commits',
+    needsOnly: 'timed requests',
     ...LATENCY,
     value: ({ latencies }, rank) => percentileOf(latencies, rank),
     ideal: (data, rank) => percentileOf(floorsOf(data), rank),
@@ -181,7 +180,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
     bound: ({ row: { parity_method: method } }) => {
-      // The leader's trace has the exact time. Reading the replicas shows only that they were in sync by then.
+      // The leader's trace has the exact time, unless it lacks an acknowledgement (`is_settle_bound`). Reading the replicas shows only
+      // that they were in sync by then.
       const isExact = method?.source === 'trace' && !method.is_settle_bound;
       return isExact ? null : SETTLE_UPPER_BOUND;
     },
@@ -215,7 +215,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['reads'],
     headings: ['reads'],
     meaning: 'number of reads',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'reads_requests',
     better: 'more',
     value: ({ row }) => row.reads?.requests ?? 0,
@@ -224,7 +224,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['reads_failed'],
     headings: ['failed reads'],
     meaning: 'number of failed reads',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'reads_fails',
     share: 'reads_failed_share',
     ...READ_FAILURES,
@@ -235,7 +235,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['reads_p95'],
     meaning: '95th percentile of the latency of reads',
-    source: 'commits',
+    needsOnly: 'timed requests',
     column: 'reads_p95_latency_ms',
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.p95_latency_ms ?? null,
@@ -299,11 +299,15 @@ function floorsOf({ trace = [] }: RowEvidence): number[] {
   return trace.map((write) => {
     const quorum = write.need;
     const ascending = drawnDelays(write).sort((a, b) => a - b);
+    // Quorum 0 waits for no follower, so its floor is 0.
     return ascending[quorum - 1] ?? 0;
   });
 }
 
-/** Dropped requests have no samples, so they are divided into writes and reads like those that were sent. */
+/**
+ * Counts the writes that were due (`trials`), and those of them that failed or were never sent (`hits`). A dropped request has no sample
+ * that says whether it was a write. So if 80 % of the sent requests were writes, 80 % of the dropped ones count as writes, too.
+ */
 function failedOrDropped(requests: readonly Sample[], row?: RowValues): Trials {
   const writes = measured(requests, 'put');
   const writeFraction = writes.length / Math.max(1, writes.length + measured(requests, 'get').length);

@@ -1,9 +1,10 @@
 /**
  * Plans the rows of `bench --database` from what kvctl has found on the server, and describes that plan before the run.
  *
- * `found` has these facts. `topology.present` is the server's own setting of which replicas a commit waits for; it is absent if each write
- * names its quorum. `alwaysWaits` is set if that setting makes kvctl's writes wait, too. `untimed` is set if the server shows only whether
- * a replica has a write, and not since when. It gives the reason.
+ * `found` has these facts. `topology.present` is the server's own setting of which replicas a commit waits for; it is absent in Redis,
+ * where each write names its quorum, and in etcd, which always waits for a majority.
+ * `alwaysWaits` is set if the server's setting makes kvctl's writes wait, too. `untimed` is set if the server shows only whether a replica
+ * has a write, and not since when. It gives the reason.
  */
 import { measuredLevelOf } from '../../../databases/advice/evaluate.ts';
 import type { FoundDatabase } from '../../../databases/existing.ts';
@@ -52,7 +53,7 @@ interface DatabasePlanOptions {
 const WRITE_MS: Ms = 20;
 
 export function planDatabase({ found, rows, levels, load: wanted, seed, initialWarmUp }: DatabasePlanOptions): DatabasePlan {
-  // The first row is that of quorum 0. If it makes one write at a time, so do the others, because all rows of a table have the same load.
+  // If the first row makes one write at a time, so do the others, because all rows of a table have the same load.
   const load = rows[0]?.method === 'single' ? { ...wanted, concurrency: 1 } : wanted;
   const expectedMs = expectedLoadMs(load, WRITE_MS);
   const common = { kind: 'measure', load, set: { quorum: null, network: null }, during: [], modelMs: 0 } as const;
@@ -102,7 +103,7 @@ export function isOneByOne({ concurrency, rate, readShare }: LoadOptions): boole
 /** Returns where the latencies of a quorum come from: from writes that really wait for it, from the times of the replicas, or nowhere. */
 export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: FoundDatabase, quorum: number): 'commits' | 'lags' | 'none' {
   const present = topology?.present;
-  // Without a setting of the server, each write names its quorum and waits for it.
+  // Without a setting of the server, each write really waits for its quorum: in Redis the one that it names, and in etcd a majority.
   if (present === undefined) return 'commits';
   // If the server makes every write wait, only its present setting can be measured.
   if (alwaysWaits) {
@@ -115,9 +116,8 @@ export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: Fou
 }
 
 /**
- * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics. A metric's `source` says
- * whether it needs only the counts of the writes, or also the times of real commits. A metric without a `source` needs more than the
- * clients saw.
+ * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics. A metric without
+ * `needsOnly` needs more than the clients saw.
  * @param named the quorums that the user asked for. They are always included, and so fail a threshold whose metrics they lack.
  */
 export function subjectsOf(
@@ -127,13 +127,13 @@ export function subjectsOf(
   named: readonly number[],
 ): readonly string[] {
   const metrics = termsIn(threshold.text, ROW_METRICS);
-  const needsOnlyCounts = metrics.every(({ source }) => source === 'counts');
-  const needsOnlyCommits = metrics.every(({ source }) => source !== undefined);
+  const needsOnlyCounts = metrics.every(({ needsOnly }) => needsOnly === 'write counts');
+  const needsOnlyRequests = metrics.every(({ needsOnly }) => needsOnly !== undefined);
   const present = found.topology?.present;
   const presentLevel = present === undefined ? undefined : measuredLevelOf(present);
   const isSubject = ({ method, value, quorum }: DatabaseStep): boolean => {
     // Of the levels, only the one that stands for the server's present setting is checked. Its row has only what the clients saw.
-    if (method === 'level') return value === presentLevel && needsOnlyCommits;
+    if (method === 'level') return value === presentLevel && needsOnlyRequests;
     const hasLatencies = latencyBasisOf(found, quorum) !== 'none';
     return named.includes(quorum) || hasLatencies || needsOnlyCounts;
   };
