@@ -44,10 +44,13 @@ type JudgedRow = Pick<
   readonly plansOnlyReads?: boolean;
 };
 
-/** `changes` are caveats from outside the row. `slowDisk` is set if the disk is slow, and then explains a high overhead. */
-export function judgeRow(row: JudgedRow, changes: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
+/**
+ * @param outsideCaveats what the row's values do not show, such as a change by another client during the load
+ * @param slowDisk set if the disk is slow; it then explains a high overhead
+ */
+export function judgeRow(row: JudgedRow, outsideCaveats: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
   const wasSuspended = (row.still_ms ?? 0) > SUSPENSION_MS;
-  const caveats = [...changes];
+  const caveats = [...outsideCaveats];
   // That every write fails is a clear result, unless kvctl was suspended. run-verdict.ts decides whether the scenario expects it.
   if (row.requests > 0 && row.successes === 0) {
     if (wasSuspended) caveats.push({ code: 'generator_stalled' });
@@ -70,11 +73,15 @@ function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat
   const isMachineBusy = (row.others_busy ?? 0) > BUSY_MACHINE_FRACTION;
   const diskCaveats = isOverheadHigh && slowDisk !== null ? [slowDisk] : [];
   if (wasSuspended) return [{ code: 'generator_stalled' }, ...diskCaveats];
-  if (isMachineBusy) return isOverheadHigh || isGeneratorBusy || isLeaderBusy ? [{ code: 'machine_busy' }, ...diskCaveats] : [];
+  if (isMachineBusy) {
+    // A busy machine is a caveat only if the row shows an effect of it.
+    const hasSymptom = isOverheadHigh || isGeneratorBusy || isLeaderBusy;
+    return hasSymptom ? [{ code: 'machine_busy' }, ...diskCaveats] : [];
+  }
 
   const caveats = [...diskCaveats];
   if (isOverheadHigh && slowDisk === null) {
-    // A single client also keeps the leader busy, but does not wait for another client.
+    // Writes queue at a busy generator or leader only if several are in flight. A single client does not wait for another client.
     const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
     caveats.push(isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' });
   }
@@ -135,7 +142,8 @@ export function overlappingQuorums(rows: readonly Pick<Row, 'quorum' | 'ci95_ms'
   known.sort((a, b) => a.quorum - b.quorum);
   return known.flatMap((row, i) => {
     const next = known[i + 1];
-    if (next === undefined || row.ci95_ms[1] < next.ci95_ms[0] || next.ci95_ms[1] < row.ci95_ms[0]) return [];
-    return [[row.quorum, next.quorum] as const];
+    if (next === undefined) return [];
+    const areApart = row.ci95_ms[1] < next.ci95_ms[0] || next.ci95_ms[1] < row.ci95_ms[0];
+    return areApart ? [] : [[row.quorum, next.quorum] as const];
   });
 }

@@ -56,7 +56,7 @@ interface RowInput {
   /** When the planned actions were due, counted from `beganMs`. */
   readonly actionsMs?: readonly Ms[];
   /** What else makes the row unreliable, such as a change by another user during the load. */
-  readonly changes?: readonly Caveat[];
+  readonly outsideCaveats?: readonly Caveat[];
   /** True if messages were lost or a disk was slowed: the model has one network delay per follower, and neither of these. */
   readonly isBeyondModel: boolean;
   readonly parityAtLastAck: ParityTotals;
@@ -101,8 +101,9 @@ export function summarizeRow(input: RowInput): RowValues {
   const latency = summarise(latencies);
 
   const floors = knownFloors(input, acknowledged);
-  const hasOverhead = input.isSteady && !input.isBeyondModel;
-  const overhead = hasOverhead ? summarise(floors.map(overheadMs)) : null;
+  // After a fault, a lost message or a slowed disk, the time above the floor includes their effect, so it does not count as overhead.
+  const isOverheadKnown = input.isSteady && !input.isBeyondModel;
+  const overhead = isOverheadKnown ? summarise(floors.map(overheadMs)) : null;
 
   const measuredTrace = withoutWarmUp(input.trace, input.samples);
   // The trace is that of the last leader, so it lacks the writes before a change.
@@ -122,7 +123,8 @@ export function summarizeRow(input: RowInput): RowValues {
     still_ms: input.longestStallMs,
   };
   const inFlight = meanWritesInFlight(input, latencies);
-  const reliability = judgeRow({ ...judgedFields, inFlight, plansOnlyReads: input.readShare === 1 }, input.changes, input.slowDisk);
+  const judged = { ...judgedFields, inFlight, plansOnlyReads: input.readShare === 1 };
+  const reliability = judgeRow(judged, input.outsideCaveats, input.slowDisk);
 
   return {
     row: input.row,
@@ -247,8 +249,12 @@ function lagField({ lag }: RowInput): Pick<RowValues, 'lag'> {
  * Its period ends with the last request or, if the cluster fell behind, when the last response would have come without its simulated delay.
  */
 function writesPerSecond({ elapsedMs, offeredMs }: RowInput, acknowledged: readonly Sample[]): number {
-  const lastResponseWithoutDelayMs = () => acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
-  const periodMs = offeredMs === null ? elapsedMs : Math.max(offeredMs, lastResponseWithoutDelayMs());
+  let periodMs = elapsedMs;
+  const isOpenLoop = offeredMs !== null;
+  if (isOpenLoop) {
+    const lastResponseWithoutDelayMs = acknowledged.reduce((last, { endMs, floorMs }) => Math.max(last, endMs - (floorMs ?? 0)), 0);
+    periodMs = Math.max(offeredMs, lastResponseWithoutDelayMs);
+  }
   return periodMs > 0 ? (acknowledged.length / periodMs) * 1000 : 0;
 }
 
@@ -312,7 +318,9 @@ function estimateRowLockWait(
 
 /** Returns the mean latency that the delays predict; null if the model does not apply. */
 function modelLatencyMs({ quorum, distributions, isBeyondModel, isSteady }: RowInput): Ms | null {
-  return isBeyondModel || !isSteady || quorum > distributions.length ? null : expectedKth(distributions, quorum);
+  if (isBeyondModel || !isSteady) return null;
+  const followersUp = distributions.length;
+  return quorum > followersUp ? null : expectedKth(distributions, quorum);
 }
 
 interface WriteWithFloor {

@@ -77,8 +77,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     elapsedMs: load.elapsedMs,
     offeredMs: load.offeredMs,
     dropped: load.dropped,
-    // Despite its name, `changes` takes any caveat that the caller has found: a further reason why the mean is not reliable.
-    changes: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
+    outsideCaveats: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     losses: observed.losses,
   });
   const { atLastAck, settled, comparedAtMs } = parity;
@@ -134,7 +133,11 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
   });
 }
 
-/** Dropped and lost writes are counted for the whole load, and are reported with its last segment. */
+/**
+ * Returns the input of `summarizeRow` for one segment. Dropped and lost writes are counted for the whole load, and are reported with its
+ * last segment. `after.changes` is not read here, because it is empty: only a scenario's load with planned actions has segments, and kvctl
+ * looks for no other changes after such a load.
+ */
 function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservations, segment: LoadSegment, isLast: boolean) {
   const { row, settings, fromMs, toMs, trace, lag } = segment;
   return {
@@ -147,7 +150,7 @@ function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservatio
     actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
     trace,
     lag,
-    changes: [...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
+    outsideCaveats: [...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     elapsedMs: toMs - fromMs,
     offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
     dropped: isLast ? load.dropped : 0,
