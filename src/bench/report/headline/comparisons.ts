@@ -184,8 +184,12 @@ function describeScope(values: readonly MeasuredValue[], experiment: LoadExperim
   const hasPhases = measurements.some(({ place }) => place.events !== null);
   const noun = hasPhases ? 'phases' : 'loads';
   const number = describeNumber(values.length, measurements.length);
-  const namesSteps = !areSingleLoads && experiment.isOneOfSeveral && steps.length > 1;
-  return namesSteps ? `in ${number} ${noun} of ${list(steps)}` : `in ${number} ${noun}`;
+  const counted = `in ${number} ${noun}`;
+  // Single loads get here only if they are too many to list.
+  if (areSingleLoads) return counted;
+  // If the run has other experiments, the steps say which one is meant. A single step is already named by the first sentence.
+  const mustNameSteps = experiment.isOneOfSeveral && steps.length > 1;
+  return mustNameSteps ? `${counted} of ${list(steps)}` : counted;
 }
 
 function describeNumber(some: number, all: number): string {
@@ -210,9 +214,10 @@ function describeCommonPlace(values: readonly MeasuredValue[], experiment: LoadE
   const [first, ...others] = values.map(({ measurement }) => measurement.place);
   if (first === undefined) return '';
   if (others.length === 0) return describePlaceIn(experiment, first);
+  // A `stale-reads` step reads each key `afterMs` after its write was acknowledged. In all other steps, `afterMs` is null.
   const hasOneTime = first.afterMs !== null && others.every(({ afterMs }) => afterMs === first.afterMs);
   if (hasOneTime) return `after ${first.afterMs} ms`;
-  // The total does not cover the other steps of the run.
+  // If the run has other experiments, the sentence says which steps the total covers.
   const mustNameSteps = experiment.isOneOfSeveral && stepNames(experiment).length > 1;
   return mustNameSteps ? describeScope(values, experiment) : '';
 }

@@ -2,9 +2,9 @@
  * Chooses the table and the charts with which the report of a scenario begins. `focus` is the experiment that the headline is about, such
  * as one sweep; its chart comes first, because the terminal names that file.
  *
- * A load has a `timeline` if events such as `kill n2` happened during it; otherwise it is *steady*. There are three kinds of charts: the
- * *changes* chart compares the loads of the focus by the metrics of the headline, a *timeline* chart draws loads over time, and the steady
- * loads get charts of their latency and their stale reads.
+ * A load has a `timeline` if events such as `kill n2` happened during it. There are three kinds of charts: the *changes* chart compares the
+ * loads of the focus by the metrics of the headline, and a *timeline* chart draws loads over time. The loads that are not drawn over time
+ * are called *steady*, and get charts of their latency and their stale reads.
  */
 
 import type { Run } from '../../analysis/loads.ts';
@@ -42,29 +42,36 @@ export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[
   return isAboutStaleReadsStep ? [...staleBlocks(result), ...ofLoads] : [...ofLoads, ...staleBlocks(result)];
 }
 
-function loadCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): (Chart | null)[] {
-  const compared = focus?.loads ?? [];
-  const isCompared = (load: LabelledLoad): boolean => compared.includes(load);
-  const withTimeline = loadsWithTimeline(loads, focus);
-  const changes = focus && changesChart(result, focus, loads);
-  const areAllLoadsDrawn = changes !== null && loads.every((load) => isCompared(load) || withTimeline.includes(load));
-  // The steady charts are added only if the other two leave a load out, or if there is no changes chart. If the headline names only the
-  // latency, the changes chart is a latency chart, so a steady chart of the same name is dropped as a duplicate.
-  const others = areAllLoadsDrawn ? [] : steadyCharts(result, loads, focus).filter(({ chart }) => chart?.name !== changes?.name);
-  const all = [
-    { chart: changes, loads: compared },
-    { chart: timelineChart(withTimeline, requests, lag, compared), loads: withTimeline },
-    ...others,
-  ];
-  const ofFocus = all.filter((drawn) => drawn.loads.some(isCompared));
-  // The set puts the charts of the focus first, and keeps each chart once.
-  return [...new Set([...ofFocus, ...all])].map(({ chart }) => chart);
+/** Returns the charts that show a load of the focus, and then the other charts. */
+function loadCharts(input: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): (Chart | null)[] {
+  const charts = chooseCharts(input, loads, focus);
+  const showsFocus = (drawn: DrawnLoads): boolean => drawn.loads.some((load) => focus?.loads.includes(load));
+  const ofFocus = charts.filter(showsFocus);
+  const others = charts.filter((drawn) => !showsFocus(drawn));
+  return [...ofFocus, ...others].map(({ chart }) => chart);
 }
 
-/** Returns the charts of latency and stale reads for the loads that have no timeline. */
+function chooseCharts({ result, requests, lag }: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): DrawnLoads[] {
+  const compared = focus?.loads ?? [];
+  const overTime = loadsDrawnOverTime(loads, focus);
+  const changes = focus && changesChart(result, focus, loads);
+  const mainCharts = [
+    { chart: changes, loads: compared },
+    { chart: timelineChart(overTime, requests, lag, compared), loads: overTime },
+  ];
+  const isEveryLoadDrawn = changes !== null && loads.every((load) => compared.includes(load) || overTime.includes(load));
+  if (isEveryLoadDrawn) return mainCharts;
+
+  // If the headline names only the latency, the changes chart is the latency chart, which must not appear twice.
+  const isDuplicate = ({ chart }: DrawnLoads): boolean => chart?.name === changes?.name;
+  const steady = steadyCharts(result, loads, focus).filter((drawn) => !isDuplicate(drawn));
+  return [...mainCharts, ...steady];
+}
+
+/** Returns the charts of latency and stale reads for the loads that are not drawn over time. */
 export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: LoadExperiment | null): DrawnLoads[] {
-  const withTimeline = loadsWithTimeline(loads, focus);
-  const steady = loads.filter((load) => !withTimeline.includes(load));
+  const overTime = loadsDrawnOverTime(loads, focus);
+  const steady = loads.filter((load) => !overTime.includes(load));
   const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, ofSweep]) => ({
     chart: readsTradeoffChart(result, [sweep]),
     loads: ofSweep,
@@ -112,8 +119,7 @@ function sweepTable(sweep: BenchResult, loads: readonly LabelledLoad[], named: r
   });
 }
 
-/** Returns the loads that are drawn over time. */
-function loadsWithTimeline(loads: readonly LabelledLoad[], focus: LoadExperiment | null): readonly LabelledLoad[] {
+function loadsDrawnOverTime(loads: readonly LabelledLoad[], focus: LoadExperiment | null): readonly LabelledLoad[] {
   // A sweep is drawn as a whole, even if its actions came too late for some rows.
   const withEvents = distinctSweeps(loads.filter(({ timeline }) => timeline !== undefined));
   // A lone load has nothing to be compared with.
