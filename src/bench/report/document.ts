@@ -82,7 +82,7 @@ export type Block =
 
 export interface ChartBlock {
   readonly kind: 'charts';
-  /** The first chart is shown. The others are files only, because the first one has them as its panels. */
+  /** The first chart is shown. The others, most of which are its panels, are only written as files. */
   readonly charts: readonly [Chart, ...Chart[]];
   /** Draws the first chart with characters. Without it, a terminal shows nothing. */
   readonly draw?: (width: number) => string;

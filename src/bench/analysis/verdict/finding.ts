@@ -54,8 +54,9 @@ export const findingSchema = z.object({
    * - `threshold`: a met threshold allows it, as `failed<5` allows 3 failed writes
    * - `unprotected`: all lost writes had quorum 0, or came before a forced promotion
    * - `expected_failures`: a threshold allows failed or lost writes of the same row, whose cause also makes other requests fail
-   * - `mean_not_needed`: the load is run to show failures, and no threshold limits its latency
-   * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on latency
+   * - `mean_not_needed`: the load is run to show failures, and no threshold limits the latency of its writes
+   * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on the latency of writes
+   *   or, if reads failed, on the latency of reads
    * - `tolerance`: only a small fraction of the requests of a scenario's row failed
    * - `accept_inconclusive`: the user accepts inconclusive results
    * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean

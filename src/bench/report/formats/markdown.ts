@@ -63,7 +63,7 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
     case 'configuration':
       return [...heading(block.title), markdownTable(block.table, isWide)];
     case 'charts':
-      // The first chart has the others as its panels, so only the first is shown.
+      // Only the first chart is shown. The others are only written as files.
       return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
     case 'terms':
       return [

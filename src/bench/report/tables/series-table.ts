@@ -38,7 +38,7 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const isByQuorum = isOneQuorumSweep(sweeps) && entries.length === rows.length;
   const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  // The table of a series takes only the failed writes and the reads from the common columns. The three other flags do not affect those.
+  // The table of a series takes only the failed writes, the reads and the lag from the common columns. The other flags affect none.
   const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
   const chosenColumns = chooseColumns('series', facts);
   const countColumns = chosenColumns.flatMap((column) =>
