@@ -192,26 +192,38 @@ function configuredMembersOf({ environment }: NodeContainer): { readonly id: str
   return entries.map((entry) => ({ id: entry.slice(0, entry.indexOf('=')).trim() }));
 }
 
+/** Polls the project until the needed nodes respond, no node is starting any more, or the time is over. Returns the last responses. */
+async function waitForNodes(directory: string | null, query: ComposeQuery): Promise<ProjectResponses | null> {
+  const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
+  const listProjects = projectLister(directory, query);
+  // The number of consecutive polls, up to the present one, in which a node reported the data of another cluster.
+  let pollsWithOtherData = 0;
+  const poll = async (): Promise<ProjectResponses | null> => {
+    const observed = await observeProject(await listProjects(), query);
+    const hasOtherData = observed?.answers.some((answer) => findsOtherData(answer, observed.answers));
+    pollsWithOtherData = hasOtherData ? pollsWithOtherData + 1 : 0;
+    return observed;
+  };
+  const isFinal = (observed: ProjectResponses | null): boolean => {
+    if (observed === null || hasNeededNodes(observed, query)) return true;
+    if (isStarting(observed)) {
+      onWait?.(describeProgress(observed));
+      return false;
+    }
+    // During a first start, one poll can wrongly show nodes with the data of another cluster, so a second poll must confirm that.
+    const needsConfirmation = pollsWithOtherData === 1;
+    return !needsConfirmation;
+  };
+  return pollFor(poll, isFinal, { ...POLLING, withinMs, signal });
+}
+
 /**
  * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project
  * runs. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
  */
 export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<RemoteCluster | null> {
-  const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
-  let hadOtherData = false;
-  const isFinal = (observed: ProjectResponses | null): boolean => {
-    if (observed === null || hasNeededNodes(observed, query)) return true;
-    // During a first start, one poll can wrongly show nodes with the data of another cluster. So a second poll must confirm that.
-    const hasOtherData = observed.answers.some((answer) => findsOtherData(answer, observed.answers));
-    const isCertain = !hasOtherData || hadOtherData;
-    hadOtherData = hasOtherData;
-    if (!isStarting(observed)) return isCertain;
-    onWait?.(describeProgress(observed));
-    return false;
-  };
-  const listProjects = projectLister(directory, query);
-  const observed = await pollFor(async () => observeProject(await listProjects(), query), isFinal, { ...POLLING, withinMs, signal });
-  signal.throwIfAborted();
+  const observed = await waitForNodes(directory, query);
+  query.signal.throwIfAborted();
   if (observed === null) return null;
   const { project, answers } = observed;
   const { name } = project;
@@ -271,13 +283,9 @@ function configuredQuorumOf(containers: readonly NodeContainer[]): number | null
 function hasNeededNodes({ project, answers }: ProjectResponses, { needs = 'leader' }: ComposeQuery): boolean {
   // No subset of the nodes is enough for such a command. Its wait ends when no node is starting any more (`isStarting`).
   if (needs === 'all') return false;
-  // How many followers the leader must reach. Undefined stands for the cluster's quorum.
-  let quorum: number | undefined = 0;
-  if (needs !== 'leader') {
-    if ('node' in needs && !answers.some(({ node }) => node === needs.node)) return false;
-    if ('quorum' in needs) quorum = needs.quorum;
-  }
-  if (answers.some((answer) => acceptsWrites(answer, quorum))) return true;
+  const isNeededNodeSilent = needs !== 'leader' && 'node' in needs && !answers.some(({ node }) => node === needs.node);
+  if (isNeededNodeSilent) return false;
+  if (answers.some((answer) => leadsWithEnoughFollowers(answer, needs))) return true;
   // If the last leader is down and a majority has responded, the command does not wait for the other nodes.
   const lastLeader = newestOf(answers)?.leader;
   const isLeaderDown = project.containers.some(({ id, process }) => id === lastLeader && process !== 'running');
@@ -321,8 +329,13 @@ function isStarting({ project, answers }: ProjectResponses): boolean {
   return answers.filter(({ role }) => role === 'leader').some(isConnecting);
 }
 
-function acceptsWrites({ phase, replicas, write_quorum }: NodeStatus, quorum = write_quorum): boolean {
-  return phase === 'open' && replicas.filter(({ is_up: isUp }) => isUp).length >= quorum;
+/** A command that writes needs a quorum of followers. For any other command, an open leader is enough. */
+function leadsWithEnoughFollowers({ phase, replicas, write_quorum: clusterQuorum }: NodeStatus, needs: NeededNodes): boolean {
+  if (phase !== 'open') return false;
+  const isWrite = typeof needs === 'object' && 'quorum' in needs;
+  if (!isWrite) return true;
+  const connectedFollowers = replicas.filter(({ is_up: isUp }) => isUp).length;
+  return connectedFollowers >= (needs.quorum ?? clusterQuorum);
 }
 
 /**

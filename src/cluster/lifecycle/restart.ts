@@ -3,8 +3,8 @@
  * and starts the nodes under the cluster's lock, and then waits without the lock until they are ready.
  *
  * To *purge* a node is to delete its data. A replica of a database is *stuck* if it will never catch up by itself. Its data are then *set
- * aside*, which keeps them as a copy. A container makes such a copy within its volume, and `exportCopies` moves it to the cluster's
- * directory.
+ * aside*, which keeps them as a copy. An old primary in a container makes such a copy by itself when it starts, within its volume. To
+ * *export* a copy is to move it from there to the cluster's directory.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
@@ -68,7 +68,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   const started = await whileLocked(() => stopAndStart(currentState(), ids, paths, options));
   if (started === null) return [];
   const restartedNodes = started.state.nodes.filter(({ id }) => started.wanted.includes(id));
-  const exportCopies = async (): Promise<void> => {
+  const exportUnderLock = async (): Promise<void> => {
     const driver = await driverOf(started.state);
     if (driver.exportCopies !== undefined) await whileLocked(() => exportNewCopies(started.state, paths, options));
   };
@@ -85,7 +85,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   } catch (error) {
     if (isNotReady(error)) {
       await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);
-      await exportCopies();
+      await exportUnderLock();
     }
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
     const isLeaderless = error instanceof KvctlError && error.detail.is_leaderless === true;
@@ -95,7 +95,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
 
   options.onLeader?.(leader);
   await sendSettingsAfterStart(currentState(), started.wanted);
-  await exportCopies();
+  await exportUnderLock();
   const isFirstStart = started.state.born_at === null;
   if (isFirstStart) await whileLocked(async () => recordReady(currentState(), leader, paths));
   return restartedNodes;
@@ -119,6 +119,7 @@ async function stopAndStart(
     await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
     // This check comes last, because it offers --force, which lifts no other refusal.
     await checkDataLoss(state, wanted, options);
+    // The purge removes the volumes, and would take earlier copies with them.
     await driver.exportCopies?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
     await purgeNodes(state, wanted, options);
@@ -132,6 +133,7 @@ async function stopAndStart(
   const stuck = (await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? [];
   // The data of stuck nodes are set aside below. The other nodes may rejoin without such a copy, which needs a warning.
   if (stuck.length < wanted.length) warnOfNoCopy(state, options);
+  // A stuck node gets a new volume below, so the earlier copies in its present volume are exported first.
   await driver.exportCopies?.(state, paths, stuck);
   await stopNodes(state, wanted, options);
   if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);

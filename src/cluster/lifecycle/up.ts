@@ -37,7 +37,7 @@ import {
 
 export interface UpOutcome {
   readonly state: ClusterState;
-  /** True if the cluster was running before; then nothing was changed. */
+  /** True if some nodes were running before. `up` has then at most completed an interrupted first start, or started the gateway. */
   readonly isAlreadyRunning: boolean;
   /** Ids of the nodes that do not run, in a cluster that was already running. */
   readonly stopped: readonly string[];
@@ -86,12 +86,20 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
       await previousDriver.release(existing, paths, shouldPurge);
     }
     if (shouldPurge) discardDataAndState(paths);
-    // A temporary cluster stays with the command that made it, if that command owns it exclusively and still runs.
-    const owner = existing?.owner?.is_exclusive && isOwnerAlive(existing) ? existing.owner : options.owner;
+    const owner = ownerAfterStart(existing, options);
     const updated = reused === null ? null : updateSettingsBackup(reused, spec, isQuorumExplicit);
     const state = await startCluster({ spec, reused: updated, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
+}
+
+/**
+ * A user can keep the temporary cluster of the dashboard by `down` and `up`, after which it has no owner. Any other command owns its
+ * temporary cluster exclusively: while that command runs, the cluster stays its own, and will be removed with it.
+ */
+function ownerAfterStart(existing: ClusterState | null, options: LaunchOptions): LaunchOptions['owner'] {
+  if (existing?.owner?.is_exclusive && isOwnerAlive(existing)) return existing.owner;
+  return options.owner;
 }
 
 /**

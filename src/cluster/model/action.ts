@@ -161,8 +161,7 @@ export function describeAction(action: Action): string {
     case 'mend-disk':
       return `${action.kind} ${action.nodes}`;
     case 'promote':
-      // Only chaos sets `isAlone`, and its schedule (bench/plan/chaos-schedule.ts) also names that promotion without "by force".
-      return `promote ${action.nodes}${action.isForced && !action.isAlone ? ' by force' : ''}`;
+      return `promote ${action.nodes}${action.isForced ? ' by force' : ''}`;
   }
 }
 

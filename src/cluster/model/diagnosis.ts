@@ -515,7 +515,7 @@ function promotionPlan(
   nodesWithData: readonly SeenNode[],
   refilled: readonly SeenNode[],
 ): NextStep[] {
-  // With PostgreSQL and MySQL, the old primary follows the new one only after a restart, like a replica that is stuck.
+  // The old primary of PostgreSQL follows the new one only after a restart, like a replica that is stuck.
   const oldLeaderNeedingCopy = traitsOf(cluster.store).copiesOldLeader ? cluster.lastLeader : null;
   const others = cluster.nodes.filter((node) => isAvailable(node) && !step.nodes.includes(node.id));
   const unableToFollow = others.filter((node) => node.id === oldLeaderNeedingCopy || needsRepair(node));

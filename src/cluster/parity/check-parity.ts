@@ -92,8 +92,8 @@ interface CheckpointProgress {
 
 interface CheckpointWait {
   readonly waitMs: Ms;
-  /** The shortest wait for the log of a database. */
-  readonly graceMs: Ms;
+  /** True if a follower has a suspect row. Only a native client's write or a fault explains it, and only the log tells them apart. */
+  readonly hasSuspects: boolean;
 }
 
 /** The timeout of a status request to a node that may be paused, and would then never respond. */
@@ -198,9 +198,8 @@ class ParityCheck {
     const awaited = status.replicas.filter((replica) => unproven.has(replica.node) && this.#getsSecondReading(replica, waitMs, suspects));
     // An in-place write changes a row without giving it a new version, as a native client does.
     const endWatch = await watchInPlaceWrites(this.#cluster, status.store, selectReadings(first, awaited));
-    // Only a native client's write or a fault explains a suspect row, and only the log tells them apart.
-    const graceMs = waitsForAll || suspects.size > 0 ? LOG_GRACE_MS : 0;
-    const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, { waitMs, graceMs });
+    const wait = { waitMs, hasSuspects: suspects.size > 0 };
+    const { reached, logs } = await this.#waitForCheckpoint(status, first.checkpoint.head, awaited, wait);
 
     const secondReadAtMs = this.#elapsedMs;
     const hasFailed = (node: string): boolean => logs?.some((log) => log.node === node && log.state === 'failed') === true;
@@ -248,16 +247,12 @@ class ParityCheck {
     status: NodeStatus,
     head: string,
     awaited: readonly ReplicaStatus[],
-    { waitMs, graceMs }: CheckpointWait,
+    wait: CheckpointWait,
   ): Promise<CheckpointProgress> {
     const { client, leader } = this.#cluster;
     const { signal, waitsForAll } = this.#query;
     if (traitsOf(status.store).hasGateway && (waitsForAll || awaited.length > 0)) {
-      // The gateway waits for every follower. If one cannot catch up, an experiment would wait for its whole timeout, so the wait is cut
-      // short.
-      const isLimited = !waitsForAll && !status.replicas.every((replica) => this.#mayCatchUp(replica));
-      const limitMs = isLimited ? Math.min(waitMs, LOG_GRACE_MS) : waitMs;
-      const logs = await waitForLog(client, leader, Math.max(graceMs, limitMs), signal);
+      const logs = await waitForLog(client, leader, this.#logTimeoutMs(status, wait), signal);
       if (logs !== null) {
         const applied = logs.filter(({ state }) => state === 'applied');
         return { reached: new Set(applied.map(({ node }) => node)), logs };
@@ -265,17 +260,28 @@ class ParityCheck {
     }
     if (awaited.length === 0) return { reached: new Set(), logs: null };
     const isExpected = (replica: ReplicaStatus): boolean => this.#mayCatchUp(replica) && awaited.some(({ node }) => node === replica.node);
-    const { replicas } = await this.#pollLeader(waitMs, (now) =>
+    const { replicas } = await this.#pollLeader(wait.waitMs, (now) =>
       now.replicas.filter(isExpected).every((replica) => hasAcknowledged(replica, head)),
     );
     const acknowledging = replicas.filter((replica) => hasAcknowledged(replica, head));
     return { reached: new Set(acknowledging.map(({ node }) => node)), logs: null };
   }
 
+  /** Returns how long to wait until the replicas of a database have applied its log. `LOG_GRACE_MS` suffices for a healthy replica. */
+  #logTimeoutMs({ replicas }: NodeStatus, { waitMs, hasSuspects }: CheckpointWait): Ms {
+    // The result of `kvctl parity` depends on the log, so the command waits for it even if it has no time left.
+    if (this.#query.waitsForAll) return Math.max(waitMs, LOG_GRACE_MS);
+    const canAllCatchUp = replicas.every((replica) => this.#mayCatchUp(replica));
+    // An experiment exceeds its time only if the log must explain a suspect row.
+    if (canAllCatchUp) return hasSuspects ? Math.max(waitMs, LOG_GRACE_MS) : waitMs;
+    // The gateway waits for every replica, so one that cannot catch up would hold the experiment up for its whole time.
+    return hasSuspects ? LOG_GRACE_MS : Math.min(waitMs, LOG_GRACE_MS);
+  }
+
   /** Returns true if a follower gets a second reading, once it has reached the checkpoint or has failed to apply the log. */
   #getsSecondReading(replica: ReplicaStatus, waitMs: Ms, suspects: ReadonlySet<string>): boolean {
     if (this.#query.waitsForAll) return true;
-    // Without a second reading, each difference of a stuck replica would count as lag, even a row that was altered.
+    // Without a second reading, no difference of a stuck replica could count as wrong, not even a row that was altered.
     if (replica.stuck) return true;
     // An experiment without time to wait asks for the lag of this moment, which a second reading would hide. A follower is still read
     // again if lag does not explain its differences: the leader reports no lag for it, or it has a suspect row.
@@ -297,12 +303,12 @@ class ParityCheck {
   /** Returns true if another comparison would not help. */
   async #isFinal(rows: readonly ParityRow[]): Promise<boolean> {
     const { gone, signal, waitsForAll } = this.#query;
-    const awaited = rows.filter((row) => !hasCaughtUp(row) && !gone?.has(row.node));
-    if (awaited.length === 0 || rows.some(isMismatch) || this.#leftMs === 0 || signal.aborted) return true;
+    const notInSync = rows.filter((row) => !hasCaughtUp(row) && !gone?.has(row.node));
+    if (notInSync.length === 0 || rows.some(isMismatch) || this.#leftMs === 0 || signal.aborted) return true;
     if (waitsForAll || this.#elapsedMs < GIVE_UP_MS) return false;
     // An experiment gives up if all followers that are still behind are unreachable, or cut off in one or both directions.
     const { nodes: links } = await this.#cluster.client.network(this.#cluster.leader.url);
-    return awaited.every(({ node, status }) => status === 'unreachable' || links[node]?.is_partitioned || links[node]?.one_way);
+    return notInSync.every(({ node, status }) => status === 'unreachable' || links[node]?.is_partitioned || links[node]?.one_way);
   }
 
   /** Returns the cluster after a change of the leader; null if `run` has failed for another reason. */

@@ -23,7 +23,7 @@ export interface ParityReadings {
   readonly inPlaceWrites: InPlaceWrites;
   /** The leader's status after all readings. */
   readonly last: NodeStatus;
-  /** True for a cluster that kvctl has not started. Its leader may reach followers that kvctl cannot reach. */
+  /** True for a cluster that is reached without its state file, as with --leader. Its leader may reach followers that kvctl cannot. */
   readonly isRemote: boolean;
 }
 
