@@ -8,7 +8,7 @@
  *
  * A node is *complete* if it certainly has all writes that it has acknowledged, which is not so after a restart until it has caught up.
  * `received` is how far a node has received the log, and `position` is how far it has applied it. A primary is *open* when it takes writes,
- * and only then counts as complete.
+ * and only then counts as complete. In etcd, every member that responds counts as complete.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';

@@ -46,8 +46,8 @@ export type PrimaryPhase =
 
 /**
  * A promotion takes these steps:
- * - With an open primary: draining, fencing, catching up, retiring.
- * - Without an open primary: detaching, catching up, retiring.
+ * - If the candidate catches up from an open primary: draining, fencing, catching up, retiring.
+ * - Otherwise: detaching, catching up, retiring.
  * - In etcd: draining if its leader responds, then handing over.
  *
  * Only PostgreSQL has the step `retiring`, because its old primary cannot become a replica while it runs.

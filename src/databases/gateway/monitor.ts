@@ -232,7 +232,8 @@ export class Monitor {
 
     const seen = await servers.observe(node, NODE_STATUS_TIMEOUT_MS);
     const hasAllData = await this.#recordRefill(node, seen);
-    // A replica *receives* if the primary's log arrives there. It *follows* if it also shows these writes, and is on the present timeline.
+    // A replica *receives* if it has all its data, and the primary's log arrives there.
+    // It *follows* if it also shows these writes, and is on the present timeline.
     const isReceiving = hasAllData && seen.isStreaming;
     const isFollowing = isReceiving && !seen.mayHideCommits && (await this.#hasPassedPromotion(node, seen, phase));
 

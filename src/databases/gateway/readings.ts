@@ -54,7 +54,10 @@ export class SettingsReadings {
     this.#lastWithDataSetting.delete(node);
   }
 
-  /** Returns the node's last reading. A reading from another epoch, or from before the primary's restart, counts as one without drifts. */
+  /**
+   * Returns the node's last reading. A reading from another epoch counts as one without drifts, and so does the primary's own reading from
+   * before its restart.
+   */
   of(node: number): SettingsReading {
     const { roles, phase } = this.#leadership;
     const reading = this.#byNode.get(node);
