@@ -70,11 +70,13 @@ export function outagesOf(writes: readonly Sample[], phases: readonly Phase[]): 
     const stalledAtMs = phasesWithEvent.length === 0 ? null : stallTimeMs(gap, writes, medianMs);
     if (!gap.isFailing && stalledAtMs === null) continue;
     // An outage begins in the phase of its first event, unless writes had stalled before that event.
+    // An outage without events begins in the phase in which its gap begins.
     const firstEventMs = phasesWithEvent[0]?.from_ms ?? gap.fromMs;
+    const beganMs = stalledAtMs === null ? firstEventMs : Math.min(firstEventMs, stalledAtMs);
     outages.push({
       from_ms: gap.fromMs,
       ms: gap.ms,
-      began_in: partAt(startsMs, Math.min(firstEventMs, stalledAtMs ?? firstEventMs)),
+      began_in: partAt(startsMs, beganMs),
       ended_in: gap.success === undefined ? null : partAt(startsMs, gap.success.endMs),
       events: phasesWithEvent.flatMap((phase) => phase.events),
     });
@@ -93,7 +95,10 @@ function isEventOf({ fromMs, ms, lastServedDueMs }: Gap, phase: Phase): boolean 
   return phase.done_ms >= lastServedDueMs && phase.from_ms <= fromMs + ms;
 }
 
-/** Returns when writes stalled, or null. A write is expected to take its simulated delay, or `medianMs` if that delay is unknown. */
+/**
+ * Returns when the first response was overdue by `STALL_MS` within the gap; null if the gap ended before that. A write is expected to take
+ * its simulated delay (`floorMs`), or `medianMs` if that delay is unknown.
+ */
 function stallTimeMs({ fromMs, ms }: Gap, writes: readonly Sample[], medianMs: Ms): Ms | null {
   if (ms < STALL_MS) return null;
   const unanswered = writes.filter(({ endMs }) => endMs > fromMs);
@@ -128,6 +133,7 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
     }
     const wasDueBeforeGap = write.intendedMs < fromMs;
     yield { fromMs, ms: write.endMs - fromMs, success: write, isFailing: hasFailure && !wasDueBeforeGap, lastServedDueMs };
+    // Skip to the oldest write that has no response yet. If every write has its response, there is no further gap.
     while (oldestWaiting < byDue.length && (byDue[oldestWaiting] as Sample).endMs <= write.endMs) oldestWaiting++;
     const nextWaiting = byDue[oldestWaiting];
     if (nextWaiting === undefined) return;
@@ -135,6 +141,7 @@ function* gapsOf(writes: readonly Sample[]): Generator<Gap> {
     hasFailure = false;
     lastServedDueMs = Math.max(lastServedDueMs, write.intendedMs);
   }
+  // The load has ended with failed writes, so no success ends its last gap.
   const last = byResponse.at(-1);
   if (last !== undefined) yield { fromMs, ms: last.endMs - fromMs, success: undefined, isFailing: hasFailure, lastServedDueMs };
 }

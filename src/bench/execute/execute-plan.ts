@@ -124,7 +124,9 @@ export async function executePlan(plan: ExperimentPlan, testbed: Testbed, option
   // A cluster that was already running can be restored only when no step uses it any more. A temporary cluster is removed even while a
   // step hangs after Ctrl-C, for example in a request to a paused node.
   const stepsOrOverdue = testbed.isDisposable ? Promise.race([steps, overdue(signal, STEP_GRACE_MS)]) : steps;
-  const hasFailed = (await stepsOrOverdue) !== null && !signal.aborted;
+  const errorBeforeClose = await stepsOrOverdue;
+  // After Ctrl-C, the run counts as interrupted and not as failed, even if a step has thrown an error.
+  const hasFailed = errorBeforeClose !== null && !signal.aborted;
   const remarks = [...(await testbed.close(hasFailed))];
   // A step that hung ends when its cluster is removed. If it has opened another cluster meanwhile, the second call closes that one.
   const error = await steps;
@@ -176,7 +178,7 @@ class Execution {
     try {
       await this.#runEachStep();
     } catch (error) {
-      // The error of the step is the one to report.
+      // An error of `finish` is ignored here, because it would hide the error of the step.
       if (!signal.aborted) await this.#testbed.finish?.(this.#run, true).catch(() => undefined);
       throw error;
     }

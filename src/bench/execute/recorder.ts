@@ -176,7 +176,8 @@ export class Recorder {
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
     addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
     for (const expectation of this.#expectationsOf(stepName)) {
-      if (segments.length === 0 || !isAboutWriteLatency(expectation)) this.#judgeRow(expectation, measurements);
+      const isJudgedPerSegment = segments.length > 0 && isAboutWriteLatency(expectation);
+      if (!isJudgedPerSegment) this.#judgeRow(expectation, measurements);
     }
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
@@ -211,21 +212,21 @@ export class Recorder {
    * If `quorum 1` begins a segment at 3 s and takes effect at 3.2 s, the requests in between still had the old quorum. A threshold that
    * only these requests break is judged without them, and a finding says so.
    */
-  #judgeSegment(segment: SegmentEvidence, { row: step, lost, dropped }: RowValues): void {
-    const name = segment.row.row;
+  #judgeSegment(segment: SegmentEvidence, { row: loadName, lost, dropped }: RowValues): void {
+    const segmentName = segment.row.row;
     // Lost writes and dropped requests are counted only for the whole load.
     const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, lost, dropped } });
     const allRequests = withTotals(segment);
     const afterChange = withTotals(segment.afterChange ?? segment);
     for (const expectation of this.#plan.expectations) {
       const { subject, threshold } = expectation;
-      const applies = subject === name || (subject === step && isAboutWriteLatency(expectation));
+      const applies = subject === segmentName || (subject === loadName && isAboutWriteLatency(expectation));
       if (!applies) continue;
       const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
       const isMetOnlyAfterChange = !isMetBy(allRequests) && isMetBy(afterChange);
-      this.#judgeRow(expectation, isMetOnlyAfterChange ? afterChange : allRequests, name);
+      this.#judgeRow(expectation, isMetOnlyAfterChange ? afterChange : allRequests, segmentName);
       const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
-      if (isMetOnlyAfterChange) this.recordFindings([findingAt({ step, row: name }, 'unchecked', remark)]);
+      if (isMetOnlyAfterChange) this.recordFindings([findingAt({ step: loadName, row: segmentName }, 'unchecked', remark)]);
     }
   }
 
@@ -249,12 +250,12 @@ export class Recorder {
   recordParity(step: string, atMs: Ms, rows: readonly ParityRow[]): void {
     // In the results, `looked` marks a comparison that was a step of its own, and not the end of a load.
     this.#parity.push({ step, moment: 'looked', at_ms: atMs, rows: [...rows] });
-    this.#judge(step, PARITY_METRICS, rows);
+    this.#judgeSubject(step, PARITY_METRICS, rows);
   }
 
   recordStaleReads(found: StaleReads): void {
     this.#staleReads.push(found);
-    for (const point of found.points) this.#judge(point.row, STALE_METRICS, { ...found, ...point });
+    for (const point of found.points) this.#judgeSubject(point.row, STALE_METRICS, { ...found, ...point });
   }
 
   /** Records findings that do not follow from the other results. The same object is recorded once. */
@@ -376,7 +377,7 @@ export class Recorder {
     return this.#plan.expectations.filter((each) => each.subject === subject);
   }
 
-  #judge<Data>(subject: string, metrics: readonly Metric<Data>[], data: Data): void {
+  #judgeSubject<Data>(subject: string, metrics: readonly Metric<Data>[], data: Data): void {
     for (const expectation of this.#expectationsOf(subject)) this.#judgeExpectation(expectation, metrics, data);
   }
 
@@ -464,7 +465,7 @@ function sweptValue(step: MeasureStep, { parameter }: SweepPlan, row: RowValues)
   return step.isSplit ? step.step : step.value;
 }
 
-/** A latency leaves out the requests that failed, so `omitsFailed` tells a latency of writes from a latency of reads. */
+/** `omitsFailed` names the kind of requests whose failures a metric leaves out. For a latency, that is the kind that it measures. */
 function isAboutWriteLatency({ threshold }: Expectation): boolean {
   return termsIn(threshold.text, ROW_METRICS).some(({ isLatency, omitsFailed }) => isLatency && omitsFailed === 'writes');
 }

@@ -153,12 +153,13 @@ class SchedulePlanner {
     // for no time, as a promotion does.
     const { chaos } = TRAITS[kind];
     // A failover takes up to twice `failoverMs`. With outages of up to three times that, about half of the leader's outages cause one.
-    const away = { ...OUTAGE_MS, max: Math.max(OUTAGE_MS.max, 3 * this.#options.failoverMs) };
-    const range = chaos === 'away' ? away : SETTING_CHANGE_MS;
+    const outageRange = { ...OUTAGE_MS, max: Math.max(OUTAGE_MS.max, 3 * this.#options.failoverMs) };
+    const range = chaos === 'away' ? outageRange : SETTING_CHANGE_MS;
     const forMs = chaos === 'once' ? 0 : Math.min(this.#drawDuration(range), remainingMs);
     return { atMs, forMs, fault: this.#drawFault(kind, atMs) };
   }
 
+  /** Draws the nodes and the values of a fault. A promotion also changes the leader that later faults are planned for. */
   #drawFault(kind: FaultKind, atMs: Ms): ScheduledFault {
     const { quorum: configuredQuorum, delay, promotesAlone, endsOldLeader } = this.#options;
     switch (kind) {
@@ -197,7 +198,8 @@ class SchedulePlanner {
         const { nodes, others } = this.#drawPartition(atMs);
         const sides: [string, string] = [nodes.join(), others.join()];
         const names = [nodes.join(', '), others.length === 1 ? `${others[0]}` : 'the rest'];
-        // A one-way partition blocks the messages from its first group to its second.
+        // A one-way partition blocks the messages from its first group to its second. To block the messages that go to the victims, the
+        // two sides are swapped.
         const groups: [string, string] = blocksIncoming ? [sides[1], sides[0]] : sides;
         const orderedNames = blocksIncoming ? names.toReversed() : names;
         const text = `${kind} ${orderedNames.join(kind === 'partition' ? ' | ' : ' ↛ ')}`;
@@ -245,6 +247,7 @@ class SchedulePlanner {
     return new Set([...faulty, ...rejoining]);
   }
 
+  /** Returns either the leader alone, or one or more followers in the order of the nodes, so that at most `maxAway` nodes are away. */
   #pickVictims(atMs: Ms): string[] {
     const away = this.#unavailableAt(atMs);
     const followers = this.#followers;

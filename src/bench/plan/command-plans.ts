@@ -83,6 +83,7 @@ export function planExperiment({ cluster, load, seed, delay, stores = [], ...opt
     const withinLimit = quorums.filter((quorum) => quorum <= maxQuorum);
     // If none is within the limit, all are kept, so that the planner reports the error.
     const supported = withinLimit.length > 0 ? withinLimit : quorums;
+    // The run begins with a cluster of the first store. Each later store replaces the cluster.
     if (store !== null && index > 0) {
       const rebuilt = planner.rebuild({
         step: `${prefix}cluster`,
@@ -128,12 +129,14 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
   const rows = sizes.map((value) => ({ step: `followers=${value}`, value: `${value}`, label: `${value} followers`, load }));
   const prepare = ({ value, label }: (typeof rows)[number]) => {
     const size = Number(value);
+    // The run begins with the cluster of `spec`. Each other size replaces the cluster.
     if (size === spec.followers) return checkReads(planner, load);
     const rebuilt = planner.rebuild({
       step: `cluster of ${size + 1}`,
       title: `a cluster of ${label}`,
       followers: size,
       store: spec.store,
+      // A store has `onlyQuorum` if its quorum follows from the number of followers.
       quorum: traitsOf(spec.store).onlyQuorum?.(size) ?? spec.quorum,
     });
     return rebuilt.ok ? checkReads(planner, load) : rebuilt;
@@ -293,7 +296,8 @@ export function planChaos({ cluster, faults, clients, keys, rate, ...others }: C
   });
   const failoverMs = specFailoverMs(spec);
   // With automatic failover, the nodes elect the next leader, so chaos promotes none.
-  const possible = (isDatabase ? ENGINE_FAULTS : FAULT_KINDS).filter((kind) => failoverMs === 0 || kind !== 'promote');
+  const kindsOfStore = isDatabase ? ENGINE_FAULTS : FAULT_KINDS;
+  const possible = failoverMs === 0 ? kindsOfStore : kindsOfStore.filter((kind) => kind !== 'promote');
   const unsupported = faults?.find((kind) => !possible.includes(kind));
   if (unsupported !== undefined) {
     const why = isDatabase ? 'for a database' : 'with --failover, which promotes automatically';

@@ -44,18 +44,17 @@ export function whyInapplicable(
   nodes: readonly string[],
 ): string | null {
   const describeState = (state: string): string => `${nodes.join(', ')} ${nodes.length === 1 ? 'is' : 'are'} ${state}`;
-  // The state of a node that runs is undefined.
-  const states = nodes.map((id) => unavailable.get(id));
+  const states = nodes.map((id) => unavailable.get(id) ?? 'running');
   switch (kind) {
     case 'kill':
       return states.every((state) => state === 'down') ? describeState('down') : null;
     case 'pause':
-      if (states.includes(undefined)) return null;
+      if (states.includes('running')) return null;
       return describeState(states.includes('paused') ? 'not running' : 'down');
     case 'resume':
       return states.includes('paused') ? null : describeState('not paused');
     case 'promote':
-      if (states[0] !== undefined) return describeState(states[0]);
+      if (states[0] === 'down' || states[0] === 'paused') return describeState(states[0]);
       return nodes[0] === leader ? describeState('the leader') : null;
     case 'heal':
       return cutLinks(settings).length === 0 ? 'no link is cut' : null;
@@ -81,15 +80,17 @@ function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
  */
 function partition(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const ids = idsOf(wanted);
-  const peersOf = (id: string): string[] => ids.filter((other) => isCut(wanted.settings, id, other));
-  // `peersOf` gives the nodes from which a node must be cut off. Two nodes are on the same side if these sets are equal.
-  const sides = groupNodes(ids, peersOf, (a, b) => new Set(a).symmetricDifference(new Set(b)).size === 0);
+  const blockedPeersOf = (id: string): string[] => ids.filter((other) => isCut(wanted.settings, id, other));
+  const areSamePeers = (a: string[], b: string[]): boolean => new Set(a).symmetricDifference(new Set(b)).size === 0;
+  const sides = groupNodes(ids, blockedPeersOf, areSamePeers);
   sides.sort((a, b) => a.nodes.length - b.nodes.length);
   const actions: Action[] = [];
   let { settings } = now;
   for (const { nodes, shared: peers } of sides) {
     const pairs = pairsOf(ids, [nodes, peers]);
-    if (pairs.every(([a, b]) => isCut(settings, a, b) && isCut(settings, b, a))) continue;
+    // `settings` includes the cuts of the earlier actions, so the opposite side of a partition needs no action of its own.
+    const isAlreadyCut = pairs.every(([a, b]) => isCut(settings, a, b) && isCut(settings, b, a));
+    if (isAlreadyCut) continue;
     settings = withCuts(settings, 'cut', pairs);
     const isCutFromAllOthers = nodes.length + peers.length === ids.length;
     const groups = isCutFromAllOthers ? [nodes] : [nodes, peers];
@@ -131,6 +132,7 @@ function setNetwork(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const groups = groupNodes(changed, (id) => linkOf(wanted, id), isSameLink);
   return groups.map(({ nodes, shared: link }) => {
     const selector = nodes.length === ids.length ? 'followers' : nodes.join(',');
+    // A loss of null leaves the loss of these links as it is.
     const loss = nodes.every((id) => linkOf(now, id).loss === link.loss) ? null : link.loss;
     return { kind: 'network', change: { nodes: selector, delay: { all: link.delay, perNode: new Map() }, loss } };
   });

@@ -92,6 +92,7 @@ export function sharedClientWarnings(load: LoadOptions, rate: string): string[] 
 export function unreachedConcurrencyWarnings(load: LoadOptions, name: string): string[] {
   const writes = totalWrites(load);
   if (isOpenLoop(load) || writes === null) return [];
+  // The latency is passed as 0, because it matters only for an open loop.
   const clients = connectionsOf(load, 0);
   const requests = Math.ceil(writes / (1 - load.readShare));
   if (clients <= requests) return [];
@@ -164,7 +165,8 @@ export function connectionsOf(load: LoadOptions, latencyMs: Ms): number {
   // By Little's law, rate times latency is the number of requests in flight. The runner opens more connections when it needs them.
   const rate = load.rate ?? rampPeak(load);
   const inFlight = Math.ceil((rate * latencyMs) / 1000);
-  return Math.min(MAX_OPENED_AHEAD, Math.max(load.concurrency, inFlight));
+  const wanted = Math.max(load.concurrency, inFlight);
+  return Math.min(MAX_OPENED_AHEAD, wanted);
 }
 
 const MAX_OPENED_AHEAD = 500;
@@ -175,11 +177,13 @@ export const REQUEST_OVERHEAD_MS = 2;
 
 /** Returns the expected duration of the load, if a write takes `latencyMs` on average. */
 export function expectedLoadMs(load: LoadOptions, latencyMs: Ms): Ms {
-  const limit = durationOf(load) ?? Number.POSITIVE_INFINITY;
+  // The duration only limits when requests are started, so the last response may come one latency later.
+  const longestMs = (durationOf(load) ?? Number.POSITIVE_INFINITY) + latencyMs;
   const writes = totalWrites(load);
-  if (writes === null || load.stages.length > 0) return limit + latencyMs;
-  const longestMs = limit + latencyMs;
+  const isRamping = load.stages.length > 0;
+  if (writes === null || isRamping) return longestMs;
   if (load.rate === null) {
+    // In a closed loop, the clients write in parallel, but cannot be faster than the processor allows.
     const msPerWrite = Math.max(latencyMs / load.concurrency, WRITE_COST_MS);
     return Math.min(writes * msPerWrite, longestMs);
   }

@@ -46,7 +46,8 @@ export class Pacer {
    */
   get offeredMs(): Ms | null {
     const { rate, durationMs } = this.#spec;
-    const dueMs = rate === null ? null : intendedStart(rate, this.#sent);
+    if (rate === null) return null;
+    const dueMs = intendedStart(rate, this.#sent);
     return dueMs === Number.POSITIVE_INFINITY ? durationMs : dueMs;
   }
 
@@ -59,7 +60,9 @@ export class Pacer {
     const turnMs = rate === null ? nowMs : intendedStart(rate, this.#sent);
     // The *turn* of a request is its regular time: i / rate in an open loop. The load ends by the turn and not by the clock, so an open
     // loop sends all requests that belong to its duration, however late.
-    if (this.#written >= (writes ?? Infinity) || turnMs >= (durationMs ?? Infinity)) return { kind: 'done' };
+    const hasAllWrites = this.#written >= (writes ?? Infinity);
+    const isPastDuration = turnMs >= (durationMs ?? Infinity);
+    if (hasAllWrites || isPastDuration) return { kind: 'done' };
     // A request may be due before its turn: with an advance of 0.25, request 10 is due at the time of position 9.75.
     const position = Math.max(0, this.#sent - (advanceOf?.(this.#sent) ?? 0));
     const intendedMs = rate === null ? nowMs : intendedStart(rate, position);
@@ -71,6 +74,7 @@ export class Pacer {
   }
 }
 
+/** Returns when the request at this position of an open loop is due; Infinity if a ramp ends before it. */
 function intendedStart(rate: number | Ramp, index: number): Ms {
   return typeof rate === 'number' ? (index * 1000) / rate : (rampStartOf(rate, index) ?? Number.POSITIVE_INFINITY);
 }

@@ -183,7 +183,10 @@ export interface MeasureStep extends StepBase {
    * followers.
    */
   readonly modelMs: Ms | null;
-  /** The fraction of the writes whose delays are longer than the quorum timeout, from 0 to 1; absent without a prediction. */
+  /**
+   * `afterMs` is the quorum timeout, and `share` is the fraction of the writes whose delays exceed it, from 0 to 1. Absent if the plan
+   * has no prediction.
+   */
   readonly timeout?: { readonly afterMs: Ms; readonly share: number };
 }
 
@@ -315,7 +318,7 @@ export interface Expectation {
 }
 
 /** Returns one line about the cluster, and what the run does to it in the end. */
-export function describeCluster({ testbed: cluster, seed, delay: changed }: ClusterExperiment): string {
+export function describeCluster({ testbed: cluster, seed, delay: delayForRun }: ClusterExperiment): string {
   if (cluster.kind === 'temporary') {
     const { followers, delay, target, port } = cluster.spec;
     const targetText = target === 'local' ? '' : `, in ${target}`;
@@ -324,8 +327,8 @@ export function describeCluster({ testbed: cluster, seed, delay: changed }: Clus
     return `temporary, removed after the run: ${nodes}, delay ${delay} ms, seed ${seed}${targetText}${portText}`;
   }
   const { view } = cluster;
-  const restored = changed === null ? 'quorum and seed' : 'quorum, delays and seed';
-  const delay = changed === null ? formatDelayMap(view.delays) : formatDelays(changed);
+  const restored = delayForRun === null ? 'quorum and seed' : 'quorum, delays and seed';
+  const delay = delayForRun === null ? formatDelayMap(view.delays) : formatDelays(delayForRun);
   const settings = [`delay ${delay} ms`, ...describeDeviations(view.settings)].join(', ');
   const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, ${settings}, seed ${seed}`;
   return `"${view.name}", running: ${facts}. Afterwards its ${restored} are restored, and the keys of the run are deleted`;

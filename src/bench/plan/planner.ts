@@ -79,12 +79,12 @@ export class Planner {
   readonly #warnings: string[] = [];
   #store: MeasuredStore;
   /** The number of steps when `endSetup` was called, which only prepare the first cluster. Null before that, and after a `rebuild`. */
-  #setupSteps: number | null = null;
+  #setupStepCount: number | null = null;
   /**
-   * The election timeout that the plan began with. It is set only if `rebuild` has replaced the first cluster by one with another timeout,
-   * so that later clusters return to the original one.
+   * The election timeout that the plan began with. It is set only if `rebuild` has made the plan begin with a replacement that names its
+   * own timeout, so that later clusters return to the original one.
    */
-  #plannedFailover: Pick<RebuildStep, 'failoverMs'> = {};
+  #originalFailover: Pick<RebuildStep, 'failoverMs'> = {};
 
   /** The delays `delay` are set on a running cluster before the first step; null leaves its delays as they are. */
   constructor(cluster: ClusterChoice, delay: DelayPlan | null) {
@@ -228,10 +228,13 @@ export class Planner {
 
   /** Says that the steps so far only prepare the cluster. If the next one replaces it, the run begins with the replacement. */
   endSetup(): void {
-    this.#setupSteps = this.#steps.length;
+    this.#setupStepCount = this.#steps.length;
   }
 
-  /** Adds a step that replaces the cluster. The new one differs from the old one only in what is given. */
+  /**
+   * Adds a step that replaces the cluster. The new one differs from the old one only in what is given. If no step has used the first
+   * cluster yet, the plan may begin with the replacement instead, and then no step is added.
+   */
   rebuild(replacement: Omit<RebuildStep, 'kind' | 'expectedMs'>): Result<unknown> {
     const { followers, store, quorum } = replacement;
     const ids = nodeIds(followers);
@@ -244,19 +247,20 @@ export class Planner {
     const first = this.#cluster;
     const firstFailoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0;
     // The election timeout is that of the replacement, or else the one that the plan began with.
-    const { failoverMs = firstFailoverMs } = { ...this.#plannedFailover, ...replacement };
+    const step = { ...this.#originalFailover, ...replacement };
+    const failoverMs = step.failoverMs ?? firstFailoverMs;
     this.#resetCluster(followers, quorum, failoverMs);
     this.#store = store;
-    const isFirstUnused = this.#steps.length === this.#setupSteps;
-    this.#setupSteps = null;
+    const isFirstUnused = this.#steps.length === this.#setupStepCount;
+    this.#setupStepCount = null;
     // A scenario that begins with a sweep of followers would start a cluster only to replace it. It begins with the replacement instead.
     // That is not possible with a database, because later clusters inherit the settings of the first one, and a database has none.
     const beginsWithReplacement =
       isFirstUnused && first.kind === 'temporary' && !traitsOf(store).hasGateway && !traitsOf(first.spec.store).hasGateway;
-    if (!beginsWithReplacement)
-      return this.add({ kind: 'cluster', ...this.#plannedFailover, ...replacement, expectedMs: CLUSTER_SETUP_MS });
-    if (replacement.failoverMs !== undefined) this.#plannedFailover = { failoverMs: firstFailoverMs };
+    if (!beginsWithReplacement) return this.add({ kind: 'cluster', ...step, expectedMs: CLUSTER_SETUP_MS });
+    if (replacement.failoverMs !== undefined) this.#originalFailover = { failoverMs: firstFailoverMs };
     this.#cluster = { kind: 'temporary', spec: clusterAfter(first.spec, replacement) };
+    // The steps so far only prepared the cluster that is no longer started.
     this.#steps.length = 0;
     return ok(null);
   }

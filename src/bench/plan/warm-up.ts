@@ -2,8 +2,8 @@
  * Plans the initial warm-up: writes before the first step that are not measured. Without them, the first row is slower than the
  * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench warm-up`).
  *
- * The same writes have a second job if a row reads: they *fill* its keys, so that its reads find values. A sweep of the value size *refills*
- * the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
+ * The same writes have a second job if a row reads: they *fill* its keys, so that its reads find values. A sweep of the value size
+ * *refills* the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -52,24 +52,31 @@ const MAX_FILL = { keys: 1_500, bytes: 256 * 2 ** 20 } as const;
 
 /** Returns the warm-up of the plan's first cluster, or of the cluster that the step `rebuild` starts. */
 export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = null): WarmUpPlan {
-  const { testbed, steps, initialWarmUp } = plan;
+  const { testbed, initialWarmUp } = plan;
   // Other clients may use a running cluster, so it must keep its delays even if this process is killed. A database (`hasGateway`) keeps its
   // delays, too.
   const keepsDelays = testbed.kind === 'running' || traitsOf(rebuild?.store ?? storeOfCluster(testbed)).hasGateway;
-  const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
-  const usualWrites = keepsDelays ? DEFAULT_WARM_UP_WRITES.withDelays : DEFAULT_WARM_UP_WRITES.temporary;
-  const byDefault = measuresTime ? usualWrites : 0;
   const rows = rowsOfCluster(plan, rebuild);
   // Reads need values of the size of this cluster's first row. Without reads, every cluster warms up as the first one does.
   const [firstRow] = rows.some(hasReads) ? rows : rowsOf(plan);
   const load = firstRow?.load ?? LAB_LOAD;
   const filledKeys = countFilledKeys(plan, rows, load);
-  const warmingWrites = Math.min(byDefault, Math.ceil(MAX_DEFAULT_BYTES / load.valueBytes));
-  const coldWrites = initialWarmUp ?? Math.max(warmingWrites, filledKeys);
+  // The same writes warm up and fill, so the larger of the two numbers is enough for both jobs.
+  const coldWrites = initialWarmUp ?? Math.max(defaultWarmingWrites(plan, load, keepsDelays), filledKeys);
   // A cluster that an earlier run has warmed up still needs the keys filled, because each run deletes its keys in the end.
   const writes = plan.isWarm ? filledKeys : coldWrites;
-  const rehearsal = keepsDelays || initialWarmUp !== undefined ? null : planRehearsal(rows, load.keys);
+  // A rehearsal is a part of the default warm-up, so a user who has chosen the number of writes gets none.
+  const mayRehearse = !keepsDelays && initialWarmUp === undefined;
+  const rehearsal = mayRehearse ? planRehearsal(rows, load.keys) : null;
   return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+}
+
+/** Returns how many writes warm up a cluster by default, apart from filling its keys. A plan that measures no time needs none. */
+function defaultWarmingWrites({ steps }: ClusterExperiment, { valueBytes }: LoadOptions, keepsDelays: boolean): number {
+  const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
+  if (!measuresTime) return 0;
+  const usualWrites = keepsDelays ? DEFAULT_WARM_UP_WRITES.withDelays : DEFAULT_WARM_UP_WRITES.temporary;
+  return Math.min(usualWrites, Math.ceil(MAX_DEFAULT_BYTES / valueBytes));
 }
 
 /**
@@ -82,6 +89,7 @@ function countFilledKeys(plan: ClusterExperiment, rows: readonly MeasureStep[], 
   const refillSizes = rows.filter((row) => needsRefill(plan, row)).map(({ load }) => load.valueBytes);
   // If the user has chosen the number of warm-up writes, only the refills count against the limit on bytes.
   const sizes = initialWarmUp === undefined ? [warmUpLoad.valueBytes, ...refillSizes] : refillSizes;
+  // Without any size above 0, the division gives Infinity, so the bytes set no limit.
   const fittingKeys = Math.floor(MAX_FILL.bytes / Math.max(0, ...sizes));
   return Math.min(readKeys, initialWarmUp ?? MAX_FILL.keys, fittingKeys);
 }
@@ -158,6 +166,7 @@ export function warmUpTitles(plan: ClusterExperiment): string[] {
 /** Returns the line of a printed plan. */
 export function describeWarmUp(plan: ClusterExperiment, runs = 1): string {
   const warmUps = warmUpsOf(plan);
+  // Clusters may get different numbers of writes. Only the largest number gets the noun, as in `1500 or 2000 unmeasured writes`.
   const sizes = [...new Set(warmUps.map(({ maxWrites }) => maxWrites))].sort((a, b) => a - b);
   const most = sizes.pop() ?? 0;
   if (most === 0) return 'warm-up   none';

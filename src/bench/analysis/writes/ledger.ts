@@ -43,7 +43,7 @@ export interface LossPeriod {
 /** A reading by which the ledger has settled the fates. */
 interface FinalReading extends Omit<LeaderSnapshot, 'isFinal'> {
   /** How many of `LeaderHistory.changes` came before it. */
-  readonly changes: number;
+  readonly changeCount: number;
 }
 
 export class WriteLedger {
@@ -65,7 +65,7 @@ export class WriteLedger {
   readonly #newest = new Map<string, LedgerEntry>();
   /** When each key was last deleted. A delete that failed may still have happened. */
   readonly #deletedMs = new Map<string, Ms>();
-  #lastFinalReading: FinalReading = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changes: 0 };
+  #lastFinalReading: FinalReading = { atMs: Number.NEGATIVE_INFINITY, epoch: 0, rows: new Map(), changeCount: 0 };
   /** The highest epoch of the last final reading and the writes since. */
   #newestEpoch = 0;
   /** The number of counted writes (`isCounted`) that are open or kept, and so can still be lost. */
@@ -200,6 +200,7 @@ export class WriteLedger {
   contradictionOf(key: string, version: Version | null): Contradiction | null {
     const newest = this.#newest.get(key);
     if (newest === undefined || newest.kind === 'fill') return null;
+    // A read that found no value is correct if the key may have been deleted since the write.
     const isMissed = version === null ? !this.mayBeDeleted(newest) : this.#precedes(version, newest);
     if (!isMissed) return null;
     if (newest.fate === 'lost') return newest.kind === 'delete' ? 'lost_delete' : 'lost';
@@ -232,6 +233,7 @@ export class WriteLedger {
     return isDurable || this.history.restartSince(this.#lastFinalReading.atMs) === undefined;
   }
 
+  /** Gives each write the fate `lost`, `unknown` or `kept`, and makes this reading the last final one. */
   #settle(proof: LossProof, { atMs, epoch, rows }: LeaderSnapshot): void {
     const lost = this.closeLost(proof);
     // Any loss shows that the quorum cannot be relied on in this run.
@@ -240,7 +242,9 @@ export class WriteLedger {
     // followers between rows, so it assumes that a new leader in row 2 has the writes of row 1, unless one of them is proven to be lost.
     const areEarlierRowsIntact = lost.every((entry) => !this.#isThreatenedByLaterRow(entry));
     const isUnknown = (entry: LedgerEntry): boolean => {
-      if (isQuorumReliable && entry.quorum === 'full' && this.history.isProtected(entry, this.#lastSeenMs(entry))) return false;
+      // A write that had its quorum survives a safe promotion, so it counts as kept even if its key has been overwritten.
+      const isKeptByQuorum = isQuorumReliable && entry.quorum === 'full' && this.history.isProtected(entry, this.#lastSeenMs(entry));
+      if (isKeptByQuorum) return false;
       if (areEarlierRowsIntact && this.#isThreatenedByLaterRow(entry)) return false;
       return this.#mayHideLoss(entry, proof);
     };
@@ -259,7 +263,7 @@ export class WriteLedger {
     this.#pendingSteps.clear();
     this.#recent = [];
     this.#snapshots = new SnapshotChain();
-    this.#lastFinalReading = { atMs, epoch, rows, changes: this.history.changes.length };
+    this.#lastFinalReading = { atMs, epoch, rows, changeCount: this.history.changes.length };
     this.#newestEpoch = epoch;
   }
 
@@ -296,7 +300,8 @@ export class WriteLedger {
   /** Returns the step that is blamed if the write is lost: the one with the first change of the leader since a leader had the write. */
   #blamedStep(entry: LedgerEntry): StepTally {
     const { changes } = this.history;
-    const change = entry.fate === 'kept' ? changes[this.#lastFinalReading.changes] : threatTo(entry, changes);
+    // The leader had a kept write at the last final reading, so the first change after that reading is blamed.
+    const change = entry.fate === 'kept' ? changes[this.#lastFinalReading.changeCount] : threatTo(entry, changes);
     if (change === undefined) return entry.step;
     // A step that writes to a leader which an earlier step has replaced loses that write itself.
     const isOfReplacedLeader = entry.fate === 'open' && change.mark.at_ms < entry.sentMs;
@@ -309,7 +314,10 @@ export class WriteLedger {
     return blamed !== entry.step && blamed.sweep === entry.step.sweep;
   }
 
-  /** Returns the tally in which the write is counted if it is lost, or if its fate is unknown. */
+  /**
+   * Returns the tally in which the write is counted if it is lost, or if its fate is unknown. A write counts for the step that wrote it,
+   * unless a later row of the same sweep is blamed. Then it counts for that row.
+   */
   #tallyFor(entry: LedgerEntry): Fates {
     const blamed = this.#blamedStep(entry);
     if (blamed === entry.step) return entry.step.own;

@@ -41,6 +41,7 @@ export class LossProof {
   readonly rows: LeaderRows | null;
   readonly #evidence: LossEvidence;
   readonly #lastWriteByVersion: ReadonlyMap<string, LedgerWrite>;
+  /** The first sequence numbers among the versions that the leader has. */
   readonly #firstSeqsOfRows: FirstSeqs = new Map();
   /**
    * The same for the recent writes, in one group for each period between two restarts. A store that is not durable may begin its numbers
@@ -87,6 +88,10 @@ export class LossProof {
     return this.#evidence.traits.keepsTombstones || !this.#evidence.mayBeDeleted(write);
   }
 
+  /**
+   * A version from a later epoch may have overwritten the write. The snapshots show which version of the key the promoted nodes began with.
+   * The write is lost if one of these nodes lacked the key (`inherited` is null), or had an older version.
+   */
   #isMissingFromSnapshot({ key, version }: LedgerWrite): boolean {
     const latest = this.#latestVersion(key);
     if (latest === null || latest.epoch <= version.epoch) return false;
@@ -101,6 +106,7 @@ export class LossProof {
     return newestEpoch === null ? null : { epoch: newestEpoch, seq: 0 };
   }
 
+  /** Returns true if a later write was acknowledged with the same version as this recent write. */
   #isAcknowledgedAgain(write: LedgerWrite): boolean {
     const last = this.lastWriteWith(write.version);
     return last !== undefined && last !== write;

@@ -93,6 +93,7 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
     for (const { x, parity_at_last_ack: parity } of facts.measured) {
       let from = 0;
       for (const { field, word, color, textColor } of kinds) {
+        // The chart shows the unreachable followers, and those whose state is unknown, as one segment.
         const followers = field === 'unreachable' ? parity.unreachable + (parity.unknown ?? 0) : parity[field];
         if (followers === 0) continue;
         const text = hasWords ? `${followers} ${word}` : `${followers}`;
@@ -143,6 +144,7 @@ interface BarSegment {
  */
 function stackedBars(facts: SweepFacts, size: PlotSize, segments: readonly BarSegment[], y: ChartSpec): ChartSpec {
   const { width } = size;
+  // For a text, `height` is its position on the vertical axis. If the texts do not all fit, none is shown.
   const texts = segments.map((segment) => ({ ...segment, height: (segment.from + segment.to) / 2 }));
   const shown = doTextsFit(texts, facts, size, Math.max(1, facts.followers)) ? texts : [];
   return {

@@ -158,16 +158,20 @@ function pagePicture(name: string, { title, subtitle, alt, draw }: Panel, size: 
   return { name, title, subtitle, alt, spec };
 }
 
-/** Returns a text that is wider than `width` px as several lines, which end behind a space or behind a comma of a list. */
+/**
+ * Returns a text that is wider than `width` px as several lines, and any other text as it is. A line ends after a space, a comma or a
+ * semicolon.
+ */
 export function wrapToWidth(text: string, width: number, fontSize: number): string | string[] {
   const lines: string[] = [];
-  // A phrase of a caption stays together if it fits a line.
+  // The phrases of a caption are separated by ` · `. A phrase stays together if it fits a line, and is split into words otherwise.
   const phrases = text.split(/(?<= · )/);
-  const words = phrases.flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
-  for (const word of words) {
-    const line = `${lines.at(-1) ?? ''}${word}`;
-    if (lines.length > 0 && widthOf(line.trimEnd(), fontSize) <= width) lines[lines.length - 1] = line;
-    else lines.push(word);
+  const pieces = phrases.flatMap((phrase) => (widthOf(phrase, fontSize) <= width ? [phrase] : phrase.split(/(?<=[ ,;])/)));
+  for (const piece of pieces) {
+    const extendedLine = `${lines.at(-1) ?? ''}${piece}`;
+    const fitsLastLine = lines.length > 0 && widthOf(extendedLine.trimEnd(), fontSize) <= width;
+    if (fitsLastLine) lines[lines.length - 1] = extendedLine;
+    else lines.push(piece);
   }
   return lines.length < 2 ? text : lines.map((line) => line.trimEnd());
 }

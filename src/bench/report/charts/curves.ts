@@ -70,6 +70,7 @@ function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
   if (style === 'rings') return [{ type: 'point', opacity: 1, color, size: 150, strokeWidth: 1.5 }];
   const line = { type: 'line', color, ...STROKE[style] };
   if (style === 'faint') return [line, { type: 'point', filled: true, opacity: STROKE.faint.opacity, color, size: 16 }];
+  // A curve with a single point has no visible line, so it gets its point in every style.
   if ((style === 'dashed' || style === 'plain') && points.length > 1) return [line];
   return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
 }
@@ -162,6 +163,8 @@ export function namesBeside(
   }));
 }
 
+type PointLabel = ChartPoint & { readonly text: string; readonly dx: number; readonly dy: number };
+
 /** How far a value may reach beyond the upper edge of the plot, and beyond the last point, in px. Other labels begin there. */
 const MAX_OVERHANG_PX = { top: 6, right: 12 };
 
@@ -172,23 +175,31 @@ const MAX_OVERHANG_PX = { top: 6, right: 12 };
 export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx }: SweptAxis): ChartSpec {
   const { top, height, foot = 0 } = plot;
   const labelled = points.length > MAX_LABELLED_POINTS ? [] : points.slice(0, -1);
-  const right = toPx(points.at(-1)?.x ?? 0) + MAX_OVERHANG_PX.right;
+  const rightLimitPx = toPx(points.at(-1)?.x ?? 0) + MAX_OVERHANG_PX.right;
+  // Vertical positions in px count downwards from the top of the plot.
+  const lowestTopPx = height - foot - LABEL_HEIGHT;
   const taken: LabelBox[] = [];
-  const hasRoom = (box: LabelBox): boolean => box.left >= 0 && box.left + box.width <= right && !taken.some((other) => overlap(box, other));
-  const beside = labelled.flatMap((point, i) => {
+  const labels: PointLabel[] = [];
+  for (const [i, point] of labelled.entries()) {
     const text = pointText(point, numberText);
     const width = labelWidth(text);
     const [x, y] = [toPx(point.x), height * (1 - point.y / top)];
-    const boxes = candidateOffsets(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
-      const upperEdge = Math.max(-MAX_OVERHANG_PX.top, Math.min(y + dy, height - foot - LABEL_HEIGHT));
+    const candidates = candidateOffsets(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {
+      // A label is moved up to stay above the strip of `foot` px, and down if it reaches too far above the plot.
+      const upperEdge = Math.max(-MAX_OVERHANG_PX.top, Math.min(y + dy, lowestTopPx));
       return { left: x + dx, top: upperEdge, width, height: LABEL_HEIGHT };
     });
-    const box = boxes.find(hasRoom);
-    if (box === undefined) return [];
+    const box = candidates.find((candidate) => hasRoom(candidate, rightLimitPx, taken));
+    if (box === undefined) continue;
     taken.push(box);
-    return { ...point, text, dx: Math.round(box.left - x), dy: Math.round(box.top - y) };
-  });
-  return labelsBeside(beside, color, 'top');
+    labels.push({ ...point, text, dx: Math.round(box.left - x), dy: Math.round(box.top - y) });
+  }
+  return labelsBeside(labels, color, 'top');
+}
+
+function hasRoom(box: LabelBox, rightLimitPx: number, taken: readonly LabelBox[]): boolean {
+  const isWithinLimits = box.left >= 0 && box.left + box.width <= rightLimitPx;
+  return isWithinLimits && !taken.some((other) => overlap(box, other));
 }
 
 /**
@@ -205,11 +216,7 @@ function candidateOffsets(point: ChartPoint, next: ChartPoint, top: number, widt
 }
 
 /** Draws bold labels with a white edge, so that they stand out from lines behind them. `dx` and `dy` are in px. */
-export function labelsBeside(
-  values: readonly (ChartPoint & { readonly text: string; readonly dx: number; readonly dy: number })[],
-  color: string,
-  baseline: 'top' | 'middle',
-): ChartSpec {
+export function labelsBeside(values: readonly PointLabel[], color: string, baseline: 'top' | 'middle'): ChartSpec {
   const offset = { dx: { expr: 'datum.dx' }, dy: { expr: 'datum.dy' } };
   const mark = { type: 'text', align: 'left', baseline, ...offset, color, fontWeight: 'bold' };
   return {
