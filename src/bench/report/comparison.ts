@@ -62,26 +62,41 @@ const MAX_LISTED_ROWS = 3;
 /** Returns the conclusion: which run is slower or loses more, and where they cannot be distinguished. */
 export function comparisonSentence(changes: readonly MetricComparison[]): string {
   const means = changes.filter(({ figure: metric }) => metric === 'mean');
+  const clauses = [...changes.flatMap(changedFractionClauses), ...judgedMeanClauses(means)];
   // The verdict `inconclusive` covers both a change within the noise and a change that could not be judged at all.
-  const { worse, better, same, inconclusive = [] } = Object.groupBy(means, ({ verdict }) => verdict);
+  const inconclusive = means.filter(({ verdict }) => verdict === 'inconclusive');
   const noise = inconclusive.filter((change) => whyNotJudged(change) === null);
+  if (noise.length === means.length) {
+    // Durability runs measure no latency, and neither do runs in which every write failed.
+    const what = means.length === 0 ? 'difference' : 'difference of the mean latency';
+    if (clauses.length === 0) clauses.push(`no ${what} is significant`);
+  } else if (noise.length > 0) {
+    clauses.push(`the difference is not significant at ${rowsText(noise, means)}`);
+  }
+
+  const conclusion = clauses.length === 0 ? [] : [list(clauses)];
+  const sentences = [...conclusion, ...unjudgedMeanSentences(inconclusive, means), ...worsePercentiles(changes, means)];
+  return sentences.map((text) => `${capitalised(text)}.`).join(' ');
+}
+
+/** Says in which rows the mean latency is worse, better or the same. */
+function judgedMeanClauses(means: readonly MetricComparison[]): string[] {
+  const { worse, better, same } = Object.groupBy(means, ({ verdict }) => verdict);
   const changeRange = (some: readonly MetricComparison[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
-  const clauses = changes.flatMap(changedFractionClauses);
+  const clauses: string[] = [];
   if (worse) clauses.push(`run b is slower by ${changeRange(worse)} on average at ${rowsText(worse, means)}`);
   if (better) clauses.push(`run b is faster by ${changeRange(better)} on average at ${rowsText(better, means)}`);
   if (same) clauses.push(`the mean latency is the same at ${rowsText(same, means)}`);
-  const isAllNoise = noise.length === means.length;
-  if (noise.length > 0 && !isAllNoise) clauses.push(`the difference is not significant at ${rowsText(noise, means)}`);
-  // Durability runs measure no latency, and neither do runs in which every write failed.
-  const what = means.length === 0 ? 'difference' : 'difference of the mean latency';
-  if (clauses.length === 0 && isAllNoise) clauses.push(`no ${what} is significant`);
+  return clauses;
+}
 
-  const sentences = clauses.length === 0 ? [] : [list(clauses)];
-  for (const [why, some] of Map.groupBy(inconclusive, whyNotJudged)) {
+/** Returns a sentence for each reason why means could not be judged. Changes within the noise have no such reason, and are left out. */
+function unjudgedMeanSentences(inconclusive: readonly MetricComparison[], means: readonly MetricComparison[]): string[] {
+  return [...Map.groupBy(inconclusive, whyNotJudged)].flatMap(([why, some]) => {
+    if (why === null) return [];
     const where = some.length === means.length ? '' : ` at ${rowsText(some, means)}`;
-    if (why !== null) sentences.push(`the mean latency has no verdict${where}, because ${why}`);
-  }
-  return [...sentences, ...worsePercentiles(changes, means)].map((text) => `${capitalised(text)}.`).join(' ');
+    return [`the mean latency has no verdict${where}, because ${why}`];
+  });
 }
 
 function changedFractionClauses({ figure: metric, row, verdict, change }: MetricComparison): string[] {

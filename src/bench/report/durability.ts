@@ -33,6 +33,7 @@ const COLUMNS: readonly ColumnDefinition<DurabilityRow>[] = [
 const OUTSIDE_MARK = '!';
 
 export function durabilityTable({ results }: DurabilityResult): Table {
+  // `is_expected` says whether the 95 % interval of the measured fraction contains the expected fraction. It is null without trials.
   const isOutside = results.some(({ alone }) => alone.is_expected === false);
   const refusedRows = results.filter(({ safe }) => safe.refused > 0);
   const refusal = 'refused: the promotion did not take place, as it could have lost an acknowledged write';
@@ -209,7 +210,8 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     style: 'thin',
     points: promoted.map((row) => ({ x: row.avg_latency_ms, y: row.safe.lost / row.safe.trials })),
   };
-  const ends = [alone, safe, expected].flatMap(({ points, ...line }) => {
+  // The name of each line stands at the right edge of the plot, at the height of the line's last point.
+  const namePositions = [alone, safe, expected].flatMap(({ points, ...line }) => {
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, y: end.y, x: right }];
   });
@@ -228,7 +230,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
       pointMarks(safe, { filled: false, size: 170, strokeWidth: 2 }),
       quorumLabels(rows),
       refusalMarks(rows),
-      ...namesBeside(ends, { top: 1, height }, 8),
+      ...namesBeside(namePositions, { top: 1, height }, 8),
     ],
   };
 }
@@ -249,10 +251,15 @@ function quorumLabels(rows: readonly AcknowledgedRow[]): ChartSpec {
   return labelsBeside(values, COLORS.measured, 'middle');
 }
 
-/** `next` is the fraction at the next quorum. The line leads there, so a label to the right would lie on it if both are near the top. */
+/** Chooses the side of a point for its label. `next` is the fraction that was lost at the next quorum, to which the line leads. */
 function labelOffset(lost: number, expected: number, next: number): { readonly dx: number; readonly dy: number } {
-  if (lost > NEAR_TOP_FRACTION) return next > NEAR_TOP_FRACTION ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
-  return lost < expected && lost > NEAR_BOTTOM_FRACTION ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
+  if (lost > NEAR_TOP_FRACTION) {
+    // There is no room above the point. If the next point is near the top too, a label to the right would lie on the line.
+    return next > NEAR_TOP_FRACTION ? LABEL_OFFSETS.belowRight : LABEL_OFFSETS.right;
+  }
+  const isExpectedLineAbove = lost < expected;
+  const hasRoomBelow = lost > NEAR_BOTTOM_FRACTION;
+  return isExpectedLineAbove && hasRoomBelow ? LABEL_OFFSETS.belowLeft : LABEL_OFFSETS.aboveRight;
 }
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */

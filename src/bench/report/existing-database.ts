@@ -70,11 +70,11 @@ export function databaseTables({ replicas, commit_levels: levels, compared }: Da
     ...(hasStages ? STAGE_COLUMNS : []),
   ];
   const stagesNote = hasStages ? descriptorOf(store)?.report.stages : null;
-  const named: ColumnDefinition<CommitLevelResult> = { heading: levelNameOf(store), value: ({ level }) => level };
+  const levelColumn: ColumnDefinition<CommitLevelResult> = { heading: levelNameOf(store), value: ({ level }) => level };
   const tables = [
     { title: 'Replicas', table: tableOf(columns, replicas, stagesNote ? [stagesNote] : []) },
     { title: 'Forecast and measurement', table: tableOf(COMPARED_COLUMNS, compared) },
-    { title: 'With the present settings of the server', table: tableOf([named, ...LEVEL_COLUMNS], levels) },
+    { title: 'With the present settings of the server', table: tableOf([levelColumn, ...LEVEL_COLUMNS], levels) },
   ];
   return tables.filter(({ table }) => table.rows.length > 0).map(({ title, table }) => tableBlock(table, title));
 }
@@ -124,11 +124,12 @@ export function databaseHeadline(
   const described = advice === undefined || topology === undefined ? [] : explainExisting(advice, sweep.cluster.store);
   const setting = topology?.present;
   if (setting === undefined) return headlineFrom([...risks, ...conclusion, ...described]);
-  // If too few replicas can acknowledge a commit, the advice has `commits_hang`, and `described` says so already. But a replica can also
-  // be connected and still acknowledge nothing, which only the measured commits show.
+  // Commits can hang for two reasons. If too few replicas can acknowledge them, the advice predicts it, and `described` says so already.
+  // But a replica can also be connected and still acknowledge nothing, which only the measured commits show.
+  const isHangDescribed = advice?.present?.commits_hang === true;
   const presentLevel = levels.find(({ level }) => level === measuredLevelOf(setting));
   const haveAllCommitsFailed = presentLevel?.successes === 0 && presentLevel.requests > 0;
-  if (haveAllCommitsFailed && !advice?.present?.commits_hang)
+  if (haveAllCommitsFailed && !isHangDescribed)
     return headlineFrom([
       ...risks,
       'Commits hang now: none with the present settings returned during the run.',

@@ -14,6 +14,7 @@ export function numberText(value: number): string {
 
 /** Returns how many decimals show three significant digits of a number. A column uses those of its largest number. */
 export function decimalsFor(largest: number): number {
+  // The limits are just below 100, 10 and 1, because rounding can add a digit: 99.96 must become `100`, and not `100.0`.
   if (largest >= 99.95) return 0;
   if (largest >= 9.995) return 1;
   return largest >= 0.9995 ? 2 : 3;
@@ -51,16 +52,16 @@ export function staleText(stale: number, unjudged?: number): string {
   return withBound(`${stale}`, staleBound(unjudged));
 }
 
-/** Adds the follower if it was down or cut off, like `4.1 s (n4, down)`. */
-function lagWithAway(peak: PeakLag): string | null {
-  return peak.away === undefined || !peak.max_ms ? lagText(peak) : `${lagText(peak)} (${peak.node}, ${peak.away})`;
-}
-
-/** Formats the greatest lag with its follower, like `120 ms, n3`. The follower is left out if the lag is 0 or unknown. */
+/**
+ * Formats the greatest lag with its follower, like `120 ms, n3`, or like `4.1 s (n4, down)` if the follower was `away`: down or cut off.
+ * The follower is left out if the lag is 0 or unknown.
+ */
 export function lagWithNode(peak: PeakLag | undefined): string | null {
   if (peak === undefined) return null;
-  const needsNodeName = Boolean(peak.max_ms) && peak.away === undefined;
-  return needsNodeName ? `${lagText(peak)}, ${peak.node}` : lagWithAway(peak);
+
+  const lag = lagText(peak);
+  if (!peak.max_ms) return lag;
+  return peak.away === undefined ? `${lag}, ${peak.node}` : `${lag} (${peak.node}, ${peak.away})`;
 }
 
 /** Formats a difference with its sign and no unit, like `+12` or `−3.4`. Only a difference below 10 has a decimal. */

@@ -25,7 +25,7 @@ const MEAN_LABEL_HEIGHT = 16;
 const GAP = 3;
 /** Smallest height of a row, in px, that has room for its mean. */
 const MIN_ROW_WITH_MEAN = 36;
-/** Height of a row's label, in px. Lower rows do not all get one. */
+/** Height of a row's label, in px. If the rows have less height than this, only every n-th row gets a label. */
 const LABEL_HEIGHT = 14;
 
 interface Bin {
@@ -118,9 +118,10 @@ function buildHistogram(
 function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: number, height: number], caption: string): ChartSpec {
   const axisEndMs = Math.max(...rows.map((row) => row.bins.at(-1)?.to ?? 0));
   const hasMeans = height / rows.length >= MIN_ROW_WITH_MEAN;
-  // These two lengths are in units of the vertical axis.
-  const bottomMargin = (MEAN_LABEL_HEIGHT * rows.length) / (height - MEAN_LABEL_HEIGHT);
-  const tallestBar = 1 - ((hasMeans ? MEAN_LABEL_HEIGHT : GAP) * rows.length) / (height - MEAN_LABEL_HEIGHT);
+  // The rows share the height that the margin below the lowest row leaves. The bars of a row leave room for the mean of the row above.
+  const toAxisUnits = (px: number) => (px * rows.length) / (height - MEAN_LABEL_HEIGHT);
+  const bottomMargin = toAxisUnits(MEAN_LABEL_HEIGHT);
+  const tallestBar = 1 - toAxisUnits(hasMeans ? MEAN_LABEL_HEIGHT : GAP);
   const baseOf = (i: number) => rows.length - 1 - i;
   // Each row has a scale of its own. At quorum 0 all writes are in one bin, and a common scale would flatten the other rows.
   const highest = rows.map((row) => Math.max(...row.bins.flatMap((bin) => [bin.fraction, bin.expected ?? 0])));
@@ -139,6 +140,7 @@ function draw(rows: readonly RowHistogram[], [width, height]: readonly [width: n
   const outline = rows.flatMap((row, i) =>
     modelOutline(row).map(({ at, fraction }) => ({ ms: at, base: baseOf(i) + heightOf(i, fraction), row: i })),
   );
+  // If a row has half the height of a label, every second row gets a label.
   const labelEvery = Math.ceil((LABEL_HEIGHT * rows.length) / height);
   const labels = rows.flatMap((row, i) => (i % labelEvery === 0 ? [{ ms: 0, base: baseOf(i), text: row.label }] : []));
   const means = rows.map((row, i) => ({ ms: Math.min(row.mean, axisEndMs), base: baseOf(i), text: hasMeans ? numberText(row.mean) : '' }));

@@ -141,16 +141,17 @@ function staleFinding(reads: StaleReads): string {
   const first = points[0];
   if (first === undefined) return 'No read was answered';
   const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
-  const firstAlwaysFresh = points.findIndex((_, i) => points.slice(i).every((point) => point.stale === 0));
+  // From this point on, no read was stale. It is undefined if the last point still has stale reads.
+  const freshFrom = points.find((_, i) => points.slice(i).every((point) => point.stale === 0));
+  if (freshFrom === first) return `No read at ${place} missed the write`;
+
   const start =
     `${fractionText(first.share)} of the reads at ${place} miss the write ` +
     `${first.after_ms === 0 ? 'right' : ms(first.after_ms)} after its ack`;
-  if (first.stale === 0 && firstAlwaysFresh === 0) return `No read at ${place} missed the write`;
-  if (firstAlwaysFresh === -1) {
-    const last = points.at(-1) ?? first;
-    return first === last ? start : `${start}, and still ${fractionText(last.share)} after ${ms(last.after_ms)}`;
-  }
-  return `${start}, none from ${ms((points[firstAlwaysFresh] ?? first).after_ms)} on`;
+  if (freshFrom !== undefined) return `${start}, none from ${ms(freshFrom.after_ms)} on`;
+
+  const last = points.at(-1) ?? first;
+  return first === last ? start : `${start}, and still ${fractionText(last.share)} after ${ms(last.after_ms)}`;
 }
 
 /** The axis has ticks at the times that the scenario asked for, as far as there is room for their labels. */
@@ -170,7 +171,9 @@ function timeAxis(points: readonly AnsweredPoint[], width: number): ChartSpec {
   const ticks: number[] = [];
   for (const { after_ms: timeMs } of points.toSorted((a, b) => a.after_ms - b.after_ms)) {
     const previous = ticks.at(-1);
-    if (previous === undefined || (timeMs <= lastMs && toPx(timeMs) - toPx(previous) >= TICK_GAP)) ticks.push(timeMs);
+    // The ticks are planned times, but the axis ends at the last time at which reads were really sent.
+    const isOnAxis = timeMs <= lastMs;
+    if (previous === undefined || (isOnAxis && toPx(timeMs) - toPx(previous) >= TICK_GAP)) ticks.push(timeMs);
   }
 
   const linear = { domain: [0, lastMs], nice: false };

@@ -24,7 +24,7 @@ export interface SweptAxis {
   readonly toPx: (value: AxisValue) => number;
 }
 
-/** A scale suits the values if their smallest gap is at least this fraction of the mean gap. */
+/** A scale does not suit the values if their smallest gap is less than this fraction of the mean gap. */
 const MIN_EVENNESS = 0.25;
 /** Least distance between two points on a plot of the usual width, in px. A point is 8 px wide, and a small plot half as wide. */
 const MIN_GAP = 18;
@@ -43,8 +43,8 @@ const SLANTED_PITCH = LABEL_HEIGHT * Math.SQRT2;
 const BETWEEN_NODES = /,(?=[^,=]*=)/;
 
 /**
- * Returns an axis for points. Numbers are placed by their distance if that keeps them apart, else by their ratio if that does, and else
- * side by side, like all other values.
+ * Returns an axis for points. Numbers get the first scale that keeps them apart: a linear one (1, 2, 4), or a logarithmic one (1, 10, 100).
+ * If neither does (0, 1, 100), they stand side by side at equal distances, as texts always do. Quorums always get a linear scale.
  * @param width width of the plot in px
  */
 export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
@@ -57,8 +57,8 @@ export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
   if (parameter === 'quorum') return quorumAxis(values, width);
   const numbers = ascending(values);
   if (suitLinearScale(numbers)) return numberAxis(numbers, linearScale(numbers, 0), titled(''), width);
-  const hasRatios = numbers.every((value) => value > 0) && suitLinearScale(numbers.map(Math.log));
-  if (hasRatios) return numberAxis(numbers, logarithmicScale(numbers), titled('; logarithmic axis'), width);
+  const suitLogarithmicScale = numbers.every((value) => value > 0) && suitLinearScale(numbers.map(Math.log));
+  if (suitLogarithmicScale) return numberAxis(numbers, logarithmicScale(numbers), titled('; logarithmic axis'), width);
   return pointsAt(numbers, '; not to scale');
 }
 
@@ -87,11 +87,14 @@ function ascending(numbers: readonly number[]): number[] {
 function suitLinearScale(numbers: readonly number[]): boolean {
   const gaps = numbers.slice(1).map((value, index) => value - (numbers[index] as number));
   if (gaps.length === 0) return true;
-  // The smallest gap as a fraction of the whole range. `evenness` is its ratio to the mean gap, which is 1 for evenly spaced numbers.
-  const fraction = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
-  const evenness = fraction * gaps.length;
-  const smallestPx = (fraction * SIZE.width) / (1 + 2 * MARGIN);
-  return evenness >= EVENLY_SPACED || (evenness >= MIN_EVENNESS && smallestPx >= MIN_GAP);
+  const smallestOfRange = Math.min(...gaps) / gaps.reduce((sum, gap) => sum + gap);
+  // The ratio of the smallest gap to the mean gap, which is 1 for evenly spaced numbers.
+  const evenness = smallestOfRange * gaps.length;
+  if (evenness >= EVENLY_SPACED) return true;
+  if (evenness < MIN_EVENNESS) return false;
+
+  const smallestPx = (smallestOfRange * SIZE.width) / (1 + 2 * MARGIN);
+  return smallestPx >= MIN_GAP;
 }
 
 interface Scale {
@@ -100,6 +103,7 @@ interface Scale {
   readonly toFraction: (value: number) => number;
 }
 
+/** `values` are ascending. `leastMargin` is the least room before the first and after the last value, in the unit of the values. */
 function linearScale(values: readonly number[], leastMargin: number): Scale {
   const [low, high] = [values[0] ?? 0, values.at(-1) ?? 0];
   let margin = Math.max(leastMargin, (high - low) * MARGIN);

@@ -65,7 +65,7 @@ export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   return { strip: drawStrip(placed, periods, scale), lines: backgroundLayers(marks, periods, scale) };
 }
 
-/** Leaves out the actions that only end a fault, because the end of its bar shows them. A crowded kind has no labels. */
+/** Gives each kind its own lanes. Leaves out the actions that only end a fault, because the end of the fault's bar shows them. */
 function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
   const recovers = (action: Mark, fault: Mark): boolean => {
     const endingKinds = TRAITS[fault.kind as MarkKind]?.endedBy ?? [];
@@ -73,20 +73,24 @@ function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
   };
   // A recovery is an action without a duration that ends a fault, as `restart` ends `kill`.
   const isRecovery = (mark: Mark): boolean => mark.until_ms === null && marks.some((fault) => recovers(mark, fault));
-  const faults = marks.filter((mark) => !isRecovery(mark));
+  const shown = marks.filter((mark) => !isRecovery(mark));
   const placed: PlacedMark[] = [];
-  for (const [kind, ofKind] of Map.groupBy(faults, (mark) => mark.kind)) {
+  for (const [kind, ofKind] of Map.groupBy(shown, (mark) => mark.kind)) {
     const firstLane = countLanes(placed);
-    const labelled = placeMarks(ofKind, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
-    const doLabelsFit = labelled.every(({ lane }) => lane !== null);
-    for (const [index, placement] of labelled.entries()) {
-      const label = doLabelsFit ? placement.label : '';
-      const laneOfKind = doLabelsFit ? (placement.lane ?? 0) : 0;
-      const inLane = { ...placement, label, lane: firstLane + laneOfKind };
+    for (const [index, placement] of placeOneKind(kind, ofKind, scale).entries()) {
+      const inLane = { ...placement, lane: firstLane + (placement.lane ?? 0) };
       placed.push(index === 0 ? { ...inLane, heading: kind } : inLane);
     }
   }
   return placed;
+}
+
+/** Places the marks of one kind, in lanes that count from 0. If they need too many lanes, all share one lane and get no labels. */
+function placeOneKind(kind: Mark['kind'], marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
+  // The heading names the kind, so `kill n2` gets the label `n2`.
+  const labelled = placeMarks(marks, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
+  const doLabelsFit = labelled.every(({ lane }) => lane !== null);
+  return doLabelsFit ? labelled : labelled.map((placement) => ({ ...placement, label: '', lane: 0 }));
 }
 
 function countLanes(placed: readonly PlacedMark[]): number {
@@ -118,6 +122,7 @@ interface LoadPeriod {
 function loadPeriods({ loads, steps }: Run): readonly LoadPeriod[] {
   const rows = loads.flatMap((load) => {
     const { name, is_split: isSplit, sweep } = load.sweep;
+    // The loads of a sweep are labelled with their values. A single load has its name, also if it is split into several rows.
     const label = isSplit || sweep.values.length === 1 ? name : nameRows(sweep.parameter, [firstRowOf(load)]);
     return load.rows.map((row) => ({ fromMs: row.began_ms, toMs: row.ended_ms, label }));
   });

@@ -161,25 +161,35 @@ export interface LatencyAxis {
 
 /** Returns an axis with room for the latencies of these requests. */
 export function latencyAxis(title: string | null, points: readonly TimePoint[], height: number): LatencyAxis {
-  // The fraction of the panel's height at which the latencies end.
-  const end = 1 - AXIS_TOP_PX / height;
   const sorted = Float64Array.from(points.flatMap((point) => (point.ok ? point.latency_ms : []))).sort();
   const least = sorted[0] ?? 0;
   const median = sorted[Math.floor(sorted.length / 2)] ?? 0;
   const most = sorted.at(-1) ?? 0;
+  // The latencies use only this fraction of the panel's height, because the failed requests are drawn above them.
+  const usedFraction = 1 - AXIS_TOP_PX / height;
+  // A logarithmic axis cannot show a latency of 0.
+  const isLogarithmic = least > 0 && most > MAX_LINEAR_RATIO * median;
+  return { title, height, ...(isLogarithmic ? logarithmicScale(least, most, usedFraction) : linearScale(most, usedFraction)) };
+}
+
+type LatencyScale = Omit<LatencyAxis, 'title' | 'height'>;
+
+/** Has a tick at each power of ten. Latencies from 3 to 400 ms get the ticks 1, 10, 100 and 1,000. */
+function logarithmicScale(least: number, most: number, usedFraction: number): LatencyScale {
+  const low = 10 ** Math.floor(Math.log10(least));
+  const high = 10 ** Math.ceil(Math.log10(most));
+  const decades = Math.log10(high / low);
+  const toLatency = (fraction: number) => low * 10 ** ((fraction / usedFraction) * decades);
+  const toFraction = (latency: number) => (Math.log10(latency / low) / decades) * usedFraction;
+  const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
+  return { scale: { type: 'log', domain: [low, toLatency(1)], nice: false }, ticks, toLatency, toFraction };
+}
+
+function linearScale(most: number, usedFraction: number): LatencyScale {
   const top = roundUp(most);
-  if (least > 0 && most > MAX_LINEAR_RATIO * median) {
-    const low = 10 ** Math.floor(Math.log10(least));
-    const high = 10 ** Math.ceil(Math.log10(most));
-    const decades = Math.log10(high / low);
-    const toLatency = (fraction: number) => low * 10 ** ((fraction / end) * decades);
-    const toFraction = (latency: number) => (Math.log10(latency / low) / decades) * end;
-    const ticks = Array.from({ length: Math.round(decades) + 1 }, (_, i) => low * 10 ** i);
-    return { title, height, scale: { type: 'log', domain: [low, toLatency(1)], nice: false }, ticks, toLatency, toFraction };
-  }
-  const toLatency = (fraction: number) => (fraction / end) * top;
-  const toFraction = (latency: number) => (latency / top) * end;
-  return { title, height, scale: { domain: [0, toLatency(1)], nice: false }, ticks: ticksTo(top), toLatency, toFraction };
+  const toLatency = (fraction: number) => (fraction / usedFraction) * top;
+  const toFraction = (latency: number) => (latency / top) * usedFraction;
+  return { scale: { domain: [0, toLatency(1)], nice: false }, ticks: ticksTo(top), toLatency, toFraction };
 }
 
 /** Adds to the heading of a plot that its axis is logarithmic, if it is. */
@@ -218,8 +228,8 @@ const CELL_SIZES = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48] as const;
 const COLUMN_STRIDE = 1e5;
 
 /**
- * Reduces the points to at most `maxPoints`. It keeps the first point in every cell of a grid, so that points are only removed where others
- * cover them, and outliers stay. It uses the finest grid that leaves few enough points. Even the coarsest grid may leave too many.
+ * Tries to reduce the points to `maxPoints`. It keeps the first point in every cell of a grid, so that points are only removed where others
+ * cover them, and outliers stay. It uses the finest grid that leaves few enough points, or else the coarsest grid, which leaves more.
  */
 export function thinOut<T>(points: readonly T[], toPx: (point: T) => readonly [x: number, y: number], maxPoints: number): readonly T[] {
   if (points.length <= maxPoints) return points;

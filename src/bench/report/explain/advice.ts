@@ -47,14 +47,16 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
 
 /** Describes the present setting of an existing database, and what is unusual about its replicas. */
 export function explainExisting({ present, topology, candidates }: Advice, store: MeasuredStore): readonly string[] {
-  // A database like Redis has no present setting: the client chooses the quorum of each write.
-  const isPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
+  // A database like Redis has no present setting: the client chooses the quorum of each write. `candidates` are the possible settings.
+  // `copies` includes the primary, so a setting waits for a replica only if it has more than 1.
+  const canWaitPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
   const sentences: string[] = [];
   if (present !== null) sentences.push(...presentTexts(store, present, topology));
-  if (isPerWrite) sentences.push(`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`);
+  if (canWaitPerWrite) sentences.push(`If too many replicas are down, ${withoutQuorumClause(store, topology)}.`);
   sentences.push(...(explainObstacle(topology) ?? []), ...managerTexts(topology), ...conditionTexts(topology));
-  const hasCopies = present !== null && present.copies > 1 && !present.commits_hang;
-  if (isPerWrite || hasCopies) sentences.push(FAILOVER);
+  // The sentence about a failover refers to writes that a replica has acknowledged, so it is left out if there can be none.
+  const areCommitsReplicated = present !== null && present.copies > 1 && !present.commits_hang;
+  if (canWaitPerWrite || areCommitsReplicated) sentences.push(FAILOVER);
   return sentences;
 }
 
@@ -99,7 +101,8 @@ function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology
   // another replica could take its place.
   const needsDisconnection = setting.is_ordered && mayBeDown > 0;
   const down = needsDisconnection ? 'disconnected' : 'down';
-  // A silent replica is connected, but has not stored the writes of the run.
+  // If an awaited replica is disconnected or silent already, the sentence counts how many *more* may be down. A silent replica is
+  // connected, but has not stored the writes of the run.
   const areAllUp = awaited.every((replica) => isConnected(replica) && !replica.is_silent);
   const someAreDown = (number: number): string => `${number} ${areAllUp ? '' : 'more '}of them ${number === 1 ? 'is' : 'are'} ${down}`;
   const consequence = withoutQuorumClause(store, topology);
@@ -119,6 +122,10 @@ function consequenceTexts(store: MeasuredStore, evaluation: Evaluation, topology
   return sentences;
 }
 
+/**
+ * Says what happens to a write if too few replicas are up. A database that `waits for a time` commits the write anyway after its timeout.
+ * `min_replicas` is Redis' setting `min-replicas-to-write`.
+ */
 function withoutQuorumClause(store: MeasuredStore, { primary }: Topology): string {
   if (traitsOf(store).withoutQuorum === 'waits for a time') return 'commits succeed unprotected, at the latest after the timeout';
   const clause = descriptorOf(store)?.advice.withoutQuorum ?? 'writes fail';

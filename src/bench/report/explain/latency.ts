@@ -64,6 +64,7 @@ function conclusion(facts: SweepFacts): string {
     case 'falling':
       return `the mean latency falls ${span}`;
     case 'flat':
+      // A rise beyond the noise also counts as flat if it is far smaller than the rise that the delays predict.
       if (Math.abs(facts.changeMs) > noiseMs) return `the mean latency hardly rises ${span}${predictedChangeClause(facts)}`;
       return `the mean latency is the same within the noise${predictedChangeClause(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
     default:
@@ -93,11 +94,16 @@ function predictedChangeClause({ changeMs, noiseMs, expectedChangeMs, ends }: Sw
  */
 export function explainRise(facts: SweepFacts): string | null {
   const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
-  const followsDelays = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
+  const risesAsDelaysPredict = isQuorumSweep && trend === 'rising' && expectsRise;
+  if (!risesAsDelaysPredict) return null;
+
+  const areAllAtLeastFloor = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
+  if (!areAllAtLeastFloor) return null;
+
   // A busy machine adds to each write, but the delays still explain the rise while they are most of the latency.
   const areMostlyDelays = compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
-  const isDistorted = isUnreliable && !areMostlyDelays;
-  if (!isQuorumSweep || trend !== 'rising' || !expectsRise || isDistorted || !followsDelays) return null;
+  if (isUnreliable && !areMostlyDelays) return null;
+
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
     `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}`
@@ -109,6 +115,7 @@ export function explainRise(facts: SweepFacts): string | null {
  * quorum 1, 200 ms at quorum 2, and so on. Returns an empty text for other delays.
  */
 function slopeText({ compared, followers, result }: SweepFacts): string {
+  // A delay that is no plain range like `0-600` makes the step NaN, so that no quorum above 0 is on the line.
   const [low = Number.NaN, high = Number.NaN] = result.cluster.delay.split('-').map(Number);
   const stepMs = (high - low) / (followers + 1);
   const isOnLine = ({ quorum, model_ms: model }: MeasuredRow): boolean =>
@@ -119,9 +126,14 @@ function slopeText({ compared, followers, result }: SweepFacts): string {
 
 /** Says that replication took equally long at every quorum. Returns null unless all rows show that. */
 export function explainReplication({ rows, isQuorumSweep }: SweepFacts): string | null {
+  if (!isQuorumSweep || rows.length < 2) return null;
+
+  // The mean of a row is incomplete if a follower had not yet acknowledged a write when the trace was read (`replication_unacked`).
   const means = rows.flatMap((row) => (row.replication_ms === null || row.replication_unacked > 0 ? [] : [row.replication_ms.mean]));
+  if (means.length < rows.length) return null;
+
   const [least, most] = [Math.min(...means), Math.max(...means)];
-  if (!isQuorumSweep || means.length < Math.max(2, rows.length) || most - least > NEARLY_EQUAL * most) return null;
+  if (most - least > NEARLY_EQUAL * most) return null;
   return `Replication to a follower took ${msRange(means)} on average at every quorum.`;
 }
 

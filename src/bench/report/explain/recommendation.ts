@@ -43,19 +43,20 @@ export function explainRecommendation(answer: QuorumTradeoffs, rows: readonly Ro
     const sentences =
       chosen === null ? explainObstacle(topology) : explainChoice(answer, chosen, basis, unreachableAt(chosen.setting.quorum));
     const [text, ...others] = sentences ?? [];
-    if (text !== undefined) return { text, reason: others.join(' ') };
+    // The advice has no sentences if it has neither a chosen setting nor an obstacle.
+    return text === undefined ? withoutRecommendation(answer) : { text, reason: others.join(' ') };
   }
-  // A database gets here only if its advice has neither a chosen setting nor an obstacle, and then gets no recommendation.
-  const found = advice === undefined ? recommend(answer) : null;
-  if (found === null) {
-    const didQuorumZeroSucceed = answer.quorums.some(({ quorum, ms: took }) => quorum === 0 && took != null);
-    const text = didQuorumZeroSucceed
-      ? 'Writes succeeded only at quorum 0, which waits for no follower.'
-      : 'No write succeeded at any quorum.';
-    return { text, reason: '' };
-  }
-  const { chosen } = found;
-  return { text: choiceText(answer, found, rows), reason: zoneText(answer, chosen) };
+  const found = recommend(answer);
+  if (found === null) return withoutRecommendation(answer);
+  return { text: choiceText(answer, found, rows), reason: zoneText(answer, found.chosen) };
+}
+
+function withoutRecommendation({ quorums }: QuorumTradeoffs): Headline {
+  const didQuorumZeroSucceed = quorums.some(({ quorum, ms: took }) => quorum === 0 && took != null);
+  const text = didQuorumZeroSucceed
+    ? 'Writes succeeded only at quorum 0, which waits for no follower.'
+    : 'No write succeeded at any quorum.';
+  return { text, reason: '' };
 }
 
 /**
@@ -99,7 +100,9 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   // `alike` are the lower quorums that survive as many failures as the chosen quorum, and are hardly faster. So the first of them is the
   // lowest quorum that gives the chosen protection.
   const lowestSufficient = (alike[0] ?? chosen).quorum;
-  const isChosenForZone = zone !== undefined && minQuorumOutsideZone(answer) > safest && lowestSufficient >= minQuorumOutsideZone(answer);
+  // The zone is the reason for the choice if a copy outside the leader's zone needs a higher quorum than the failures of nodes do.
+  const zoneQuorum = minQuorumOutsideZone(answer);
+  const isChosenForZone = zone !== undefined && zoneQuorum > safest && lowestSufficient >= zoneQuorum;
   if (isChosenForZone) return `Recommended: quorum ${chosen.quorum}, which stores a write outside of zone ${zone.name}.`;
 
   const didAllWritesFail = answer.quorums.some(({ quorum, ms: mean }) => quorum === safest && mean == null);
@@ -118,6 +121,7 @@ export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string
   if (answer === undefined || answer.followers === 1) return [];
   const steps = answer.quorums.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [largest, secondLargest] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
+  // `waits_for` is the one slow follower that this quorum waits for. It is null if that is another follower for each write.
   if (largest === undefined || largest.waits_for == null || !isSlower(largest)) return [];
   const isOutstanding = secondLargest === undefined || largest.more.ms > OUTSTANDING_INCREASE * secondLargest.more.ms;
   return isOutstanding ? [`At quorum ${largest.quorum}, a write usually waits for ${largest.waits_for}.`] : [];
@@ -125,12 +129,13 @@ export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string
 
 /** Says whether the quorum protects against the failure of the leader's zone. Returns an empty text for a cluster without zones. */
 function zoneText(answer: QuorumTradeoffs, { quorum }: ExplainedQuorum): string {
-  const { leader_zone: zone, followers, elects_by_majority: elects = true } = answer;
+  const { leader_zone: zone, followers, elects_by_majority: needsMajority = true } = answer;
   if (zone === undefined) return '';
   const failure = `the failure of zone ${zone.name}`;
+  // `zone.followers` counts the followers in the leader's zone. Only the other followers are left when that zone fails.
   const [left, majority] = [followers - zone.followers, majorityOf(followers + 1)];
   if (left === 0) return `All nodes are in zone ${zone.name}, so no quorum protects against its failure.`;
-  if (elects && left < majority)
+  if (needsMajority && left < majority)
     return (
       `After ${failure}, no failover is possible at any quorum: ` +
       `it needs ${majority} of ${followers + 1} nodes, and ${left} would be left.`

@@ -51,7 +51,7 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
   });
   // The fields that are named here and not used are left out of the records.
   const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
-  // `is_undisturbed` means that no leader was killed, restarted or replaced after a write.
+  // The total is left out if the run `is_undisturbed`: no leader was killed, restarted or replaced after a write.
   const hasLossTotal = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [
     ...tagRecords('row', sweepRows(result)),
@@ -155,9 +155,10 @@ function faultRows({ chaos }: RunResult): FlatRow[] {
 
 function writeCells(result: BenchResult, row: SweptRow): FlatRow {
   const { parameter, fixed } = result.sweep;
-  const swept = Object.entries({ ...fixed, [parameter]: row.value }).filter(([name]) => name !== 'quorum');
+  // Each parameter gets a column, whether the sweep varies it or keeps it `fixed`. The quorum is one of `WRITE_COLUMNS` already.
+  const parameters = Object.entries({ ...fixed, [parameter]: row.value }).filter(([name]) => name !== 'quorum');
   return {
-    ...Object.fromEntries(swept.map(([name, value]) => [PARAMETERS[name as Parameter].noun.replaceAll(' ', '_'), value])),
+    ...Object.fromEntries(parameters.map(([name, value]) => [PARAMETERS[name as Parameter].noun.replaceAll(' ', '_'), value])),
     ...csvCells(WRITE_COLUMNS, row),
     ...increaseCells(result, row.quorum),
   };

@@ -97,13 +97,18 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
   const notesHtml = notes.map((note) => paragraph(note, 'small')).join('');
-  const widthClass = hasManyColumns ? 'many' : '';
-  const names = [className, hasBrief ? 'brief' : widthClass].filter((name) => name !== '').join(' ');
+  const names = [className, phoneLayoutClass(hasManyColumns, hasBrief)].filter((name) => name !== '').join(' ');
   const allColumnsSwitch = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
     `<div class="wide" tabindex="0"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
     `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${allColumnsSwitch}${notesHtml}`
   );
+}
+
+/** On a phone, a table of the class `brief` begins with its brief columns, and one of the class `many` always has a list per row. */
+function phoneLayoutClass(hasManyColumns: boolean, hasBrief: boolean): string {
+  if (hasBrief) return 'brief';
+  return hasManyColumns ? 'many' : '';
 }
 
 /** A longer text gets several lines. */

@@ -5,6 +5,7 @@
  * variants for the page: `large` for a wide screen, and `onPage`, which is one small picture for each of its panels. The `answer` of a
  * table is the note that states its result.
  */
+import type { Picture } from '../charts/chart.ts';
 import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
@@ -79,7 +80,7 @@ function tableWithAnswerHeading(answer: string, block: Block, pictures: Pictures
   return `<div class="answer"><h2>${escapeHtml(answer)}</h2></div>\n<div class="table">${html}</div>`;
 }
 
-/** On a wide screen, the charts are beside the tables if there are about as many of both, and if the tables are narrow. */
+/** On a wide screen, the charts are beside the tables if all tables are narrow, and if there is at most one table more than charts. */
 function hasChartsBesideTables(summary: readonly Block[]): boolean {
   const charts = summary.filter((block) => block.kind === 'charts' && block.charts[0].large !== undefined);
   const tables = summary.flatMap((block) => ('table' in block ? [block.table] : []));
@@ -115,13 +116,13 @@ function listItem({ text, tone }: TonedLine): string {
 }
 
 /**
- * Returns the chart in one size for wide screens and one for phones.
+ * Returns the chart in one size for wide screens and one for phones. If either picture is missing, it is laid out as in a section.
  * @param isBelowHeading true if the chart begins the page or a part. The heading above it then serves as its title
  */
 function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boolean): string {
   const [mainChart] = block.charts;
   const { large } = mainChart;
-  const figureHtml = (picture: ChartBlock['charts'][0]['large']): string | null => {
+  const figureHtml = (picture: Picture | undefined): string | null => {
     if (picture === undefined) return null;
 
     const svg = pictures.get(picture.name);
@@ -137,6 +138,7 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boo
   return `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>${legend.join('')}`;
 }
 
+/** Returns the small pictures of a chart's panels. A chart without them is shown whole, in a frame that a phone can scroll. */
 function sectionChart({ charts: [{ name, alt, onPage = [] }] }: ChartBlock, pictures: Pictures): string {
   const small = onPage.flatMap((picture) => {
     const svg = pictures.get(picture.name);

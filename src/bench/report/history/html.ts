@@ -191,6 +191,7 @@ export function timelineSvg(
       `<style>${STYLE}</style>`,
     ...moments.map((_, position) => `<line class="moment" x1="${x(position)}" x2="${x(position)}" y1="${TOP_MARGIN_PX}" y2="${bottom}"/>`),
     ...lanes.flatMap(({ name, isFirst }, lane) => laneParts(name, isFirst, laneTop(lane), right)),
+    // A mark is an injected fault. Its `position` is the index of the next moment, so it stands between that moment and the one before.
     ...marks.map(({ position, text }) => markParts(text, (x(Math.max(0, position - 1)) + x(position)) / 2, bottom)),
     ...lanes.flatMap(({ operations: inLane }, lane) =>
       inLane.map((each) => barParts(each, laneTop(lane), x, moments.length, { first, unit })),
@@ -208,7 +209,10 @@ interface TimeOrigin {
   readonly unit: Judgement['time_unit'];
 }
 
-/** Returns the time of each call and completion. The fields `call` and `end` of an operation are indexes into this list. */
+/**
+ * Returns the time of each call and completion. The fields `call` and `end` of an operation are indexes into this list.
+ * `end` is null for an operation that may still take effect, whose bar then reaches to the right end of the timeline.
+ */
 function momentTimes(operations: readonly ShownOperation[]): number[] {
   const moments: number[] = [];
   for (const { call, end, invoked_at: called, completed_at: completed } of operations) {
@@ -308,12 +312,13 @@ function effectParts(
   lanes: readonly Lane[],
   x: (position: number) => number,
 ): string[] {
-  let after = 0;
-  const effects = order.map((index, i) => {
+  const effects: { number: number; after: number; lane: number }[] = [];
+  for (const index of order) {
     const operation = operations[index] as ShownOperation;
-    after = Math.max(after, operation.call);
-    return { number: i + 1, after, lane: findLane(lanes, operation) };
-  });
+    // `after` is the moment that the number follows.
+    const after = Math.max(effects.at(-1)?.after ?? 0, operation.call);
+    effects.push({ number: effects.length + 1, after, lane: findLane(lanes, operation) });
+  }
   return [...Map.groupBy(effects, (effect) => effect.after)].flatMap(([moment, together]) =>
     together.map(({ number, lane }, i) => {
       const left = Math.round(x(moment) + ((i + 1) / (together.length + 1)) * (x(moment + 1) - x(moment)));

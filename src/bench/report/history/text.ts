@@ -59,7 +59,10 @@ export function orderText({ operations, order }: ShownOrder): string {
   return `${ordered}; ${omittedWrites.map(textOf).join(', ')} need not have happened`;
 }
 
-/** Returns what to say about the keys whose order is not shown; null if there are none, or if the history is not linearizable. */
+/**
+ * Returns what to say about the keys whose order is not shown; null if there are none, or unless the history was found linearizable.
+ * @param shown the number of keys whose order is shown
+ */
 export function missingOrders({ verdict, judges, keys }: Judgement, shown: number): string | null {
   const isLinearizable = verdict === 'ok' && judges.some(({ judge }) => judge === 'linearizability' || judge === 'zones');
   if (!isLinearizable || shown === keys) return null;
@@ -123,11 +126,13 @@ export function violationText(violation: ShownViolation, width: number): Violati
     shown.map((operation) => [`  line ${operation.line}`, `client ${processText(operation)}`, operation.text, detailsText(operation)]),
   );
   const moments = 1 + shown.reduce((most, { call, end }) => Math.max(most, call, end ?? 0), 0);
-  const left = labels.reduce((most, label) => Math.max(most, displayWidth(label)), 0) + 2;
-  const step = Math.min(WIDEST_STEP, Math.floor((width - left - 2) / moments));
+  // The bars begin two characters after the longest label. `step` is the number of characters between two moments.
+  const barsColumn = labels.reduce((most, label) => Math.max(most, displayWidth(label)), 0) + 2;
+  const step = Math.min(WIDEST_STEP, Math.floor((width - barsColumn - 2) / moments));
+  const isTooNarrow = step < 1;
   const lines = shown.map((operation, i) => {
     const label = labels[i] as string;
-    return step < 1 ? label : `${label}${' '.repeat(left - displayWidth(label))}${bar(operation, moments, step)}`;
+    return isTooNarrow ? label : `${label}${' '.repeat(barsColumn - displayWidth(label))}${bar(operation, moments, step)}`;
   });
   return {
     title: violationTitle(violation),

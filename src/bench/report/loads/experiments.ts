@@ -51,10 +51,10 @@ export function groupComparableLoads(loads: LabelledLoads): LabelledLoad[][] {
   const groupName = (load: LabelledLoad): string => {
     const { step, sweep } = load.sweep;
     if (isSingleLoad(load)) return 'single loads';
-    const loadsOfStep = loads.filter((other) => other.sweep.step === step);
     // A sweep of the quorum has a sentence and a plot of its own.
-    const isShared = areSteady(loadsOfStep) && sweep.parameter !== 'quorum';
-    return isShared ? `sweeps of ${sweep.parameter}` : `step ${step}`;
+    if (sweep.parameter === 'quorum') return `step ${step}`;
+    const loadsOfStep = loads.filter((other) => other.sweep.step === step);
+    return areSteady(loadsOfStep) ? `sweeps of ${sweep.parameter}` : `step ${step}`;
   };
   return [...Map.groupBy(loads, groupName).values()];
 }
@@ -74,7 +74,9 @@ function measureLoads(loads: LabelledLoads, marks: readonly Mark[]): PlacedMeasu
   return loadMeasurements(loads).map((measurement) => {
     if (measurement.phase !== null) return measurePhase(measurement, measurement.phase);
     const { load } = measurement;
+    // The place says where in the run a measurement was made. Only a phase has `events`, and only a `stale-reads` step has `afterMs`.
     const place = { step: load.sweep.step, swept: load.swept, events: null, afterMs: null };
+    // Two single loads may differ only by an event between them. The loads of a sweep differ in the swept value, so they get no event.
     const previous = loads[loads.indexOf(load) - 1];
     if (previous === undefined || !isSingleLoad(load)) return { ...measurement, place };
     return { ...measurement, place, event: findOnlyEvent(previous, load, marks) };

@@ -37,11 +37,12 @@ import { notableMetrics } from './notable-metrics.ts';
 type LoadColumn = ColumnDefinition<LoadMeasurement>;
 type MeasurementsTest = (measurements: readonly LoadMeasurement[]) => boolean;
 
+/** A column that appears if at least one of `isShown`, `metric` and `neededBy` asks for it. */
 interface OptionalColumn extends LoadColumn {
   readonly isShown?: MeasurementsTest;
-  /** It also appears if this metric is notable. */
+  /** The column appears if this metric is notable. */
   readonly metric?: ReportedMetricName;
-  /** It always appears if the headline names one of these metrics. */
+  /** The column appears, even in a narrow terminal, if the headline names one of these metrics. */
   readonly neededBy?: readonly ReportedMetricName[];
   /** True if only the table of all phases has it. */
   readonly isDetail?: true;
@@ -265,11 +266,12 @@ function conditionColumns(measurements: readonly LoadMeasurement[]): LoadColumn[
   }));
 }
 
-/** An outage has its length in the line in which it began. */
+/** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */
 function outagesCell({ outages, phase, load }: LoadMeasurement): string | null {
+  // An outage that never ended has no `ended_in`, so its length is only a lower bound.
   const lengths = outages.map((outage) => withBound(durationText(outage.ms), outage.ended_in === null ? { side: 'lower' } : null));
   if (lengths.length > 0) return lengths.join(', ');
-  // `began_in` and `ended_in` are indexes of phases. An outage that never ended has no `ended_in`.
+  // `began_in` and `ended_in` are indexes of phases.
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== null && first < phase && (last === null || last > phase);
   return load.timeline?.outages.some(coversPhase) ? 'continues' : null;
@@ -302,8 +304,8 @@ function rowNotes(loads: readonly LabelledLoad[]): string[] {
 function cellNotes(measurements: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
   // Phase 0 is the time before the first event. A write that started then is counted there, even if that event made it fail.
-  const hasFailuresBeforeFirstEvent = measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes);
-  if (hasFailuresBeforeFirstEvent) notes.push(DUE_NOTE);
+  const isFirstPhasePartlyFailed = measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes);
+  if (isFirstPhasePartlyFailed) notes.push(DUE_NOTE);
   // A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `rowNotes` explains the mark instead.
   const needsOverheadNote = (measurement: LoadMeasurement) =>
     measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms);

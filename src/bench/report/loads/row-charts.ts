@@ -52,8 +52,8 @@ const LOST_IN_ALL_STEPS: ReportedMetric = {
 };
 
 /**
- * Returns a chart with a panel for each metric that the headline names. Null if another chart shows them: that of a sweep of the quorum,
- * or a timeline.
+ * Returns a chart with a panel for each metric that the headline names, up to `MAX_PANELS`. Lost writes always come first, if there are
+ * any. Returns null if another chart shows the metrics: that of a sweep of the quorum, or a timeline.
  */
 export function changesChart(result: RunResult, focus: LoadExperiment, all: readonly LabelledLoad[]): Chart | null {
   if (!hasChangesChart(focus.loads)) return null;
@@ -90,7 +90,7 @@ function findDrawnSweep(loads: readonly LabelledLoad[]): BenchResult | undefined
 }
 
 function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart {
-  return findDrawnSweep(loads) === undefined ? meansChart(loads) : metricChart(result, loads, 'latency');
+  return findDrawnSweep(loads) === undefined ? latencyBarsChart(loads) : sweepsChart(result, loads, 'latency');
 }
 
 function chartOfMetrics(loads: readonly LabelledLoad[], metrics: readonly ReportedMetric[]): Chart {
@@ -115,8 +115,8 @@ function changesPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): P
 /** Returns a chart of the mean latency for each swept parameter. Without a sweep, one chart compares the single loads. */
 export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): DrawnLoads[] {
   const groups = byParameter(loads);
-  if (groups.length === 0 && loads.length > 1) return [{ chart: meansChart(loads), loads }];
-  return groups.map((group) => ({ chart: metricChart(result, group, 'latency'), loads: group }));
+  if (groups.length === 0 && loads.length > 1) return [{ chart: latencyBarsChart(loads), loads }];
+  return groups.map((group) => ({ chart: sweepsChart(result, group, 'latency'), loads: group }));
 }
 
 /**
@@ -130,7 +130,7 @@ export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): C
     const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
     return latencyCharts(result, comparable).flatMap((drawn) => drawn.chart ?? []);
   }
-  const charts = groups.flatMap((group) => metricsWithFiles(group).map((name) => metricChart(result, group, name)));
+  const charts = groups.flatMap((group) => metricsWithFiles(group).map((name) => sweepsChart(result, group, name)));
   return [...charts, ...quorumSweepsChart(loads)];
 }
 
@@ -158,7 +158,8 @@ function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
   return [...Map.groupBy(ofSweepsWithSeveralLoads, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
-function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
+/** Draws one metric of sweeps that vary the same parameter. Several sweeps get a line each. One sweep gets bars, except for its latency. */
+function sweepsChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
   const sweeps = distinctSweeps(loads);
   const first = sweeps[0] as BenchResult;
   const parameter = slug(first.sweep.parameter);
@@ -169,7 +170,7 @@ function metricChart(result: RunResult, loads: readonly LabelledLoad[], name: Re
   return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(analyseSweep(first), REPORTED_METRICS[name]));
 }
 
-function meansChart(loads: readonly LabelledLoad[]): Chart {
+function latencyBarsChart(loads: readonly LabelledLoad[]): Chart {
   return chart('latency-by-load', loadsPanel(loads, REPORTED_METRICS.latency), BAR_HEIGHT * loads.length);
 }
 
