@@ -46,8 +46,8 @@ export interface SweepFacts {
   readonly name: (rows: readonly SweptRow[]) => string;
   readonly trend: Trend;
   /**
-   * Two neighbouring rows of `compared` that contradict the trend the most; if there is no trend, those with the largest notable
-   * change. Null if there are none, and for values without an order.
+   * Two neighbouring rows of `compared` that contradict the trend the most; for a flat trend, those with the largest notable change. Null
+   * if there are none, for an undecided trend, and for values without an order.
    */
   readonly exception: readonly [from: MeasuredRow, to: MeasuredRow] | null;
   /** Mean latency of the second of `ends` minus that of the first; 0 without ends. */
@@ -74,6 +74,7 @@ export function analyseSweep(result: BenchResult): SweepFacts {
   const trusted = measured.filter((row) => row.verdict === 'ok');
   const compared = trusted.length >= 2 ? trusted : measured;
   const trend = quorumTrend(measured);
+  // The trend comes from all measured rows. If it changes without the unreliable ones, it rests on them.
   const dependsOnUnreliableRow = quorumTrend(compared) !== trend;
   return {
     ...changeAcross(measured),
@@ -94,10 +95,13 @@ type LatencyChange = Pick<SweepFacts, 'changeMs' | 'noiseMs' | 'expectedChangeMs
 
 function changeAcross(rows: readonly MeasuredRow[]): LatencyChange {
   const ends = outerRows(rows);
-  const changeMs = ends === null ? 0 : ends[1].avg_latency_ms - ends[0].avg_latency_ms;
-  const noiseMs = ends === null ? Number.POSITIVE_INFINITY : noiseBetween(...ends);
-  const expectedChangeMs = ends === null ? null : expectedChange(...ends);
-  const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (ends?.[1].model_ms ?? 0);
+  if (ends === null) return { ends, changeMs: 0, noiseMs: Number.POSITIVE_INFINITY, expectedChangeMs: null, expectsRise: false };
+
+  const [first, last] = ends;
+  const changeMs = last.avg_latency_ms - first.avg_latency_ms;
+  const noiseMs = noiseBetween(first, last);
+  const expectedChangeMs = expectedChange(first, last);
+  const expectsRise = expectedChangeMs !== null && expectedChangeMs > SAME_MODEL * (last.model_ms ?? 0);
   return { ends, changeMs, noiseMs, expectedChangeMs, expectsRise };
 }
 
@@ -134,7 +138,9 @@ function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
   // A step against a rise or a fall is visible in the table, so it is an exception even if it may be noise.
   if (trend === 'rising') return changeMs < 0;
   if (trend === 'falling') return changeMs > 0;
-  return trend === 'flat' && Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);
+  if (trend !== 'flat') return false;
+  // A flat trend claims that nothing changes. A step contradicts that only if it exceeds the noise, and the means are not nearly equal.
+  return Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);
 }
 
 /** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */

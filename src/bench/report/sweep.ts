@@ -124,7 +124,10 @@ function numberRepetitions(values: readonly string[]): string[] {
  * *split* sweep, with a row for each period between two changes.
  */
 export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
-  return !isSplit && (parameter !== 'quorum' || values.length > 1 || fixed !== undefined);
+  if (isSplit) return false;
+  // A single quorum still belongs to a sweep if its step sweeps other parameters, whose values are in `fixed`.
+  const isSingleLoad = parameter === 'quorum' && values.length <= 1 && fixed === undefined;
+  return !isSingleLoad;
 }
 
 /** Returns true if the quorum alone identifies a row of these sweeps. */

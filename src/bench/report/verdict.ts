@@ -48,7 +48,7 @@ function reasonWithRemarks(result: RunResult): string {
 }
 
 /** Returns the loads that have a met threshold on `lost`. */
-function loadsWithThreshold(result: RunResult): Load[] {
+function loadsWithMetLostThreshold(result: RunResult): Load[] {
   const run = withLoads(result);
   const met = run.expectations.map((each) => resolveThreshold(each, run)).filter(({ isMet }) => isMet);
   const onLost = met.filter(({ metrics }) => metrics.some(({ covers }) => covers === 'lost_writes'));
@@ -65,7 +65,7 @@ function unexpectedLosses(result: RunResult): number {
   // A threshold on all steps, such as one on `lost_total`, is stored with the step `WHOLE_RUN`.
   const coversAllLosses = statedExpectations(result).some(({ step }) => step === WHOLE_RUN || isOfLostWrite(step));
   if (coversAllLosses) return 0;
-  const covered = loadsWithThreshold(result).reduce((sum, { lastRow }) => sum + (lastRow.lost ?? 0), 0);
+  const covered = loadsWithMetLostThreshold(result).reduce((sum, { lastRow }) => sum + (lastRow.lost ?? 0), 0);
   return Math.max(0, (result.lost_writes?.lost ?? 0) - covered);
 }
 
@@ -75,7 +75,7 @@ function unexpectedLosses(result: RunResult): number {
  */
 function uncountedLossWarning(result: RunResult): string | null {
   const lost = unexpectedLosses(result);
-  if (lost === 0 || loadsWithThreshold(result).length === 0) return null;
+  if (lost === 0 || loadsWithMetLostThreshold(result).length === 0) return null;
   return `\`lost\` leaves out ${count(lost, 'lost write')}; to check all steps, add\n  expect: { all: [lost_total==0] }`;
 }
 
@@ -120,7 +120,7 @@ export function violationHeadline(reason: string): Headline {
   return { text: `Violation: ${reason}.`, reason: '', isBad: true };
 }
 
-/** Returns null for a run without any finding. */
+/** Returns null for a run that is `ok` and has no finding. */
 export function loadVerdict(result: RunResult): TonedLine | null {
   const { verdict, findings = [] } = result;
   return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
@@ -145,13 +145,17 @@ function shownReason(result: RunResult): string {
       return `the latencies that are marked ${CAVEAT_MARK} are not reliable; ${next}`;
     }
     case 'failed_writes':
+      if (isScenario) return reasonWithExpectLine(result, deciding);
+      return hasFailureCodes(result) ? 'writes failed; the reason is below the latency table' : result.reason;
     case 'failed_reads':
-      if (isScenario) return `${result.reason}; to expect that, add\n  ${expectLine(result, deciding)}`;
-      if (deciding[0].kind === 'failed_reads' || !hasFailureCodes(result)) return result.reason;
-      return 'writes failed; the reason is below the latency table';
+      return isScenario ? reasonWithExpectLine(result, deciding) : result.reason;
     default:
       return result.reason;
   }
+}
+
+function reasonWithExpectLine(result: RunResult, findings: readonly Finding[]): string {
+  return `${result.reason}; to expect that, add\n  ${expectLine(result, findings)}`;
 }
 
 /** Returns the line of a scenario file that covers these findings, which are of one kind. */

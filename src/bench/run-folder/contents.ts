@@ -90,6 +90,7 @@ export async function runIn(dir: string): Promise<FoundRun | null> {
   return { dir, outcome: await readDocument(dir, RUN_FILES.outcome, outcomeSchema).catch(() => null) };
 }
 
+/** Looks for numbered runs inside the folder first. Only if there are none, it looks for the runs beside it that series.json names. */
 async function seriesIn(dir: string): Promise<FoundSeries | null> {
   const numbers = (await namesIn(dir)).filter((name) => /^[1-9]\d{0,5}$/.test(name)).map(Number);
   const folders = numbers.sort((a, b) => a - b).map((number) => [number, join(dir, `${number}`)] as const);
@@ -106,6 +107,7 @@ function plannedSeries(runs: FoundSeries['runs'], plannedRuns: number, listed: r
   return { runs, lastNumber: plannedRuns, plannedRuns, missingNumber: null, listed };
 }
 
+/** Describes a series whose runs are its subdirectories. If they have not recorded `--runs`, their numbers show its length. */
 function numberedSeries(runs: FoundSeries['runs']): FoundSeries {
   const plannedRuns = recordedRunCount(runs);
   if (plannedRuns !== undefined) return plannedSeries(runs, plannedRuns, []);

@@ -97,7 +97,9 @@ function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResul
   const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };
   const isDatabase = descriptorOf(store) !== null;
   const lacksAdvice = isDatabase && answer.advice === undefined;
+  // `recommended` is null if a run has found nothing to recommend. It is absent only in older runs, whose quorums are completed below.
   if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
+
   const quorums = answer.quorums.map((tradeoff) => {
     const row = results.find(({ quorum }) => quorum === tradeoff.quorum);
     const survives = survivedFailures(tradeoff.quorum, answer.followers, answer.elects_by_majority);
@@ -112,7 +114,8 @@ function sweptValue({ row, quorum }: StoredSweepRow, index: number, { parameter,
 }
 
 function inferLoad(name: string, row: StoredSweepRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
-  // A row lists its leaders only after actions or after an unplanned change, which has a caveat.
+  // Without the plan, the row must show whether the load had actions. A row lists its leaders only after actions or after an unplanned
+  // change of the leader, and the unplanned change has a caveat.
   const suggestsActions = row.leaders !== undefined && !row.caveats.some(({ code }) => code === 'leader_changed');
   const planned = actions.get(name);
   const compared = parity.find(({ step, moment }) => step === name && moment === 'last ack')?.rows ?? [];
@@ -128,12 +131,14 @@ function inferLoad(name: string, row: StoredSweepRow, { parity }: StoredRun, act
 
 /** Older releases recorded only when an action had finished. Their plan says when it began. */
 function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[] {
-  // By `at_ms`, which all marks of one action share.
+  // Maps the time at which an action finished to the time at which it began. All marks of one action have that end as their `at_ms`.
   const beginnings = new Map<number, number>();
   for (const { name, rows } of withLoads(result).loads) {
     const endedMs = result.steps.find(({ step }) => step === name)?.ended_ms ?? 0;
     for (const { atMs, action } of actions.get(name) ?? []) {
       const beganMs = rows[0].began_ms + atMs;
+      // The mark of an action is the first one of its kind and nodes that lies between its planned beginning and the end of the step.
+      // A mark that already belongs to another action is skipped.
       const undated = result.marks.filter((mark) => mark.at_ms >= beganMs && mark.at_ms <= endedMs && !beginnings.has(mark.at_ms));
       const markOfAction = undated.find(({ kind, text }) => kind === action.kind && text.includes(action.nodes));
       if (markOfAction !== undefined) beginnings.set(markOfAction.at_ms, beganMs);

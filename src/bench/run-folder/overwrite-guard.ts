@@ -43,11 +43,14 @@ export function requireWritablePageFile(option: string, file: string, input: str
   const expected = `expected to write ${option} ${file}`;
   if (found === null) return attempt(expected, () => accessSync(dirname(file), constants.W_OK));
   if (found.isDirectory()) throw new KvctlError('usage', `${option}: expected a file, got the directory ${file}: name a file in it`);
+  // A terminal or a pipe is only written to, so nothing is replaced.
   if (!found.isFile()) return;
   const source = input === '-' ? fstatSync(STDIN) : statOf(input);
-  if (source !== null && source.dev === found.dev && source.ino === found.ino)
+  const isInputFile = source !== null && source.dev === found.dev && source.ino === found.ino;
+  if (isInputFile)
     throw new KvctlError('usage', `${option}: expected another file than the one that is read, got ${file}, which the page would replace`);
   const isReplaceable = attempt(expected, () => {
+    // This throws if the file is not writable, and leaves its content as it is.
     closeSync(openSync(file, 'r+'));
     return found.size === 0 || isKvctlPage(file);
   });
@@ -84,6 +87,7 @@ async function writePipe(expected: string, pipe: string, text: string, signal: A
     try {
       return openSync(pipe, constants.O_WRONLY | constants.O_NONBLOCK);
     } catch (error) {
+      // ENXIO means that the pipe has no reader yet, so `until` tries again.
       if ((error as NodeJS.ErrnoException).code === 'ENXIO') return null;
       throw fileError(expected, error);
     }

@@ -57,7 +57,8 @@ export async function findRun(text: string | undefined): Promise<string> {
     if (found !== null)
       throw unreadableRunError(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
   }
-  const newest = candidates.some((candidate) => resolve(candidate) === resolve(LATEST)) ? await newestRun() : null;
+  const meansLastRun = candidates.some((candidate) => resolve(candidate) === resolve(LATEST));
+  const newest = meansLastRun ? await newestRun() : null;
   if (newest !== null) return realpath(newest);
   if (text === undefined) {
     throw unreadableRunError(
@@ -144,7 +145,9 @@ async function readJson(dir: string, file: string): Promise<object | null> {
   const path = join(dir, file);
   const bytes = await readFileWithin(path, MAX_DOCUMENT_BYTES, `to read ${path}`).catch((error: unknown) => {
     if (error instanceof KvctlError && error.detail['code'] === 'ENOENT') return null;
-    throw error instanceof KvctlError && error.code === 'usage' ? unreadableRunError(path, error.message, error) : error;
+    // A file that is too large is a `usage` error of `readFileWithin`. Here it becomes `io`, like every other unreadable file of a run.
+    const isTooLarge = error instanceof KvctlError && error.code === 'usage';
+    throw isTooLarge ? unreadableRunError(path, error.message, error) : error;
   });
   if (bytes === null) return null;
   const text = decodeText(bytes);

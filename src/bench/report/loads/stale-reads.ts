@@ -58,10 +58,12 @@ export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
  */
 function measureRow({ measured, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
   const { step, writes = 0, failed = 0, points } = measured;
+  // The headline names a measurement by its place. Only a phase of a load has `events`, and only reads have a time after the ack.
   const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
   const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
   const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedMeasurement => {
-    const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: index === 0 || isOnlyRow ? stale : undefined };
+    const isComparedInHeadline = isOnlyRow || index === 0;
+    const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: isComparedInHeadline ? stale : undefined };
     return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, place: { ...place, afterMs } };
   });
   return [{ ...NO_REQUESTS, writes, failed, place }, ...ofReads];
@@ -83,28 +85,50 @@ function failureNotes(result: RunResult): string[] {
 
 /** Returns the chart and the table; nothing if no step counts stale reads. */
 export function staleBlocks(result: RunResult): Block[] {
-  const all = result.stale_reads;
-  const [first] = all;
-  if (first === undefined) return [];
   const rows = staleRows(result);
-  const cluster = clusterNote(rows);
-  const times = [...new Set(all.flatMap(({ points }) => points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
-  if (isSingleCurve(all)) {
-    const place = first.nodes === undefined ? [] : [`Read at ${readNodesText(first)}.`];
-    const table = { ...staleTable(first), notes: [...place, `Cluster: ${cluster}.`, ...failureNotes(result)] };
-    return [...chartBlocks([curveChart(rows[0] as StaleRow)]), ...titledBlocks({ title: TITLE, table })];
+  const [first] = rows;
+  if (first === undefined) return [];
+  const failures = failureNotes(result);
+  return isSingleCurve(result.stale_reads) ? singleCurveBlocks(first, failures) : comparisonBlocks(rows, failures);
+}
+
+/** Shows the only row of a run in full, with a line of the table for each time of reading. */
+function singleCurveBlocks(row: StaleRow, failures: readonly string[]): Block[] {
+  const { measured } = row;
+  const place = measured.nodes === undefined ? [] : [`Read at ${readNodesText(measured)}.`];
+  const table = { ...staleTable(measured), notes: [...place, `Cluster: ${clusterNote([row])}.`, ...failures] };
+  return [...chartBlocks([curveChart(row)]), ...titledBlocks({ title: TITLE, table })];
+}
+
+/** Shows all rows in one chart, and in one table with a line for each row. */
+function comparisonBlocks(rows: readonly StaleRow[], failures: readonly string[]): Block[] {
+  const points = rows.flatMap(({ measured }) => measured.points);
+  const times = [...new Set(points.map(({ after_ms: afterMs }) => afterMs))].sort((a, b) => a - b);
+  const chart = comparisonChart(rows, times);
+  const byTime = tableByTime(labelColumns(rows), rows, times, clusterNote(rows));
+  const table = { ...byTime, notes: [...byTime.notes, ...failures] };
+  // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
+  return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
+}
+
+/** With several times of reading, each row is a curve over these times. With one time, each step is a curve over its quorums. */
+function comparisonChart(rows: readonly StaleRow[], times: readonly number[]): Chart | null {
+  if (times.length > 1) {
+    const curvePerRow = rows.map((row) => ({ ...row, reads: row.measured, label: loadLabel(row) }));
+    return staleCurvesChart(curvePerRow, chartNote(rows));
   }
-  const others = differingConditions(rows).filter((name) => name !== 'quorum');
+  const curvePerStep = rows.map((row) => ({ ...row, reads: row.measured, label: row.step }));
+  return staleByQuorumChart(curvePerStep, chartNote(rows));
+}
+
+/** Returns the columns that identify a row. The quorum is always shown, and comes last. */
+function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
   const columns: StaleColumn[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
-  if (all.some(({ nodes }) => nodes)) columns.push({ heading: 'read at', value: ({ measured }) => readNodesText(measured) });
+  if (rows.some(({ measured }) => measured.nodes)) columns.push({ heading: 'read at', value: ({ measured }) => readNodesText(measured) });
+  const others = differingConditions(rows).filter((name) => name !== 'quorum');
   for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
-  const curvePerRow = rows.map((row) => ({ ...row, reads: row.measured, label: loadLabel(row) }));
-  const curvePerStep = rows.map((row) => ({ ...row, reads: row.measured, label: row.step }));
-  const chart = times.length > 1 ? staleCurvesChart(curvePerRow, chartNote(rows)) : staleByQuorumChart(curvePerStep, chartNote(rows));
-  const byTime = tableByTime(columns, rows, times, cluster);
-  const table = { ...byTime, notes: [...byTime.notes, ...failureNotes(result)] };
-  return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
+  return columns;
 }
 
 /** Returns the chart and all values of each row, unless the report begins with them. */

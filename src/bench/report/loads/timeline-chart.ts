@@ -65,16 +65,14 @@ interface Strip extends TimelinePlot {
   readonly heading: string;
 }
 
-/** Returns null without requests. If the loads are too many, it draws the `preferred` ones, and then the first ones. */
+/** Returns null without requests. */
 export function timelineChart(
   candidates: readonly LabelledLoad[],
   requests: readonly RawRequest[],
   lag?: LagSamples,
   preferred: readonly LabelledLoad[] = [],
 ): Chart | null {
-  const preferredFirst = new Set([...preferred.filter((load) => candidates.includes(load)), ...candidates]);
-  const drawn = [...preferredFirst].slice(0, MAX_LOADS);
-  const loads = candidates.filter((load) => drawn.includes(load));
+  const loads = chooseLoads(candidates, preferred);
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => loadRecording(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
@@ -99,14 +97,28 @@ export function timelineChart(
   const notes: string[] = [];
   if (loads.length < candidates.length)
     notes.push(`Only ${loads.length} of ${candidates.length} loads are drawn. The tables of the report have all.`);
-  if (all.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
-  if (all.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
+  notes.push(...legendNotes(all, lagSamples));
+  const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
+  return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
+}
+
+/** Chooses at most `MAX_LOADS` candidates: the preferred ones, and then the first of the others. They keep the order of `candidates`. */
+function chooseLoads(candidates: readonly LabelledLoad[], preferred: readonly LabelledLoad[]): LabelledLoad[] {
+  const preferredFirst = new Set([...preferred.filter((load) => candidates.includes(load)), ...candidates]);
+  const chosen = [...preferredFirst].slice(0, MAX_LOADS);
+  return candidates.filter((load) => chosen.includes(load));
+}
+
+/** Explains only the signs that these requests and samples need. */
+function legendNotes(requests: readonly RawRequest[], lagSamples: readonly LagSample[]): string[] {
+  const notes: string[] = [];
+  if (requests.some(({ ok }) => !ok)) notes.push(FAILED_LEGEND);
+  if (requests.some(({ isUnreplicated }) => isUnreplicated)) notes.push('△ marks an unreplicated write: committed without its copies.');
   if (lagSamples.some(({ lagMs }) => lagMs === null)) notes.push(GAP_LEGEND);
   // A sample `isBound` if the true lag may be greater.
   if (lagSamples.some(({ isBound }) => isBound)) notes.push(UNREACHED_LEGEND);
-  if (countUnjudged(all) > 0) notes.push(UNJUDGED_LEGEND);
-  const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
-  return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
+  if (countUnjudged(requests) > 0) notes.push(UNJUDGED_LEGEND);
+  return notes;
 }
 
 function loadRecording(load: LabelledLoad, byRow: ReadonlyMap<string, readonly RawRequest[]>, lag: readonly LagSample[]): LoadRecording {
@@ -120,6 +132,8 @@ function sharedAxes(recordings: readonly LoadRecording[]): Axes {
   const writes = recordings.flatMap((recording) => recording.writes);
   const reads = recordings.flatMap((recording) => recording.reads);
   const lagging = sortKnownLags(recordings.flatMap((recording) => recording.lag)).filter(({ lagMs }) => lagMs > 0);
+  const greatestLagMs = lagging.at(-1)?.lagMs ?? 0;
+  // The time axis reaches to the last event, the last request, or the last sample with a lag, whichever is latest.
   const times = [
     ...recordings.map(({ load }) => load.timeline?.phases.at(-1)?.from_ms ?? 0),
     ...[...writes, ...reads].map((request) => request.at_ms),
@@ -131,7 +145,7 @@ function sharedAxes(recordings: readonly LoadRecording[]): Axes {
     time: { endMs: times.reduce((last, atMs) => Math.max(last, atMs), 1), width: WIDTH },
     writes: sparseAxis(writes, height),
     reads: sparseAxis(reads, height),
-    topLagMs: roundUp(Math.max(MIN_TOP_LAG_MS, lagging.at(-1)?.lagMs ?? 0)),
+    topLagMs: roundUp(Math.max(MIN_TOP_LAG_MS, greatestLagMs)),
     maxPoints: Math.max(MIN_POINTS, MAX_POINTS / plots),
   };
 }

@@ -66,15 +66,17 @@ function explainMissingWrites(experiment: StoredExperiment, { followers, rows }:
   const isOrderExcluded = spaced.found > 0 && experiment.are_delays_known;
   // At the highest quorum, the leader waits for every follower, and so cannot stop sending early. If writes are missing at a lower quorum
   // but not at the highest, that points to a leader that stops sending.
+  const canStopEarly = quorum !== followers;
   const highestQuorumRow = rows.find((row) => row.quorum === followers);
-  if (isOrderExcluded && quorum !== followers && highestQuorumRow !== undefined && endedInSync(highestQuorumRow))
+  const wasInSyncAtHighestQuorum = highestQuorumRow !== undefined && endedInSync(highestQuorumRow);
+  if (isOrderExcluded && canStopEarly && wasInSyncAtHighestQuorum)
     return [
       finding,
       `This fits a leader that stops sending a write when its quorum is reached, because the followers were in sync after quorum ${followers}.`,
     ];
 
   const causes: string[] = [];
-  if (quorum !== followers) causes.push('the leader stops sending a write when its quorum is reached');
+  if (canStopEarly) causes.push('the leader stops sending a write when its quorum is reached');
   causes.push('the leader does not repeat a message that failed');
   causes.push(
     isOrderExcluded ? 'a follower discards the write' : 'a follower discards a write, for example if it arrives after a later one',
@@ -130,6 +132,7 @@ export function exampleOfDifference({ differences: [first] }: Pick<LabResult, 'd
   if (first === undefined) return null;
   const { row, node, key, leader, follower, writes } = first;
   const has = (value: string | null): string => (value === null ? 'does not have it' : `has "${withoutPadding(value)}"`);
+  // The name of a row, such as `quorum=2`, becomes `after quorum 2`.
   const when = row === '' ? '' : ` after ${row.replace('=', ' ')}`;
   const sentence = `Example${when}, key ${visible(key)}: the leader ${has(leader)}, and ${visible(node)} ${has(follower)}.`;
   return { sentence, table: tableOf(WRITE_COLUMNS, writes) };

@@ -49,15 +49,17 @@ export function latencySentence(rows: readonly Row[], curve: LabCurve): string {
   const means = sorted.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
   const way = curve.fanOut?.way;
   const [least, most] = [Math.min(...means), Math.max(...means)];
-  const isFlat = way === 'all' || way === 'all in turn' || way === 'none' || least >= (1 - MAX_FLAT_DIFFERENCE) * most;
-  const rises = !isFlat && means[0] === least && means.at(-1) === most;
+  const ignoresQuorum = way === 'all' || way === 'all in turn' || way === 'none';
+  const areNearlyEqual = least >= (1 - MAX_FLAT_DIFFERENCE) * most;
+  // The sentence names the two ends only if the latency rises from the lowest quorum to the highest. Otherwise it gives a range.
+  const rises = !ignoresQuorum && !areNearlyEqual && means[0] === least && means.at(-1) === most;
   const at = (index: number): string => `${ms(means.at(index) ?? 0)} at quorum ${sorted.at(index)?.quorum}`;
   const takes = rises ? `${at(0)} and ${at(-1)}` : `${msRange(means)} at ${quorumsOf(sorted)}`;
   const leader = leaderThatFits(curve);
   return `A write takes ${takes}${leader === null ? '' : `: this fits ${leader}`}.`;
 }
 
-/** Returns what the single writes showed, and then what another way of sending would change, or what may cause the latencies. */
+/** Returns what the single writes showed. Advice follows if a way of sending fits, and otherwise the possible causes. */
 export function explainProgramLatency(curve: LabCurve): string[] {
   const { fanOut } = curve;
   return [
@@ -80,14 +82,16 @@ function explainQueueing(curve: LabCurve): string[] {
   if (found === null) return [];
   const { quorum, singleMs, loadedMs } = found;
   const finding = `At quorum ${quorum}, a write takes ${ms(singleMs)} alone and ${ms(loadedMs)} under the load.`;
-  // Without a way that fits, the possible causes follow anyway.
-  return curve.fanOut?.isQueued === false ? [finding, `Possible causes: ${QUEUE}; ${BUSY}.`] : [finding];
+  // Without a way that fits, `explainPossibleCauses` follows. If a queue fits, `leaderThatFits` has already named the cause.
+  if (curve.fanOut === null || curve.fanOut.isQueued) return [finding];
+  return [finding, `Possible causes: ${QUEUE}; ${BUSY}.`];
 }
 
 function explainEarlyAcks({ single }: LabCurve): string[] {
+  if (single === null) return [];
   const holders = holdersOf(single);
-  const early = holders.filter(({ length }) => length < (single?.quorum ?? 0)).length;
-  if (single === null || early === 0) return [];
+  const early = holders.filter((followers) => followers.length < single.quorum).length;
+  if (early === 0) return [];
   const where = single.quorum === 1 ? 'no follower' : `fewer than ${single.quorum} followers`;
   const writes = `${early} of ${holders.length} single writes ${early === 1 ? 'was' : 'were'}`;
   return [`At quorum ${single.quorum}, ${writes} on ${where} right after the acknowledgement.`];
@@ -121,11 +125,13 @@ function adviceOn(curve: LabCurve, { way }: FanOut): string[] {
 
 /**
  * Names the followers that had each of the single test writes right after its acknowledgement. That shows a preference of the leader only
- * if the quorum is below the number of followers.
+ * if the quorum is below the number of followers (`delays` has one entry for each), and if these followers alone form a quorum.
  */
 function explainConstantHolders({ single, delays }: LabCurve): string[] {
   const always = constantHoldersOf(single);
-  if (single === null || always.length < single.quorum || single.quorum >= delays.length) return [];
+  if (single === null || single.quorum >= delays.length) return [];
+  const formsQuorum = always.length >= single.quorum;
+  if (!formsQuorum) return [];
   const names = always.length === delays.length ? `all ${always.length} followers` : list(always.map(visible));
   return [`At quorum ${single.quorum}, ${names} had each of ${holdersOf(single).length} single writes right after its acknowledgement.`];
 }
@@ -133,6 +139,8 @@ function explainConstantHolders({ single, delays }: LabCurve): string[] {
 function explainPossibleCauses(curve: LabCurve): string[] {
   const above = farFromModel(curve, 'above');
   const below = farFromModel(curve, 'below');
+  if (above.length === 0 && below.length === 0) return [explainUnknownStrategy(curve)];
+
   const prefersSomeFollowers = explainConstantHolders(curve).length > 0 && constantHoldersOf(curve.single).length < curve.delays.length;
   const slower = [
     ...(prefersSomeFollowers ? ['the leader always waits for the same followers'] : []),
@@ -143,7 +151,6 @@ function explainPossibleCauses(curve: LabCurve): string[] {
     ...(above.some(hadBusyMachine) ? [BUSY] : []),
   ];
   const faster = ['the leader responds before its quorum is reached', 'its delays are shorter than kvctl assumes'];
-  if (above.length === 0 && below.length === 0) return [explainUnknownStrategy(curve)];
   const sentences: string[] = [];
   if (above.length > 0) sentences.push(...explainConstantHolders(curve), distanceText(curve, above, 'more', slower));
   if (below.length > 0) sentences.push(distanceText(curve, below, 'less', faster));

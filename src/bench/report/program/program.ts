@@ -22,21 +22,24 @@ const NOTABLE_CLOSED_FRACTION = 0.5;
 /** Says how long writes take, what that shows about the leader, and why followers stayed different. */
 export function labHeadline(lab: LabResult, sweep: BenchResult): Headline {
   const rows = sweep.results.filter(({ avg_latency_ms: meanMs }) => meanMs !== null);
-  const [missing, differences] = [explainUnmeasuredQuorums(sweep), differencesText(lab, sweep)];
+  const unmeasured = explainUnmeasuredQuorums(sweep);
+  const differences = differencesText(lab, sweep);
   if (rows.length === 0) {
     const hasSentWrites = sweep.results.some(({ requests }) => requests > 0);
-    const [text = '', ...others] = hasSentWrites ? ['No write succeeded.', ...missing] : missing;
-    return { text: text === '' ? 'No write was measured.' : text, reason: [...others, ...differences].join(' ') };
+    if (hasSentWrites) return { text: 'No write succeeded.', reason: [...unmeasured, ...differences].join(' ') };
+    // No write was sent, so the first sentence about unmeasured quorums becomes the headline.
+    const [text = 'No write was measured.', ...others] = unmeasured;
+    return { text, reason: [...others, ...differences].join(' ') };
   }
   // With --quorum-cmd or a guessed variable, kvctl can only request a quorum. If the highest quorum is not clearly slower than the lowest,
   // the request may have had no effect, so the headline draws no conclusion about the leader.
   if (showsNoEffect(lab, rows)) {
     const means = rows.map(({ avg_latency_ms: meanMs }) => meanMs ?? 0);
     const text = `A write takes ${msRange(means)}, and ${visible(lab.set_with?.quorum ?? '')} shows no clear effect on that.`;
-    return { text, reason: [...noEffectText(lab), ...differences, ...missing].join(' ') };
+    return { text, reason: [...noEffectText(lab), ...differences, ...unmeasured].join(' ') };
   }
   const curve = labCurveOf(lab, sweep);
-  return { text: latencySentence(rows, curve), reason: [...explainProgramLatency(curve), ...differences, ...missing].join(' ') };
+  return { text: latencySentence(rows, curve), reason: [...explainProgramLatency(curve), ...differences, ...unmeasured].join(' ') };
 }
 
 function noEffectText({ is_submission: isSubmission }: LabResult): string[] {

@@ -34,6 +34,7 @@ function awaitedText({ setting }: Evaluation): string {
   // An ordered setting waits for the first connected replicas of its list, and not for the fastest.
   const { quorum, replicas, is_ordered: isOrdered } = setting;
   if (awaitedCount(setting) === 0) return 'none';
+  // The replicas are numbered from n2. A long list without a gap is shortened, as in `n2…n9`.
   const isRange = replicas.length > MOST_LISTED && replicas.every((id, index) => id === `n${index + 2}`);
   const ids = isRange ? `n2…${replicas.at(-1)}` : replicas.join(',');
   return `${isOrdered && quorum < replicas.length ? 'first ' : ''}${quorum} of ${ids || 'none'}`;
@@ -69,27 +70,31 @@ export function candidatesTable(advice: Advice, store: MeasuredStore): Table | n
   const decimals = decimalsFor(Math.max(0, ...rows.map(({ ms }) => ms ?? 0)));
   const meanCell = ({ ms, is_estimated: isEstimated }: Evaluation): string | null =>
     ms === null ? null : `${isExisting && isEstimated ? ESTIMATE_MARK : ''}${ms.toFixed(decimals)}`;
-  const { zone } = topology.primary;
-  const outside: ColumnDefinition<Evaluation> = {
-    heading: `copy outside zone ${zone}`,
-    wrapAt: 7,
-    // `leavesZone` ignores `synchronous_commit`. At the level `local`, a commit waits for no replica, and so has only one copy.
-    value: ({ setting, copies }) => (copies > 1 && leavesZone(setting, topology) ? 'yes' : 'no'),
-  };
   const columns: ColumnDefinition<Evaluation>[] = [
     { heading: 'waits for', value: awaitedText },
     { heading: 'mean', unit: 'ms', wrapAt: 4, isNumber: true, value: meanCell },
-    // The copies are the first to be left out, because they follow from the quorum.
+    // A narrow terminal leaves out only the copies, because they follow from the quorum.
+    // The cell is empty if commits hang, which they do if they wait for more replicas than can acknowledge them.
     { heading: 'copies', isNumber: true, priority: 'high', value: ({ copies, commits_hang: hangs }) => (hangs ? null : `${copies}`) },
     { heading: 'may be down', wrapAt: 6, isNumber: true, value: ({ may_be_down: mayBeDown }) => `${mayBeDown}` },
   ];
-  if (zone !== undefined) columns.push(outside);
+  if (topology.primary.zone !== undefined) columns.push(outsideZoneColumn(topology));
   if (rows.some((row) => remarkCell(row) !== '')) columns.push({ heading: 'setting', isBrief: true, value: remarkCell });
   const hasEstimate = rows.some((row) => meanCell(row)?.startsWith(ESTIMATE_MARK));
   const notes = hasEstimate ? [estimateNote(store)] : [];
   notes.push(...unknownNotes(rows), ...settingNotes(advice));
   if (isExisting && settingChanges(advice, store).length > 0) notes.push('The report and `--wide` show the statements for each row.');
   return { ...tableOf(columns, rows, notes), chosenRow: rows.findIndex((row) => row === present || isChosen(row)) };
+}
+
+/** Shows whether an acknowledged commit has a copy outside the zone of the primary. */
+function outsideZoneColumn(topology: Topology): ColumnDefinition<Evaluation> {
+  return {
+    heading: `copy outside zone ${topology.primary.zone}`,
+    wrapAt: 7,
+    // `leavesZone` ignores `synchronous_commit`. At the level `local`, a commit waits for no replica, and so has only one copy.
+    value: ({ setting, copies }) => (copies > 1 && leavesZone(setting, topology) ? 'yes' : 'no'),
+  };
 }
 
 export function estimateNote(store: MeasuredStore): string {

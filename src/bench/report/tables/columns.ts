@@ -62,6 +62,7 @@ interface QuorumColumn extends ColumnDefinition<QuorumEntry> {
 const COUNT = { isNumber: true } as const;
 const MS = { isNumber: true, unit: 'ms' } as const;
 
+/** Shared by the columns of the reads and of the lag. */
 const OF_READS = { isNumber: true, wrapAt: 6, tables: ['latency', 'series'] } as const;
 
 const MAY_BE_DOWN: Omit<QuorumColumn, 'heading'> = {
@@ -117,13 +118,7 @@ const COLUMNS: readonly QuorumColumn[] = [
     // The first of `leaders` led at the start of the load, so only the others took over.
     value: fromRow(({ leaders = [] }) => leaders.slice(1).join(' ') || null),
   },
-  {
-    heading: 'lost',
-    ...COUNT,
-    tables: ['latency'],
-    isShown: hasNewLeaderOrLoss,
-    value: fromRow((row) => lostCell(lostIn(row))),
-  },
+  { heading: 'lost', ...COUNT, tables: ['latency'], isShown: hasNewLeaderOrLoss, value: fromRow((row) => lostCell(lostIn(row))) },
   {
     heading: 'lost later',
     ...COUNT,
@@ -220,24 +215,9 @@ const COLUMNS: readonly QuorumColumn[] = [
     isShown: ({ entries }) => entries.some(({ tradeoff }) => tradeoff?.more?.ci95_ms != null),
     value: increaseInterval,
   },
-  {
-    heading: 'model',
-    ...MS,
-    tables: ['details'],
-    priority: 'high',
-    isBrief: true,
-    isShown: hasKnownRules,
-    value: latency('model_ms'),
-  },
+  { heading: 'model', ...MS, tables: ['details'], priority: 'high', isBrief: true, isShown: hasKnownRules, value: latency('model_ms') },
   // The first table of a user's own program has the model, too, because the distance from it shows how that program replicates.
-  {
-    heading: 'model',
-    ...MS,
-    tables: ['latency'],
-    priority: 'high',
-    isShown: (facts) => !hasKnownRules(facts),
-    value: latency('model_ms'),
-  },
+  { heading: 'model', ...MS, tables: ['latency'], priority: 'high', isShown: (facts) => !hasKnownRules(facts), value: latency('model_ms') },
   { heading: 'sampling', ...MS, tables: ['details'], priority: 'medium', isShown: hasKnownRules, value: fromRow(samplingCell) },
   {
     heading: 'overhead',
@@ -338,6 +318,7 @@ function fromReads(value: (reads: ReadResult) => string | null): (entry: QuorumE
   return ({ row }) => (row?.reads == null ? null : value(row.reads));
 }
 
+/** Returns a test of whether the table shows reads, and has a row with reads for which `holds` is true. */
 function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: TableFacts) => boolean {
   return ({ entries, showsReads = false }) => showsReads && entries.some(({ row }) => row?.reads != null && holds(row));
 }
@@ -358,6 +339,7 @@ function isNotable(name: ReportedMetricName): (facts: TableFacts) => boolean {
 /** True if a row sent another number of writes than its title or its label says. */
 function hasUnplannedCount({ entries }: TableFacts): boolean {
   return entries.some(({ row }) => {
+    // Conditions are stored as texts, so the counts are compared as texts.
     const { writes, writes_per_client: perClient, concurrency } = row?.conditions ?? {};
     const planned = perClient == null ? writes : `${Number(perClient) * Number(concurrency)}`;
     return planned != null && planned !== `${row?.requests}`;

@@ -90,15 +90,19 @@ function isSpreadByDelays(load: Load): boolean {
   const { quorum, waited_for: usualFollower, model_ms: modelMs, parity_at_last_ack: parity } = load.lastRow;
   // The load had actions or a new leader. If they only changed settings, its row still has a predicted latency (`model_ms`).
   const mayHaveFault = isDisturbed(load) && modelMs === null;
+  if (mayHaveFault) return false;
   // `usualFollower` is set if the same follower completed the quorum of nearly all writes. The fastest followers did not differ then.
-  if (mayHaveFault || usualFollower != null || !hasAcknowledgedWrite(load) || !isParityFromTrace(load)) return false;
+  if (usualFollower != null) return false;
+  const hasExactParity = hasAcknowledgedWrite(load) && isParityFromTrace(load);
+  if (!hasExactParity) return false;
+  // `parity` counts the followers by their status. A follower whose status is unknown may have been in sync.
   const mostInSync = parity.match + (parity.unknown ?? 0);
   // If each write waits for all followers, the fastest ones cannot differ between writes.
   const waitsForOnlySome = quorum < followersOf(load.lastRow);
   return parity.lag > 0 && mostInSync < quorum && waitsForOnlySome;
 }
 
-/** Says that the followers matched the leader after each load, or why that is unknown. Says nothing if one differed: its cell shows that. */
+/** Says that the followers matched the leader after each load, or why that is unknown. A difference gets no note: its cell shows it. */
 export function outcomeNotes(run: Run): string[] {
   const { loads } = run;
   // A user's program may refuse the quorum of a load, which is then not sent.
@@ -113,13 +117,19 @@ export function outcomeNotes(run: Run): string[] {
   const unverified = Math.max(...reached.map(({ unverified_keys: keys = 0 }) => keys));
   const limits = unverified === 0 ? [] : [`kvctl could not compare ${count(unverified, 'key')} whose writes were still under way.`];
   if (reached.every(({ compared_keys: keys }) => keys === 0)) return unverified === 0 ? ['The leader had no keys to compare.'] : limits;
+  return [matchNote(run, sent), ...limits];
+}
+
+/** Says which followers matched the leader after the loads that were `sent`, and when. */
+function matchNote(run: Run, sent: readonly Load[]): string {
   const who = matchingFollowers(sent);
+  // "In the end" would mislead if a later step may have changed the data, or if `who` leaves out followers that have returned since.
   const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
   const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
   // If replication messages arrived out of order, the note also explains why the followers matched nevertheless.
   const reordering = totalReordering(sent.map(({ lastRow }) => lastRow));
-  if (reordering === null) return [`${when} ${who} matched the leader.`, ...limits];
-  return [`${when} ${who} matched: followers get every write, and ignore older versions.`, ...limits];
+  if (reordering === null) return `${when} ${who} matched the leader.`;
+  return `${when} ${who} matched: followers get every write, and ignore older versions.`;
 }
 
 /** The kinds of step that neither change data nor inject a fault. An `undo` only ends what a row of a sweep has changed. */

@@ -57,14 +57,19 @@ export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(
  */
 export function briefParityTable(run: Run): TitledTable | null {
   const compared = run.loads.filter((load) => hasAcknowledgedWrite(load) && !load.ended_without_leader);
-  const bySweep = [...Map.groupBy(compared, ({ sweep }) => sweep).values()];
-  const worst = bySweep.flatMap((ofSweep) => ofSweep.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
-  const chosen = compared.length > MAX_BRIEF_LINES ? worst : compared;
+  const chosen = compared.length > MAX_BRIEF_LINES ? worstOfEachSweep(compared) : compared;
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
   const leaderless = run.loads.filter((load) => load.ended_without_leader);
   if (leaderless.length > 0) remarks.push(`Not compared, because the leader did not respond: ${list(leaderless.map(({ name }) => name))}.`);
+  // A table without loads would be null, and lose the remark. So it lists the loads without a leader if it has no others.
   return tableOfLoads(run, shown.length > 0 ? shown : leaderless, { isByFollower: !hasManyFollowers(run), remarks });
+}
+
+/** Returns, of each sweep, the load with the fewest followers in sync at its last acknowledgement. */
+function worstOfEachSweep(loads: readonly Load[]): Load[] {
+  const bySweep = [...Map.groupBy(loads, ({ sweep }) => sweep).values()];
+  return bySweep.flatMap((ofSweep) => ofSweep.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b)).slice(0, 1));
 }
 
 interface ParityLayout {
@@ -327,6 +332,7 @@ function inSyncText(load: Load): string | null {
 
 function readAfterText(load: Load): string | null {
   if (!hasAcknowledgedWrite(load)) return null;
+  // A parity that comes from the leader's trace has no time of reading.
   const afterMs = load.lastRow.parity_method?.read_after_ms ?? null;
   return afterMs === null ? 'exact' : ms(afterMs);
 }
@@ -335,11 +341,13 @@ function readAfterText(load: Load): string | null {
 function inSyncAfterText(load: Load): string | null {
   const { lastRow, atLastAck, settled } = load;
   const { parity_method: method, settle_ms: allMs, reachable_settle_ms: reachableMs = null } = lastRow;
-  const settleMs = allMs ?? reachableMs;
   const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
   if (stayedDifferent(load)) return `never${waited}`;
   if (!hasAcknowledgedWrite(load)) return null;
   if (!areInSync(reachableRows(settled)) || method === undefined) return 'unknown';
+  // If some followers were unreachable, the time of the reachable ones is shown.
+  const settleMs = allMs ?? reachableMs;
+  // `is_settle_bound` says that the trace lacks an acknowledgement, so that it gives no exact time.
   const isTimeExact = method.source === 'trace' && settleMs !== null && !method.is_settle_bound;
   if (isTimeExact) return settleMs === 0 ? '0 ms' : ms(settleMs);
   // If the first reading after the load found them in sync, its time is the bound. Otherwise it is the end of the wait.

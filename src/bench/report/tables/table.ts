@@ -95,9 +95,8 @@ export function fitTable(table: Table, width: number, gap: number): Table {
   if (fits(unwrapped(table), width, gap)) return selectColumns(unwrapped(table));
   const widths = columnWidths(table, gap);
   const kept = table.columns.map((_, i) => i);
-  const keptWidth = () => kept.reduce((sum, i) => sum + (widths[i] as number), 0);
   const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
-  while (keptWidth() > width) {
+  while (totalWidth(widths, kept) > width) {
     // Of columns with the same priority, the rightmost one goes first.
     const leastImportant = kept.reduce((least, i) => (rankOf(i) >= rankOf(least) ? i : least));
     const isEssential = rankOf(leastImportant) === 0;
@@ -105,9 +104,9 @@ export function fitTable(table: Table, width: number, gap: number): Table {
     kept.splice(kept.indexOf(leastImportant), 1);
   }
   const narrowed = selectColumns(table, kept);
-  if (keptWidth() <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
+  if (totalWidth(widths, kept) <= width || !table.columns.at(-1)?.isWrapped) return narrowed;
   // The table is still too wide, so its last column is wrapped into the room that the other columns leave.
-  const otherColumnsWidth = keptWidth() - (widths.at(-1) as number);
+  const otherColumnsWidth = totalWidth(widths, kept) - (widths.at(-1) as number);
   const room = Math.max(MIN_LIST_WIDTH, width - otherColumnsWidth - gap);
   return { ...narrowed, rows: narrowed.rows.flatMap((row) => wrapLastCell(row, room)) };
 }
@@ -136,25 +135,30 @@ export function mainColumns(table: Table): Table {
  */
 export function splitTable(table: Table, width: number, gap: number): readonly Table[] {
   if (fits(unwrapped(table), width, gap)) return [selectColumns(unwrapped(table))];
-  const widths = columnWidths(table, gap);
-  const groups: number[][] = [];
-  let used = Number.POSITIVE_INFINITY;
-  for (let i = 1; i < table.columns.length; i++) {
-    if (used + (widths[i] as number) > width) {
-      groups.push([0]);
-      used = widths[0] as number;
-    }
-    groups.at(-1)?.push(i);
-    used += widths[i] as number;
-  }
-  if (groups.length === 0) groups.push([0]);
+  const groups = groupColumns(columnWidths(table, gap), width);
   return groups.map((kept, i) => ({ ...selectColumns(table, kept), notes: i === groups.length - 1 ? table.notes : [] }));
+}
+
+/** Returns the indexes of the columns of each part. A part has the first column and, if there is one, another, even if they do not fit. */
+function groupColumns(widths: readonly number[], width: number): number[][] {
+  const groups: number[][] = [];
+  for (let i = 1; i < widths.length; i++) {
+    const last = groups.at(-1);
+    if (last !== undefined && totalWidth(widths, [...last, i]) <= width) last.push(i);
+    else groups.push([0, i]);
+  }
+  return groups.length === 0 ? [[0]] : groups;
+}
+
+function totalWidth(widths: readonly number[], indexes: readonly number[]): number {
+  return indexes.reduce((sum, i) => sum + (widths[i] as number), 0);
 }
 
 export function fits(table: Table, width: number, gap: number): boolean {
   return columnWidths(table, gap).reduce((sum, each) => sum + each, 0) <= width;
 }
 
+/** Returns the table with each heading on one line. */
 function unwrapped(table: Table): Table {
   return { ...table, columns: table.columns.map(({ wrapAt: _, ...column }) => column) };
 }
