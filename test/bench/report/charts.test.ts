@@ -236,3 +236,9 @@ test('an unreplicated write is drawn as a triangle, and another failed write as 
   expect(views.at(-1)?.layer).toEqual(expect.arrayContaining([layerOf('cross', 1), layerOf('triangle-up', 2)]));
   expect(alt).toContain('All 2 writes failed, 1 of them unreplicated');
 });
+
+test('the description of a chart with a single failed write does not speak of all writes', () => {
+  const { result, input } = makeRun();
+  const { alt } = timeChart(withLoads(result), [{ ...input.requests[0]!, ok: false }])!;
+  expect(alt).toContain('The write failed');
+});

@@ -199,9 +199,9 @@ export function addScaleRemark(heading: string, { scale }: LatencyAxis): string 
 
 export function outcomeText(points: readonly TimePoint[], noun: string): string {
   const failed = points.filter((point) => !point.ok);
-  if (failed.length === 0) return points.length === 1 ? `The ${noun} succeeded` : `All ${count(points.length, noun)} succeeded`;
-  const howMany = failed.length === points.length ? 'All' : `${failed.length} of`;
-  const failures = `${howMany} ${count(points.length, noun)} failed`;
+  const all = points.length === 1 ? `The ${noun}` : `All ${count(points.length, noun)}`;
+  if (failed.length === 0) return `${all} succeeded`;
+  const failures = failed.length === points.length ? `${all} failed` : `${failed.length} of ${count(points.length, noun)} failed`;
   const unreplicated = failed.filter((point) => point.isUnreplicated).length;
   return unreplicated === 0 ? failures : `${failures}, ${unreplicated} of them unreplicated (△)`;
 }
