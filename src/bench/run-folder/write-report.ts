@@ -52,7 +52,8 @@ export async function writeReport(
     durability: durability === null ? null : { ...durability, plot: pathOf(DURABILITY_CHART) },
   };
   for (const { file, text } of reportFiles(document, { ...input, result }, pictures, isWide)) await run.write(file, text);
-  return { result, plot: pathOf(charts[0]?.name ?? ''), failures };
+  const [mainChart] = charts;
+  return { result, plot: mainChart === undefined ? null : pathOf(mainChart.name), failures };
 }
 
 export function reportPath(folder: string): string {
@@ -101,7 +102,8 @@ export async function paintCharts(
  */
 export function rawInput(result: RunResult, samples: SamplesByRow): Pick<ReportInput, 'requests' | 'distributions'> {
   const rows = result.sweeps.flatMap(({ results }) => results);
-  // The samples of older versions name the quorum with which their load began.
+  // A scenario can change the quorum during a load. Older releases stored the load's first quorum in every sample, so the quorum of each
+  // request is taken from the marks of the run.
   const requests = rows.flatMap(({ row, began_ms: beganMs }) =>
     requestsOf(row, beganMs, withQuorumsInForce(samples.get(row) ?? [], beganMs, result.marks)),
   );

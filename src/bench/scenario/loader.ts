@@ -68,26 +68,33 @@ function describePlace(path: Path, source: YamlSource): string {
 function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<LoadedScenario> {
   const where = (path: Path): string => describePlace(path, source);
   const isInFile = (path: Path): boolean => Number.isFinite(source.offsetOf(path));
-  // `why` is another name for `description`, which is empty by default. If the file has one name and --set the other, --set wins. It is a
-  // mistake if both names come from the same source. `isInFile` is false only for a value of --set, so it is true for an absent field.
-  const { why, description } = scenario;
-  const isWhyFromSet = !isInFile(['why']);
-  const isDescriptionFromSet = !isInFile(['description']);
-  if (why !== undefined && description !== '' && isWhyFromSet === isDescriptionFromSet)
-    return fail(`${where(['why'])}: expected either description or why, got both`);
-  const usesWhy = why !== undefined && !isDescriptionFromSet;
+  const description = chooseDescription(scenario, isInFile);
+  if (description === null) return fail(`${where(['why'])}: expected either description or why, got both`);
   // YAML reads `value: 1.10` as the number 1.1, so the step would write another text than the file shows.
   const changedValues = source.respelledNumbers().filter(({ path }) => path[0] === 'steps' && path.includes('value'));
   const warnings = changedValues.map(
     ({ path, source: text, value }) => `${where(path)}: ${text} is read as the number ${value}; write "${text}" to keep it as a text`,
   );
   return ok({
-    scenario: { ...scenario, description: usesWhy ? why : description },
+    scenario: { ...scenario, description },
     warnings,
     where,
     isInFile,
     fieldsAt: (path) => Object.keys(valueAt(source.data, path) ?? {}),
   });
+}
+
+/**
+ * `why` is another name for `description`, which is empty by default. If the file has one name and `--set` the other, `--set` wins.
+ * Returns null if both come from the same source, which is a mistake.
+ */
+function chooseDescription({ why, description }: Scenario, isInFile: LoadedScenario['isInFile']): string | null {
+  if (why === undefined) return description;
+  // `isInFile` is false only for a value of `--set`, so it is true for an absent field.
+  const isWhyFromSet = !isInFile(['why']);
+  const isDescriptionFromSet = !isInFile(['description']);
+  if (description !== '' && isWhyFromSet === isDescriptionFromSet) return null;
+  return isDescriptionFromSet ? description : why;
 }
 
 /** If a section is not indented, only that is reported, because the other issues mostly follow from it. */
@@ -125,6 +132,7 @@ function indentationMistake({ section, fields }: UnindentedFields): FileMistake 
 }
 
 type Issue = z.core.$ZodIssue;
+type UnknownFieldsIssue = Extract<Issue, { code: 'unrecognized_keys' }>;
 type UnionIssue = Extract<Issue, { code: 'invalid_union' }>;
 
 /**
@@ -140,27 +148,29 @@ function explainAll(issues: readonly Issue[], source: YamlSource, base: Path): F
 function explain(issue: Issue, source: YamlSource, base: Path): FileMistake[] {
   const path = [...base, ...(issue.path as (string | number)[])];
   const got = valueAt(source.data, path);
-  if (issue.code === 'unrecognized_keys') {
-    // The step is a sweep with a mistake in it. Because a sweep has the field `load`, too, zod reports it as a load with an unknown
-    // field.
-    const isSweep = isStep(path) && issue.keys.includes('sweep');
-    if (isSweep) {
-      const asSweep = STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS);
-      return explainAll(asSweep.error?.issues ?? [], source, path);
-    }
-    // With a database, the list of kvctl's own settings would offer names that are refused, too.
-    const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
-    if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
-    // `WITH_FIELDS` has put the allowed fields into the message.
-    const allowed = issue.message.split(',');
-    return issue.keys.map((key) => unknownField(path, key, got, allowed));
-  }
+  if (issue.code === 'unrecognized_keys') return explainUnknownFields(issue, source, path, got);
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
-  if (got === undefined && path.at(-1) === 'load' && isStep(path.slice(0, -1))) return [{ path, message: SWEEP_WITHOUT_LOAD }];
+  if (got === undefined && isLoadOfStep(path)) return [{ path, message: SWEEP_WITHOUT_LOAD }];
   let hint = issue.code === 'invalid_type' ? exampleAt(path) : '';
   // YAML ends an item of a list at the comma of `mean<0,5`.
   if (path[0] === 'expect' && typeof got === 'number') hint = '; a fraction is written with a point, as in mean<0.5';
   return [{ path, message: `expected ${expectedBy(issue)}, got ${describeValue(got)}${hint}` }];
+}
+
+function explainUnknownFields(issue: UnknownFieldsIssue, source: YamlSource, path: Path, got: unknown): FileMistake[] {
+  // A sweep has the field `load`, too, so zod may report an invalid sweep as a load with the unknown field `sweep`. Checking the step
+  // again as a sweep finds the real mistake.
+  const isSweep = isStep(path) && issue.keys.includes('sweep');
+  if (isSweep) {
+    const asSweep = STEPS.sweep.safeParse(withUsualSpelling(withoutEmptySections(got, source, path)), WITH_FIELDS);
+    return explainAll(asSweep.error?.issues ?? [], source, path);
+  }
+  // With a database, the list of kvctl's own settings would offer names that are refused, too.
+  const engine = ENGINES.find((name) => name === valueAt(source.data, ['cluster', 'store']));
+  if (engine !== undefined && path.join('.') === 'cluster.settings') return [{ path, message: explainRefusedSettings(traitsOf(engine)) }];
+  // `WITH_FIELDS` has put the allowed fields into the message.
+  const allowed = issue.message.split(',');
+  return issue.keys.map((key) => unknownField(path, key, got, allowed));
 }
 
 /** Explains the unknown field `key` of a mapping. It tries the most specific hint first, and lists the allowed fields last. */
@@ -170,7 +180,7 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
     message: `unknown field ${JSON.stringify(key)}: ${hint}`,
     insteadOf: insteadOf.map((field) => [...path, field]),
   });
-  const isInLoad = path.at(-1) === 'load' && isStep(path.slice(0, -1));
+  const isInLoad = isLoadOfStep(path);
   if (isInLoad && (key === 'during' || key === 'quorum')) return mistake('it belongs beside `load`, with the same indentation');
   const meant = meantField(key, allowed);
   // An action such as `kill` that stands within a load, or beside it, belongs in the list `during`.
@@ -184,10 +194,14 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
   const isRestOfText = /^[\w.-]+=/.test(key) || (/^\d/.test(key) && valueAt(mapping, [key]) === null);
   if (isRestOfText) return mistake('a text with a comma needs quotes within { }, and a list is written [1, 3, 5]');
   const fields = `the fields here are ${allowed.filter((field) => field !== '$schema').join(', ')}`;
-  // If no field is known, the whole form was guessed, and an example shows the required fields.
-  const example = allowed.some((field) => valueAt(mapping, [field]) !== undefined) ? '' : exampleAt(path);
+  // If the mapping has none of the allowed fields, an example shows the required ones, and they are not also reported as missing.
+  const hasAllowedField = allowed.some((field) => valueAt(mapping, [field]) !== undefined);
+  const example = hasAllowedField ? '' : exampleAt(path);
   if (example !== '') return mistake(`${fields}${example}`, allowed);
-  if (!isStep(path) || key !== 'expect') return mistake(fields);
+
+  const isExpectOfStep = isStep(path) && key === 'expect';
+  if (!isExpectOfStep) return mistake(fields);
+  // `expect` is valid in two other places: within a request, for its response, and at the top level, for thresholds.
   const request = ['get', 'put', 'del'].find((kind) => allowed.includes(kind));
   if (request !== undefined) return mistake(`it belongs within \`${request}\`, beside \`key\`${exampleAt([...path, request, key])}`);
   return mistake(`${fields}. Thresholds are at the top level${exampleAt([key])}`);
@@ -249,6 +263,10 @@ function kindsAt(path: Path): readonly string[] | null {
 
 function isStep(path: Path): boolean {
   return path.length === 2 && path[0] === 'steps';
+}
+
+function isLoadOfStep(path: Path): boolean {
+  return path.at(-1) === 'load' && isStep(path.slice(0, -1));
 }
 
 const WRONG_TYPE_SCORE = 1000;

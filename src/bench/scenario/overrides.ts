@@ -82,8 +82,8 @@ function hasDanglingAlias(document: Document): boolean {
 }
 
 /**
- * Splits the text into the segments of its path and the value. Names of rows contain `=`, as in `expect.quorum=5=[med>200]`, so the split
- * is at the first `=` after an existing path, or else at the first of all.
+ * Splits the text into the segments of its path and the value. A path may itself contain `=`, as in `expect.quorum=5=[med>200]`. So the
+ * split is at the first `=` that follows a path which exists in `data`, or else at the first `=`. A text without `=` gives an empty path.
  */
 function splitOverride(data: unknown, text: string): [segments: string[], valueText: string] {
   const cuts = [...text.matchAll(/=/g)].map(({ index }) => index);

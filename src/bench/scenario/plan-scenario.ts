@@ -96,7 +96,7 @@ class ScenarioPlanner {
   /** The condition in which the present cluster began, and the steps whose actions have changed it since. */
   #initial: ClusterCondition;
   #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
-  /** Names the step that has set the quorum in force; empty for the first quorum of a cluster. */
+  /** Names the step that has set the quorum in force, for the rows that keep it. Empty for the first quorum of a cluster. */
   #quorumOrigin: Pick<MeasureStep, 'quorumFrom'> = {};
 
   constructor(file: LoadedScenario, options: SpecOptions) {
@@ -194,7 +194,6 @@ class ScenarioPlanner {
     // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
     // the time at which a period begins.
     const isSplit = changes.length > 0;
-    // A load without a quorum of its own records which earlier step has set the quorum.
     const quorumOrigin = requestedQuorum === undefined ? this.#quorumOrigin : {};
     // A single load is planned as a sweep with one row.
     const sweep = {
@@ -244,8 +243,9 @@ class ScenarioPlanner {
     if (parameter !== 'quorum' || sweep.quorum !== 'all') return this.#valuesOf(parameter, sweep[parameter] ?? [], path);
     if ('followers' in sweep || 'store' in sweep)
       throw new ScenarioMistake(path, '"all" cannot be used in a sweep of followers or stores, whose quorums differ: list the quorums');
-    const only = traitsOf(this.#store).onlyQuorum?.(this.#planner.followers.length);
-    return (only === undefined ? this.#planner.defaultQuorums : [only]).map(String);
+    // Some stores have a fixed quorum, and `all` then means only that one.
+    const fixedQuorum = traitsOf(this.#store).onlyQuorum?.(this.#planner.followers.length);
+    return (fixedQuorum === undefined ? this.#planner.defaultQuorums : [fixedQuorum]).map(String);
   }
 
   /** Returns the name, the label and the load of one row of a sweep. It also registers the row, so that thresholds can refer to it. */
@@ -262,8 +262,9 @@ class ScenarioPlanner {
   #prepareRow(sweep: SweepInPlanning, values: SweptValues): TimedAction[] {
     const { config, name, path, previous } = sweep;
     const row = nameWith(name, values);
-    const changed = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
-    if (changed !== undefined) this.#replaceCluster(`${row} cluster`, values, [...path, 'sweep', changed]);
+    // The first row has no `previous`, so it gets a new cluster, too, if the sweep varies a parameter of the cluster.
+    const changedParameter = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
+    if (changedParameter !== undefined) this.#replaceCluster(`${row} cluster`, values, [...path, 'sweep', changedParameter]);
     else if (previous !== null && config.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row} undo`));
     sweep.previous = values;
     this.#checkSettings(values, [...path, 'sweep']);
@@ -327,7 +328,7 @@ class ScenarioPlanner {
     this.#setLoss(path);
   }
 
-  /** Only warns of a failover time that the nodes refuse, because released versions accept the file, and measure the rows before it. */
+  /** A failover time that the nodes refuse is only a warning, because earlier releases accept the file and measure the rows before it. */
   #warnOfRefusedFailover(failover: string, path: Path): void {
     if (expectedOfSetting('FAILOVER_MS', `${msOf(failover)}`) === null) return;
     this.#warn(path, `the run will fail: expected a failover from 100ms to 10m, or off, got ${failover}`);
@@ -354,7 +355,7 @@ class ScenarioPlanner {
     if (!this.#warnings.includes(warning)) this.#warnings.push(warning);
   }
 
-  /** Plans one step for each quorum. With a list or a range of quorums, the names of the results include it, as in `quorum=2`. */
+  /** Plans one step for each quorum, where null keeps the one in force. A list or a range adds it to the names, as in `quorum=2`. */
   #planStaleReads(config: ConfigOf<'stale-reads'>, name: string, path: Path): void {
     const { writes, keys = STALE_KEYS, nodes = 'followers', after = ['0ms'] } = config;
     const afterMs = after.map(msOf).sort((a, b) => a - b);

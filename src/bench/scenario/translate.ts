@@ -119,12 +119,9 @@ const OPTION_PATHS: Readonly<Record<string, Path>> = {
 
 /** Returns the load of a step. Missing values are those of the course's lab. Throws ScenarioMistake if the load contradicts itself. */
 export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
-  // Like the options of `bench`: a load with only a duration lasts that long.
-  const implied = executorOf({
-    rate: config.rate ?? null,
-    writes: config.writes ?? (config.duration === undefined ? LAB_LOAD.writes : null),
-  });
-  const { executor = implied } = config;
+  // As with the options of `bench`, a load with a duration and without `writes` lasts that long, so it gets no default count.
+  const defaultWrites = config.duration === undefined ? LAB_LOAD.writes : null;
+  const executor = config.executor ?? executorOf({ rate: config.rate ?? null, writes: config.writes ?? defaultWrites });
   if (config.executor === undefined && config.stages !== undefined) {
     throw new ScenarioMistake(path, 'stages: expected an executor beside them, ramping-vus or ramping-arrival-rate, got none');
   }
@@ -244,7 +241,9 @@ function expandValues(text: string): string[] | null {
 
 /** Expands `3` or `3-5`; null for another text. A range that is too long for a sweep is cut just after the limit. */
 function expandRange(text: string): string[] | null {
-  const [, first, last = first] = /^(0\d?|[1-9]\d{0,8})(?:\s*-\s*(\d{1,9}))?$/.exec(text) ?? [];
+  const match = /^(0\d?|[1-9]\d{0,8})(?:\s*-\s*(\d{1,9}))?$/.exec(text);
+  if (match === null) return null;
+  const [, first, last = first] = match;
   const length = Math.min(Number(last) - Number(first) + 1, MAX_STEPS + 1);
   return length > 0 ? Array.from({ length }, (_, index) => `${Number(first) + index}`) : null;
 }
@@ -297,22 +296,23 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const seen = new Set<string>();
   const warnings = new Set<string>();
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
-    const matching = targets.filter((subject) => matches(selector.trim(), subject));
+    const trimmed = selector.trim();
+    const selectsAll = trimmed === ALL_ROWS;
+    const matching = targets.filter((target) => matches(trimmed, target));
     // `lost_total` is about the whole run, so a selector with only such thresholds needs no matching result.
     if (matching.length === 0 && !thresholds.every(isOnLossTotal))
-      return { ok: false, path: ['expect', selector], message: whyUnmatched(selector.trim(), targets, file) };
+      return { ok: false, path: ['expect', selector], message: whyUnmatched(trimmed, targets, file) };
+
     for (const [index, text] of thresholds.entries()) {
+      const path: Path = ['expect', selector, index];
+      if (isOnLossTotal(text) && !selectsAll)
+        return { ok: false, path, message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"` };
       // True for a threshold that was given with `--set expect.all`, and not in the file.
-      const isSetForAll = selector.trim() === ALL_ROWS && !file.isInFile(['expect', selector, index]);
-      if (isOnLossTotal(text) && selector.trim() !== ALL_ROWS)
-        return {
-          ok: false,
-          path: ['expect', selector, index],
-          message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"`,
-        };
-      for (const { subject, step, kind } of isOnLossTotal(text) ? [LOSS_TOTAL] : matching) {
+      const isSetForAll = selectsAll && !file.isInFile(path);
+      const targetsOfThreshold = isOnLossTotal(text) ? [LOSS_TOTAL] : matching;
+      for (const { subject, step, kind } of targetsOfThreshold) {
         const threshold = parseThresholdWithUnits(text, VOCABULARIES[kind]);
-        if (!threshold.ok) return { ok: false, path: ['expect', selector, index], message: threshold.message };
+        if (!threshold.ok) return { ok: false, path, message: threshold.message };
         const { value } = threshold;
         for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);
         // One step of the scenario `lab-4` is exempt from some thresholds of `--set expect.all`; appended-sweep.ts says why.

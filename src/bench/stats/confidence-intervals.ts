@@ -75,13 +75,14 @@ const MAX_DRAWS = 1e8;
 /**
  * Returns one interval for the mean and one for each percentile, of `b` minus `a`. Both sets need values.
  *
- * Each resample draws batches, with repetition, because neighbouring values are slowed by the same things. The interval holds the
- * middle 95 % of the differences, widened because few batches vary too little. Pairs are drawn together, so that what they have
- * in common cancels out.
+ * Neighbouring values are slowed by the same things, so each set is cut into *batches* of consecutive values, and a resample draws whole
+ * batches, with repetition. Paired sets get the same batches, so that what they have in common cancels out. The interval holds the middle
+ * 95 % of the differences between the resamples. It is then widened, because a few batches underestimate the variation.
  */
 export function bootstrap(a: readonly number[], b: readonly number[], { percentiles, isPaired, prng }: BootstrapOptions): Interval[] {
   const [statisticsOfA, statisticsOfB] = [resampler(a, percentiles), resampler(b, percentiles)];
   const resamples = Math.max(MIN_RESAMPLES, Math.min(MAX_RESAMPLES, Math.floor(MAX_DRAWS / (a.length + b.length))));
+  // `changes[statistic][i]` is the difference in resample i. Statistic 0 is the mean, and the percentiles follow.
   const changes = ['mean', ...percentiles].map(() => new Float64Array(resamples));
   for (let i = 0; i < resamples; i++) {
     const counts = drawBatchCounts(a.length, prng);
@@ -91,13 +92,14 @@ export function bootstrap(a: readonly number[], b: readonly number[], { percenti
   }
   const tail = Math.floor(resamples * 0.025);
   const eachBatchOnce = (n: number) => new Uint32Array(countBatches(n)).fill(1);
-  const [before, after] = [statisticsOfA(eachBatchOnce(a.length)), statisticsOfB(eachBatchOnce(b.length))];
+  const observedA = statisticsOfA(eachBatchOnce(a.length));
+  const observedB = statisticsOfB(eachBatchOnce(b.length));
   const batches = Math.min(countBatches(a.length), countBatches(b.length));
   // With 10 batches, this widens the interval by a factor of 1.22: Student's t instead of z, and n - 1 instead of n.
   const widening = (student95(batches - 1) / Z95) * Math.sqrt(batches / (batches - 1));
   return changes.map((change, statistic) => {
     change.sort();
-    const centre = (after[statistic] as number) - (before[statistic] as number);
+    const centre = (observedB[statistic] as number) - (observedA[statistic] as number);
     const end = (at: number) => centre + ((change[at] as number) - centre) * widening;
     return [end(tail), end(resamples - 1 - tail)];
   });
@@ -122,23 +124,25 @@ function drawBatchCounts(n: number, prng: Prng): Uint32Array {
 function resampler(values: readonly number[], percentiles: readonly number[]): (counts: Uint32Array) => number[] {
   const order = Uint32Array.from(values.keys()).sort((i, j) => (values[i] as number) - (values[j] as number));
   const n = values.length;
-  const batches = Uint32Array.from(values, (_, i) => (n < 2 * BATCHES ? i : batchOf(i, n)));
+  const batchOfValue = Uint32Array.from(values, (_, i) => (n < 2 * BATCHES ? i : batchOf(i, n)));
   const sizes = new Uint32Array(countBatches(n));
-  for (const batch of batches) sizes[batch] = (sizes[batch] as number) + 1;
+  for (const batch of batchOfValue) sizes[batch] = (sizes[batch] as number) + 1;
   return (counts) => {
     // Batches differ by one value in size, and so do resamples a little.
     const total = sizes.reduce((sum, size, batch) => sum + size * (counts[batch] as number), 0);
     const ranks = percentiles.map((p) => percentileRank(total, p));
-    const found: number[] = [];
+    const percentileValues: number[] = [];
     let sum = 0;
     let seen = 0;
+    // The loop visits the values in ascending order, and counts each as often as its batch was drawn. A percentile is the value at which
+    // this count reaches its rank.
     for (const i of order) {
       const value = values[i] as number;
-      const count = counts[batches[i] as number] as number;
+      const count = counts[batchOfValue[i] as number] as number;
       sum += value * count;
       seen += count;
-      while (found.length < ranks.length && seen >= (ranks[found.length] as number)) found.push(value);
+      while (percentileValues.length < ranks.length && seen >= (ranks[percentileValues.length] as number)) percentileValues.push(value);
     }
-    return [sum / total, ...found];
+    return [sum / total, ...percentileValues];
   };
 }

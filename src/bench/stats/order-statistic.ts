@@ -66,9 +66,11 @@ function probabilityOfFewer(bound: number, happens: readonly number[], fails: re
   const exactly = new Array<number>(bound).fill(0);
   exactly[0] = 1;
   for (let event = 0; event < happens.length; event++) {
+    // The count is reached if it was reached before and this event fails, or if it was one less and this event happens. The loop runs
+    // downwards, so that `exactly[count - 1]` does not include this event yet.
     for (let count = bound - 1; count >= 0; count--) {
-      const before = count === 0 ? 0 : (exactly[count - 1] as number);
-      exactly[count] = (exactly[count] as number) * (fails[event] as number) + before * (happens[event] as number);
+      const oneLess = count === 0 ? 0 : (exactly[count - 1] as number);
+      exactly[count] = (exactly[count] as number) * (fails[event] as number) + oneLess * (happens[event] as number);
     }
   }
   return Math.min(

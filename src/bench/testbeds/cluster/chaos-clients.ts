@@ -152,16 +152,19 @@ export class Clients {
       this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
       return completion.type;
     };
-    if (draw < LOCAL_READ_FRACTION) {
+    const isLocalRead = draw < LOCAL_READ_FRACTION;
+    const isLeaderRead = draw >= LOCAL_READ_FRACTION + WRITE_FRACTION;
+    if (isLocalRead) {
       const node = followers[requestPrng.int(followers.length)] as NodeAddress;
       return send('local read', 'read', () => this.#read(node, key, 'local'));
     }
-    if (draw >= LOCAL_READ_FRACTION + WRITE_FRACTION) {
+    if (isLeaderRead) {
       const isLinearizable = sendsLinearizableReads && requestPrng.next() < LINEARIZABLE_READ_FRACTION;
       if (isLinearizable) return send('linearizable read', 'read', () => this.#read(leader, key, 'linearizable'));
       return send('read', 'read', () => this.#read(leader, key, 'committed'));
     }
-    const isDelete = keys > 1 && key === `key${keys - 1}` && requestPrng.next() < DELETE_FRACTION;
+    const isLastOfSeveralKeys = keys > 1 && key === `key${keys - 1}`;
+    const isDelete = isLastOfSeveralKeys && requestPrng.next() < DELETE_FRACTION;
     if (isDelete) return send('delete', 'delete', () => this.#delete(key));
     const value = `v${requestNumber}`;
     return send('write', 'write', () => this.#write(key, value), value);

@@ -29,7 +29,7 @@ import type { StepContext } from './step-context.ts';
 /** How long the replicas may take to become equal after the last fault was undone. */
 const SETTLE_MS = 20_000;
 
-/** Returns a sentence about the results, or null if the run was interrupted. Results are recorded also if an error ends the step. */
+/** Returns a sentence about the results, or null if the run was interrupted. Results are recorded even if a KvctlError ends the step. */
 export async function runChaosStep(context: StepContext, step: ChaosStep): Promise<string | null> {
   const { cluster, plan, recorder, signal } = context;
   if (plan.testbed.kind !== 'temporary') throw new Error('chaos needs a temporary cluster');
@@ -66,7 +66,9 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
       await clients.readFinally(areInSync ? cluster.nodes : [cluster.leader]);
     }
   } catch (thrown) {
-    if (!(thrown instanceof KvctlError) && !signal.aborted) throw thrown;
+    // After a KvctlError or an interruption, the results so far are still recorded below. Any other error is thrown at once.
+    const keepsResults = thrown instanceof KvctlError || signal.aborted;
+    if (!keepsResults) throw thrown;
     error = thrown;
   } finally {
     watching.abort();

@@ -42,6 +42,7 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
   const { recorder, signal } = context;
   const lost = { alone: 0, safe: 0 };
   let refused = 0;
+  // Each trial ends by restarting n1 with its failpoint, so only the first trial needs this restart. A database has no failpoint.
   if (!traitsOf(context.cluster.store).hasGateway) await restartWithFailpoint(context, []);
   for (const [i, planned] of step.trials.entries()) {
     if (signal.aborted) return null;
@@ -55,9 +56,9 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
     await context.keep({ row: step.step, trials: [trial] });
   }
   // Half of the trials promote unsafely (`alone`), and half safely.
-  const perMode = step.trials.length / 2;
+  const trialsPerWay = step.trials.length / 2;
   const refusals = refused === 0 ? '' : ` (${refused} refused)`;
-  return `lost unsafely ${lost.alone} of ${perMode}, safely ${lost.safe} of ${perMode - refused}${refusals}`;
+  return `lost unsafely ${lost.alone} of ${trialsPerWay}, safely ${lost.safe} of ${trialsPerWay - refused}${refusals}`;
 }
 
 /** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
@@ -92,16 +93,16 @@ class Trial {
   }
 
   async run(): Promise<DurabilityTrial> {
-    const { way: mode, promoted } = this.#planned;
+    const { way, promoted } = this.#planned;
     await this.#prepare();
     const { response, latencyMs } = await this.#writeAndCrashLeader();
     const heldBy = await this.#findHolders();
     await this.#removeDelays();
-    this.#reportProgress(`promoting ${promoted} ${mode === 'safe' ? 'safely' : 'alone'}`);
+    this.#reportProgress(`promoting ${promoted} ${way === 'safe' ? 'safely' : 'alone'}`);
     const beganMs = awakeNow();
     const promotion = await this.#promote();
     const promoteMs = awakeNow() - beganMs;
-    if (mode === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
+    if (way === 'alone' && promotion === null) throw unexpected(`${promoted} to lead by force`, 'it refused');
     const fate = promotion === null ? 'refused' : await this.#checkWriteSurvived();
     const hasWriteAfterRestart = await this.#restoreLeader(promotion);
     return {
@@ -142,8 +143,8 @@ class Trial {
   /** Waits until all nodes have the same data and know the quorum, and then sets the delays and the seed of this trial. */
   async #prepare(): Promise<void> {
     const { client } = this.#context.cluster;
-    const { quorum, seed, trial, way: mode } = this.#planned;
-    this.#reportProgress(`trial ${trial + 1} ${mode}: getting ready`);
+    const { quorum, seed, trial, way } = this.#planned;
+    this.#reportProgress(`trial ${trial + 1} ${way}: getting ready`);
     await client.setQuorum(this.#leader.url, quorum);
     await this.#waitUntil('n1 to lead with all links streaming', async () => isReady(await client.status(this.#leader.url), quorum));
     for (let i = 0; i < WARM_UP_WRITES; i++) await client.put(this.#leader.url, 'warm-up', `${i}`);
@@ -205,8 +206,8 @@ class Trial {
 
   /** Promotes the follower. Returns null if the node refused, because an acknowledged write could have been lost. */
   async #promote(): Promise<PromoteResponse | null> {
-    const { quorum, way: mode } = this.#planned;
-    const unsafeOptions = mode === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
+    const { quorum, way } = this.#planned;
+    const unsafeOptions = way === 'alone' ? ({ force: true, gather: 'none' } as const) : {};
     try {
       return await this.#context.cluster.client.promote(this.#promoted.url, { quorum, ...unsafeOptions });
     } catch (error) {

@@ -93,11 +93,12 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
     if (!load.isInterrupted) context.recorder.recordFindings(lateActionFindings(step, load.elapsedMs));
 
-    // A planned action can replace the leader after the last response. Without actions, only a change during the load counts.
+    // `sent.leaders` ends with the last response, and `leaders` ends now. A planned action can replace the leader in between, so a step
+    // with actions counts such a change, too. Without actions, only a change during the load counts.
     const leaders = leadersSoFar();
-    const leadersOfLoad = step.during.length > 0 ? leaders : sent.leaders;
-    const hasNewLeader = leadersOfLoad.length > 1;
-    // For notes in the report: the warm-up has filled fewer keys than the load reads, or keys still have values of another size.
+    const countedLeaders = step.during.length > 0 ? leaders : sent.leaders;
+    const hasNewLeader = countedLeaders.length > 1;
+    // The report notes if the warm-up has filled fewer keys than the load reads (`limitedTo`), or if keys have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
     const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
     const { row, data } = recordRow(context, step, { ...observed, ...judged, settings, load, keys, leaders, hasNewLeader });

@@ -141,11 +141,14 @@ export class Nemesis {
       took_effect: effect !== null,
       effect: effect ?? whyNoEffect,
     };
+    // A suspension of kvctl can explain why a fault had no effect, so it is recorded only for such a fault.
     const suspendedMs = effect === null ? this.#suspendedMsAround(episode) : 0;
     if (suspendedMs > 0) {
       const suspension = `kvctl was suspended for ${formatMs(suspendedMs)}, as when the machine sleeps`;
       this.faults.push({ ...result, effect: `${whyNoEffect}, after ${suspension}`, still_ms: suspendedMs });
-    } else this.faults.push(result);
+      return;
+    }
+    this.faults.push(result);
   }
 
   /**
@@ -155,6 +158,7 @@ export class Nemesis {
   #suspendedMsAround(episode: Episode): number {
     const earliestMs = Math.min(...[episode, ...this.#inForce].map(({ atMs }) => atMs));
     const agoMs = this.#options.nowMs() - earliestMs;
+    // `nowMs` counts from the beginning of the load, but suspensions are recorded on the clock of `performance.now()`.
     return stillMsBetween(performance.now() - agoMs);
   }
 
@@ -212,6 +216,7 @@ export class Nemesis {
 
 /** Returns the links that the fault cuts, in one direction or both, each with its nodes in the order of their names. */
 function linksOf({ end }: ScheduledFault): string[] {
+  // A fault that cuts links ends with a `heal`, which names the two groups of nodes that it connects again.
   if (end?.kind !== 'heal') return [];
   const [some = [], others = []] = end.groups.map((group) => group.split(','));
   return some.flatMap((node) => others.map((other) => [node, other].sort().join(' ')));

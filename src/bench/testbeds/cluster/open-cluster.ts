@@ -144,15 +144,17 @@ export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | n
   return [...failures, ...cleanupErrors];
 }
 
-async function requireMajority({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<void> {
+/** Throws `node_failed` if too few nodes are up to restore `originalQuorum`, the quorum that the cluster had before the benchmark. */
+async function requireMajority({ cluster, client, leader }: ClusterWithLeader, originalQuorum: number): Promise<void> {
   const nodeCount = cluster.nodes.length;
   const { replicas } = await client.replicaStatus(leader.url);
   const unreached = replicas.filter(({ is_up: isUp }) => !isUp).length;
   if (canRestoreQuorum(storeOf(cluster), nodeCount, unreached)) return;
   const reached = nodeCount - unreached;
   const recovery = formatPlans([recoveryOf(cluster, await clusterStatus(cluster))], commandsFor(cluster));
-  // Suggest measuring the current quorum only if enough followers are up for it.
-  const remedies = [recovery, quorum < reached ? `measure only the quorum that it has, with \`--quorums ${quorum}\`` : ''];
+  // Measuring only the original quorum changes no quorum, but needs enough followers. `reached` includes the leader.
+  const canMeasureOriginal = originalQuorum < reached;
+  const remedies = [recovery, canMeasureOriginal ? `measure only the quorum that it has, with \`--quorums ${originalQuorum}\`` : ''];
   const finding = `restoring the quorum after the benchmark needs ${majorityOf(nodeCount)} of ${nodeCount} nodes, and only ${reached} can take part`;
   throw new KvctlError('node_failed', `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`);
 }

@@ -94,11 +94,12 @@ export class OtherClients {
   async #isLogGrowing(): Promise<boolean> {
     const { client, leader, store } = this.#cluster;
     if (!traitsOf(store).hasGateway) return false;
-    const before = await this.#followersBehind();
-    if (before.length === 0) return false;
+    const behindAtFirst = await this.#followersBehind();
+    if (behindAtFirst.length === 0) return false;
     const logs = (await waitForLog(client, leader, LOG_GRACE_MS, this.#run.signal)) ?? [];
-    const after = await this.#followersBehind();
-    return logs.some(({ node, state }) => state === 'applied' && after.includes(node));
+    const caughtUp = logs.filter(({ state }) => state === 'applied');
+    const behindAfterWait = await this.#followersBehind();
+    return caughtUp.some(({ node }) => behindAfterWait.includes(node));
   }
 
   async #followersBehind(): Promise<string[]> {
@@ -123,6 +124,7 @@ export function ownTrace(trace: readonly WriteTrace[], samples: readonly Sample[
   return trace.filter(({ version, acknowledgedMs }) => versions.has(version) || (hasFailedWrites && acknowledgedMs === null));
 }
 
+/** Returns true if the trace has a delay that the row's distribution for that follower practically cannot produce. */
 function hasOtherDelays(trace: readonly WriteTrace[], { delays }: RowSettings): boolean {
   return [...delays].some(([id, distribution]) => {
     const shortestMs = quantileOf(distribution, TAIL) - ROUNDING_MS;

@@ -70,6 +70,7 @@ async function waitForOlderMessages(context: StepContext, settings: RowSettings,
   // A distribution may have no maximum, so the delay that only 1 message in 10,000 exceeds counts as the longest.
   const longestOf = (delay: Distribution): Ms => quantileOf(delay, 0.9999);
   const isLowered = ([id, earlier]: readonly [string, Distribution]): boolean => {
+    // `up` has the present delay of each follower that the leader reaches. The other followers are not waited for.
     const present = settings.up.get(id);
     return present !== undefined && longestOf(present) < longestOf(earlier);
   };

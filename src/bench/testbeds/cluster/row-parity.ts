@@ -97,7 +97,8 @@ export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { lo
     read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
     waited_ms: final.endedMs - lastAckMs,
   };
-  // If the trace lacks an acknowledgement, only the final reading shows by when the followers were in sync.
+  // The trace has the exact time until the followers were in sync, unless it lacks an acknowledgement (`inSyncAfterMs` is null). The
+  // time of the final reading is then used instead, and is only an upper bound.
   const isSettleBound = traced?.inSyncAfterMs === null && observedSettleMs !== null;
   // If the leader did not respond, there is only its row, and all followers count as unreachable.
   const responding = totals.match + totals.lag + totals.mismatch + (totals.unknown ?? 0);
@@ -131,11 +132,14 @@ function wentDownAfter(atMs: Ms, node: string, marks: readonly Mark[]): boolean 
  * follower, unless the follower is known to have been up at the last acknowledgement.
  */
 function applyTrace(row: ParityRow, { lacked, keys }: TraceParity, audit: WriteAudit, wentDownLater: boolean): ParityRow {
+  // `why` and `unverified_keys` explain an uncertain reading, so they are dropped when the trace replaces it.
   const { why, unverified_keys, ...read } = row;
   const lackedKeys = lacked.get(read.node);
-  // A follower that has confirmed every write was up long enough, even if it is unreachable now.
-  const wasDown = read.status === 'unreachable' && lackedKeys?.length !== 0 && !wentDownLater;
-  if (lackedKeys === undefined || read.status === 'mismatch' || wasDown) return row;
+  if (lackedKeys === undefined || read.status === 'mismatch') return row;
+  // A follower that has acknowledged every write was up long enough, even if it is unreachable now.
+  const wasUpLongEnough = lackedKeys.length === 0 || wentDownLater;
+  if (read.status === 'unreachable' && !wasUpLongEnough) return row;
+
   // A key is missing if the follower has no write of it. If it has one of this load or of an earlier step, the key is only stale.
   const isMissing = ({ key, followerVersion }: LackedKey): boolean => followerVersion === null && !audit.has(key);
   const missing = lackedKeys.filter(isMissing).length;

@@ -54,7 +54,7 @@ interface FinishedRowLoad {
   readonly leaders: readonly string[];
 }
 
-/** Resets the random seed of the simulated delays, and reads the state before the load. It does not reseed a replica with data. */
+/** Resets the random seed of the simulated delays, and reads the state before the load. */
 export async function reseedAndReadState(context: StepContext, settings: RowSettings): Promise<StateBefore> {
   const { cluster, plan } = context;
   const { client, leader } = cluster;
@@ -85,33 +85,15 @@ function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeS
 }
 
 /** Compares the replicas at once, and again when they are in sync. */
-export async function readStateAfter(
-  context: StepContext,
-  step: MeasureStep,
-  { settings, leaders, before, load }: FinishedRowLoad,
-): Promise<StateAfter> {
+export async function readStateAfter(context: StepContext, step: MeasureStep, finished: FinishedRowLoad): Promise<StateAfter> {
   const { cluster } = context;
+  const { settings, before, load } = finished;
   const partitioned = partitionedFollowers(context, step, before);
-  // If the scenario plans actions `during` the load, changes are expected, and give no caveat.
-  const unplannedChanges = async (): Promise<readonly Caveat[]> => {
-    if (step.during.length > 0) return [];
-    if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
-    try {
-      return await changesSince(cluster, settings, before.network, context.control.faults.unavailable);
-    } catch (error) {
-      if (!(error instanceof KvctlError)) throw error;
-      // The leader has just been replaced, or is down. If it has responded that it does not lead, its successor may not accept writes yet,
-      // so `refresh` waits for that. After any other error, `refresh` looks for a new leader only once.
-      const hasStoppedLeading = NOT_LEADING_ERRORS.has(error.code);
-      await context.control.leadership.refresh(hasStoppedLeading ? FAILOVER_TIMEOUT_MS : 0);
-      return cluster.leader.id === before.leader.id ? [] : [{ code: 'leader_changed', nodes: [cluster.leader.id] }];
-    }
-  };
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
   const [status, first, changes] = await Promise.all([
     cluster.client.status(before.leader.url).catch(() => null),
     readReplicas(context),
-    unplannedChanges(),
+    unplannedChanges(context, step, finished),
   ]);
   warnOfUnloggedWrites(context, step, before.status, status);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
@@ -130,6 +112,26 @@ export async function readStateAfter(
       othersBusy: othersBusyBetween(before.machine, machine),
     },
   };
+}
+
+/** Returns a caveat for each change during the load. If the step plans actions `during` its load, changes are expected, and give none. */
+async function unplannedChanges(
+  { cluster, control }: StepContext,
+  step: MeasureStep,
+  { settings, leaders, before }: FinishedRowLoad,
+): Promise<readonly Caveat[]> {
+  if (step.during.length > 0) return [];
+  if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
+  try {
+    return await changesSince(cluster, settings, before.network, control.faults.unavailable);
+  } catch (error) {
+    if (!(error instanceof KvctlError)) throw error;
+    // The leader has just been replaced, or is down. If it has responded that it does not lead, its successor may not accept writes yet,
+    // so `refresh` waits for that. After any other error, `refresh` looks for a new leader only once.
+    const hasStoppedLeading = NOT_LEADING_ERRORS.has(error.code);
+    await control.leadership.refresh(hasStoppedLeading ? FAILOVER_TIMEOUT_MS : 0);
+    return cluster.leader.id === before.leader.id ? [] : [{ code: 'leader_changed', nodes: [cluster.leader.id] }];
+  }
 }
 
 /** Adds the changes that were `found` in another way, except those whose code `after` already has. */
