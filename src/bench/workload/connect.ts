@@ -161,12 +161,15 @@ class DatabaseConnection implements LoadClient {
    */
   async open(): Promise<void> {
     if (this.#engine.signIn !== undefined) return this.#signIn();
-    // A value of null deletes the key, and quorum 0 waits for no replica.
-    const isResponding = this.#settings.onlyReads || (await this.put('', null, 0)).ok;
-    if (isResponding) await this.get('');
+    if (!this.#settings.onlyReads) {
+      // A value of null deletes the key, and quorum 0 waits for no replica.
+      const deleted = await this.put('', null, 0);
+      if (!deleted.ok) return;
+    }
+    await this.get('');
   }
 
-  /** Without the quorum, a sign-in would delay the load until it has timed out. */
+  /** Skips the sign-in if the leader lacks its quorum, because the load would have to wait until the sign-in times out. */
   async #signIn(): Promise<void> {
     if (this.#opening.lacksQuorum) return;
     await this.#timeRequest(async () => {
@@ -206,7 +209,7 @@ class DatabaseConnection implements LoadClient {
     return quorum > delays.length ? null : expectedKth(delays, quorum);
   }
 
-  /** Returns the code that a node of kvctl would give in the same case, with the words of the server if the code does not tell the cause. */
+  /** Returns the code that a node of kvctl would give in this case, with the words of the server if the code does not tell the cause. */
   #failureOf(error: Error): Pick<LoadResponse, 'error' | 'serverMessage'> {
     const code = this.#codeOf(error);
     return code === 'storage_failed' || code === 'overloaded' ? { error: code, serverMessage: error.message } : { error: code };
@@ -227,6 +230,7 @@ class DatabaseConnection implements LoadClient {
         const status = outcome.error === null ? 200 : 0;
         resolve({ startMs, endMs: performance.now(), ok: status === 200, status, storeMs: null, quorumMs: null, ...outcome });
       };
+      // The first of three events settles the request: its response, its timeout, or `close`. The last two both call `#cutOff`.
       this.#cutOff = () => settle({ error: 'unreachable', ...NO_RESULT });
       const stopTimer = afterAwake(this.#settings.onlyReads ? READ_TIMEOUT_MS : REQUEST_TIMEOUT_MS, this.#cutOff);
       ask().then(settle, (error) => settle({ ...this.#failureOf(error), ...NO_RESULT }));

@@ -182,7 +182,8 @@ class LoadGenerator {
   async #closedLoop(): Promise<void> {
     const { signal } = this.#hooks;
     const { durationMs } = this.#spec;
-    // Connections that are not in use do not ask the pacer, and learn by this flag that the load is over.
+    // The first connection to detect the end of the load sets this flag for all others. A connection that the ramp does not use checks
+    // the duration itself, because asking the pacer would count as sending a request.
     let isDone = false;
     const work = async (connectionIndex: number) => {
       let remainingWrites = this.#writeQuota(connectionIndex);
@@ -193,6 +194,7 @@ class LoadGenerator {
           continue;
         }
         const pace = this.#nextPace();
+        // The pacer never makes a closed loop wait, so any other pace is the end of the load.
         if (pace.kind !== 'send') {
           isDone = true;
           return;
@@ -252,8 +254,11 @@ class LoadGenerator {
   #nextPace(): Pace {
     if (this.#isAtLimit) return { kind: 'done' };
     const pace = this.#pacer.next(this.#nowMs());
-    this.#isAtLimit = pace.kind !== 'done' && this.#sent === this.#spec.limit?.requests;
-    return this.#isAtLimit ? { kind: 'done' } : pace;
+    // The limit counts as reached only if it cuts the load short, and not if the load ends with that request anyway.
+    if (pace.kind === 'done') return pace;
+    if (this.#sent !== this.#spec.limit?.requests) return pace;
+    this.#isAtLimit = true;
+    return { kind: 'done' };
   }
 
   #isForLeader(index: number): boolean {
@@ -285,7 +290,7 @@ class LoadGenerator {
       startMs,
       endMs: response.endMs - this.#originMs,
     });
-    if (this.#samples.at(-1)?.op === 'put') this.#endedWrites += 1;
+    if (request.op === 'put') this.#endedWrites += 1;
     this.#hooks.onSample?.(this.#samples.length, this.#dropped, this.#endedWrites);
     return response;
   }

@@ -36,8 +36,10 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const settingsBefore = await readRowSettings(cluster, control.faults.unavailable);
   const quorum = step.quorum ?? settingsBefore.quorum;
   const isDatabase = traitsOf(cluster.store).hasGateway;
-  // PostgreSQL has one quorum for all writes.
-  if (isDatabase && quorum !== settingsBefore.quorum) await control.settings.setQuorum(quorum);
+  // On kvctl's own nodes, each write asks for the quorum of the step. PostgreSQL has one quorum for all writes, so a database gets the
+  // quorum as its setting until the step ends.
+  const changesClusterQuorum = isDatabase && quorum !== settingsBefore.quorum;
+  if (changesClusterQuorum) await control.settings.setQuorum(quorum);
   const clients = Array.from({ length: writerCount(step) }, (_, writerIndex) => createStaleClient(context, step, writerIndex, quorum));
   const connections = {
     open: () => Promise.all(clients.map((client) => client.open())),
@@ -67,7 +69,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   // The comparison only waits for the followers to catch up. The prediction treats a follower as down for a write if the trace lacks
   // its acknowledgement, so the trace is read afterwards.
   await tryCheckParity(cluster, { withinMs: settleTimeoutMs(settingsBefore.delays), signal, gone: control.faults.unableToFollow });
-  if (isDatabase && quorum !== settingsBefore.quorum) await control.settings.setQuorum(settingsBefore.quorum);
+  if (changesClusterQuorum) await control.settings.setQuorum(settingsBefore.quorum);
   const trace = isDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, settingsBefore.up))
     : await traceSince(cluster, statusBefore.head);
@@ -89,9 +91,11 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   };
   context.recorder.recordStaleReads(measured);
   context.recorder.recordFindings(staleFindings(measured, reads, control.faults.unableToFollow));
-  const [first] = points;
+  const [firstPoint] = points;
+  // `share` is the fraction of the reads of a point that were stale.
+  if (firstPoint?.share != null) return `${firstPoint.stale} of ${firstPoint.reads} reads after ${firstPoint.after_ms} ms were stale`;
   const answered = reads.filter((read) => read.isStale !== null).length;
-  return first?.share == null ? `${answered} reads` : `${first.stale} of ${first.reads} reads after ${first.after_ms} ms were stale`;
+  return `${answered} reads`;
 }
 
 /**
@@ -113,7 +117,10 @@ interface StaleClient {
   close(): Promise<void>;
 }
 
-/** Creates one writer. It has a connection to the leader. The reads of a write overlap, so each follower gets one per read time. */
+/**
+ * Creates one writer, with one connection to the leader. The reads of a write can overlap, so the writer has a separate connection to each
+ * follower for each time in `step.afterMs`.
+ */
 function createStaleClient(context: StepContext, step: StaleStep, writerIndex: number, quorum: number): StaleClient {
   const { cluster, control, signal } = context;
   // There are never more writers than keys, so every writer has a key.

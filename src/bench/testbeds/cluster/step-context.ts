@@ -51,24 +51,32 @@ export async function perform(context: StepContext, action: Action, beganMs: Ms 
   );
 }
 
-/** Carries out the action of a step. The outcome of a promotion is an expectation if the step has one. */
+/** Carries out the action of a step. If the step expects a promotion to succeed or to be refused, records whether it did. */
 export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
   if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
-  const outcome = await attempt(context, action, expected === 'refused' ? 0 : PROMOTION_RETRY_MS, context.nowMs());
+  // A promotion that is expected to be refused is tried only once.
+  const retryMs = expected === 'refused' ? 0 : PROMOTION_RETRY_MS;
+  const outcome = await attempt(context, action, retryMs, context.nowMs());
   const got = 'refusal' in outcome ? 'refused' : 'ok';
   context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
   return { isMet: got === expected, detail: 'refusal' in outcome ? `refused: ${outcome.refusal.finding}` : outcome.detail };
 }
 
-/** Repeats a promotion for `withinMs`, because a node that has just come back may be refused at first. */
-async function attempt(context: StepContext, planned: Action, withinMs: Ms, beganMs: Ms): Promise<ActionAttempt> {
+/**
+ * Carries out an action, and records its mark if it took effect. A refused promotion is repeated for `retryMs`, because a node that has
+ * just come back may be refused at first.
+ */
+async function attempt(context: StepContext, planned: Action, retryMs: Ms, beganMs: Ms): Promise<ActionAttempt> {
   const { cluster, control, recorder, signal, nowMs } = context;
   // This action may remove long delays or loss, so the note about them must be made first.
   noteBadNetwork(context);
   const action = planned.kind === 'quorum' && forcesQuorum(context, planned.quorum) ? { ...planned, isForced: true } : planned;
-  // Only a promotion is repeated, until its candidate leads or the run is interrupted.
-  const isFinal = ({ nodes }: ActionResult) => action.kind !== 'promote' || nodes.includes(cluster.leader.id) || signal.aborted;
-  const performed = await pollFor(() => control.perform(action), isFinal, { withinMs, everyMs: POLL_MS });
+  const isFinal = ({ nodes }: ActionResult): boolean => {
+    if (action.kind !== 'promote') return true;
+    const doesCandidateLead = nodes.includes(cluster.leader.id);
+    return doesCandidateLead || signal.aborted;
+  };
+  const performed = await pollFor(() => control.perform(action), isFinal, { withinMs: retryMs, everyMs: POLL_MS });
   if (!isFinal(performed)) return { refusal: await explainRefusal(context, performed) };
   const { detail, nodes, pairs, stoppedPrimary } = performed;
   // The detail of a change of the quorum also names the previous quorum, as in `quorum 1 → 3`.
@@ -122,9 +130,12 @@ export function hasFault({ cluster: { leader }, control: { faults, settings } }:
 /** Returns true, and warns, if a scenario lowers the quorum while its own faults leave no majority that could store the change. */
 export function forcesQuorum(context: StepContext, quorum: number): boolean {
   const { cluster, control, plan } = context;
-  if (plan.kind !== 'run' || quorum >= control.settings.quorum || traitsOf(cluster.store).hasGateway) return false;
-  const reached = cluster.followers.filter(({ id }) => !hasFault(context, id)).length;
-  if (1 + reached >= majorityOf(cluster.nodes.length)) return false;
+  const isScenario = plan.kind === 'run';
+  if (!isScenario || traitsOf(cluster.store).hasGateway) return false;
+  if (quorum >= control.settings.quorum) return false;
+  const reachableFollowers = cluster.followers.filter(({ id }) => !hasFault(context, id)).length;
+  // The leader counts toward the majority.
+  if (1 + reachableFollowers >= majorityOf(cluster.nodes.length)) return false;
   context.warn(`quorum ${quorum} is set without a majority, so a later promotion may lose writes`);
   return true;
 }

@@ -47,7 +47,7 @@ export class ClusterTestbed implements Testbed {
   #run: PlanRun | null = null;
   /** The settings, the leader and the faults with which the last row began. An `undo` step restores them. */
   #rowStart: ClusterCondition | null = null;
-  /** The delays before each change that a sweep has made since its last row. */
+  /** The delays before each change since the last row. If one was lowered, the next row waits for the messages that still have it. */
   readonly #earlierDelays: Delays[] = [];
   /** The messages about replaced clusters that could not be removed completely. */
   readonly #failures: string[] = [];
@@ -70,7 +70,7 @@ export class ClusterTestbed implements Testbed {
     const { lease } = cluster;
     if (lease !== undefined) this.#otherClients = new OtherClients(cluster, lease, run);
     if (lease?.isStored === false) run.warn(NO_BACKUP);
-    await this.#withFirstLeader(cluster, signal, async () => {
+    await this.#retryIfLeaderChanges(cluster, signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, signal);
       if (!this.isDisposable) await requireReadNodes(cluster, plan);
       await this.#otherClients?.watchForWriters();
@@ -99,11 +99,8 @@ export class ClusterTestbed implements Testbed {
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
     const outcome = await this.#runStep(step, context).catch((error: unknown) => {
-      if (!isLeaderDown || !(error instanceof KvctlError) || error.code !== 'unreachable') throw error;
-      const message = `the leader ${leader.id} is down: add a step before this one that brings it back, or that promotes a follower`;
-      const readsElsewhere = step.kind === 'measure' && step.load.readFrom !== AT_LEADER;
-      const hint = readsElsewhere ? '. A load begins with a leader: to read without one, kill or pause it in `during`' : '';
-      throw new KvctlError(error.code, message + hint, error.detail, error);
+      const isUnreachable = error instanceof KvctlError && error.code === 'unreachable';
+      throw isLeaderDown && isUnreachable ? leaderDownError(leader.id, step, error) : error;
     });
     noteBadNetwork(context);
     if (outcome === null) return null;
@@ -195,15 +192,18 @@ export class ClusterTestbed implements Testbed {
     run.recorder.marks.endAll(run.nowMs());
     const cluster = await this.#openCluster(step);
     this.#cluster = cluster;
-    await this.#withFirstLeader(cluster, run.signal, async () => {
+    await this.#retryIfLeaderChanges(cluster, run.signal, async () => {
       this.#control ??= await ClusterControl.open(cluster, run.signal);
       await this.#warmUp(cluster, run, step);
     });
     return { isMet: true, detail: step.title };
   }
 
-  /** On a busy machine, a failover can replace n1 before the first step. A temporary cluster promotes it again, as the plan expects. */
-  #withFirstLeader(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
+  /**
+   * Runs `prepare`, and repeats it if the leader has changed meanwhile, as after a failover on a busy machine. A temporary cluster first
+   * promotes n1 again, as the plan expects. On a cluster that was already running, the run continues with the new leader.
+   */
+  #retryIfLeaderChanges(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
     if (!cluster.mayChangeLeader) return prepare();
     const beforeRetry = async (): Promise<void> => {
       // If the promotion fails because an election is under way, `prepare` fails too, and both are tried again.
@@ -229,6 +229,14 @@ export class ClusterTestbed implements Testbed {
     this.#audit.addUnmeasured(context, samples, 'fill');
     if (warmUp.rehearsal !== null) await rehearse(context, warmUp.rehearsal, samples.length);
   }
+}
+
+/** Returns the error of a step that began while a fault of the plan kept the leader down. */
+function leaderDownError(leader: string, step: Step, cause: KvctlError): KvctlError {
+  const message = `the leader ${leader} is down: add a step before this one that brings it back, or that promotes a follower`;
+  const readsElsewhere = step.kind === 'measure' && step.load.readFrom !== AT_LEADER;
+  const hint = readsElsewhere ? '. A load begins with a leader: to read without one, kill or pause it in `during`' : '';
+  return new KvctlError(cause.code, message + hint, cause.detail, cause);
 }
 
 /** A step that was interrupted has no detail, and so no outcome. */

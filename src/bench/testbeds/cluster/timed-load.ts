@@ -34,7 +34,7 @@ export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
   /** `elapsedMs` without the wait for the last requests to time out. */
   readonly activeMs: Ms;
-  /** The settings after each change of the quorum or the network, by the time of the change in the load. */
+  /** The settings after each change of the quorum or the network, by the planned time of the change in the load. */
   readonly settings: ReadonlyMap<Ms, ChangedSettings>;
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
   readonly actions: Promise<void>;
@@ -82,7 +82,7 @@ export async function runTimedLoad(
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
   const settings = new Map<Ms, ChangedSettings>();
-  const onChange = async (plannedMs: Ms) => {
+  const onSettingsChanged = async (plannedMs: Ms) => {
     const doneMs = context.nowMs() - beganMs;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
     if (found !== null) settings.set(plannedMs, { settings: await withObservedFaults(context, found), doneMs });
@@ -90,7 +90,7 @@ export async function runTimedLoad(
   const onBegin = () => {
     beganMs = context.nowMs();
     lag.start(beganMs);
-    actions = performActions(context, step, signal, { beganMs, onChange, onFailure: () => failure.abort() });
+    actions = performActions(context, step, signal, { beganMs, onSettingsChanged, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
   };
@@ -121,18 +121,23 @@ export async function runTimedLoad(
   };
   const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();
+  return { ...outcome, beganMs, activeMs: activeMsOf(outcome, spec.durationMs), settings, actions };
+}
+
+/** Returns how long the load lasted, without the wait for its last requests to time out. */
+function activeMsOf({ samples, elapsedMs }: LoadOutcome, plannedMs: Ms | null): Ms {
   // A failed request counts only until it was sent, because the rest of its time may be the wait for a timeout.
-  const lastMs = outcome.samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
-  // In a closed loop of 10 s, all clients may wait in vain from second 4 on, so that `lastMs` is 4 s. The load still lasted 10 s, so it
-  // counts as active for its planned duration, unless it ended earlier.
-  const activeMs = Math.max(lastMs, Math.min(spec.durationMs ?? 0, outcome.elapsedMs));
-  return { ...outcome, beganMs, activeMs, settings, actions };
+  const lastActivityMs = samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
+  if (plannedMs === null) return lastActivityMs;
+  // In a closed loop of 10 s, all clients may wait in vain from second 4 on, so that the last activity is at 4 s. The load still lasted
+  // 10 s, so it counts as active for its planned duration, unless it ended earlier.
+  return Math.max(lastActivityMs, Math.min(plannedMs, elapsedMs));
 }
 
 interface ActionHooks {
   /** When the load began, on the clock of the run. */
   readonly beganMs: Ms;
-  readonly onChange: (plannedMs: Ms) => Promise<void>;
+  readonly onSettingsChanged: (plannedMs: Ms) => Promise<void>;
   readonly onFailure: () => void;
 }
 
@@ -144,7 +149,7 @@ async function performActions(
   context: StepContext,
   { during, isSplit }: MeasureStep,
   signal: AbortSignal,
-  { beganMs, onChange, onFailure }: ActionHooks,
+  { beganMs, onSettingsChanged, onFailure }: ActionHooks,
 ): Promise<void> {
   const lastActionByNode = new Map<string, Promise<unknown>>();
   const results = await Promise.allSettled(
@@ -157,7 +162,7 @@ async function performActions(
         if (signal.aborted) return;
         await perform(context, action, beganMs + atMs);
         // A *split* load gets a row for each period between two changes of its settings, so it needs the new ones.
-        if (isSplit && changesSettings(action)) await onChange(atMs);
+        if (isSplit && changesSettings(action)) await onSettingsChanged(atMs);
       });
       for (const id of nodes) lastActionByNode.set(id, done);
       await done.catch((error: unknown) => {

@@ -146,9 +146,10 @@ export class WriteAudit {
     const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
     // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale.
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
-    const needsProof = isLostMeasured || mayMissLoss || ledger.needsReading;
-    const acceptsNonFinal = isLostMeasured || mayMissLoss;
-    const proof = needsProof ? ledger.judge(await this.#read(context, { acceptsNonFinal })) : null;
+    // The results of this load cannot wait for a later reading, so they use one that is not final if there is no other.
+    const loadNeedsProof = isLostMeasured || mayMissLoss;
+    const readsLeader = loadNeedsProof || ledger.needsReading;
+    const proof = readsLeader ? ledger.judge(await this.#read(context, { acceptsNonFinal: loadNeedsProof })) : null;
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
     const losses = proof !== null && isLostMeasured ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
     if (!needsLossTotal(context)) ledger.forgetOverwritten();
@@ -256,9 +257,10 @@ export class WriteAudit {
    */
   async #read(context: AuditedRun, { acceptsNonFinal }: { readonly acceptsNonFinal: boolean }): Promise<LeaderSnapshot | null> {
     const ledger = this.#ledger;
-    // If the leader is read anyway in a run with a total, the ledger is settled even without a change of the leader. Later readings then
-    // need not judge the same writes again.
-    const maySettle = ledger.needsReading || (acceptsNonFinal && needsLossTotal(context));
+    // `needsReading` is true if the leader has changed, or a write may have been lost, since the last final reading. Without that need, a
+    // run with a total still settles the ledger when it reads the leader anyway, so that later readings need not judge the same writes.
+    const settlesEarly = acceptsNonFinal && needsLossTotal(context);
+    const maySettle = ledger.needsReading || settlesEarly;
     const isFinal = maySettle && (await hasFinalLeader(context, ledger));
     if (!isFinal && !acceptsNonFinal) return null;
     // `hasFinalLeader` may have found another leader.
@@ -297,9 +299,11 @@ function needsLossTotal({ plan, cluster }: AuditedRun): boolean {
 
 /** Returns true if the load gets the metric `lost`, which can fail the run. */
 function hasLostMetric({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
-  // A fault can lose a write whose key is written again later. Only the versions of kvctl's own nodes show that.
-  if (step.during.length > 0 || hasNewLeader) return !traitsOf(cluster.store).hasGateway;
-  // On a load without a fault, `lost==0` would seem to be about a later fault, which this count does not cover.
+  const mayHaveLostWrites = step.during.length > 0 || hasNewLeader;
+  // A load may overwrite the key of a lost write. Only the versions of kvctl's own nodes still show that loss, so a database gets no count.
+  if (mayHaveLostWrites) return !traitsOf(cluster.store).hasGateway;
+  // An undisturbed load gets the metric only for a threshold, such as `lost==0`. It does not get the metric if a later step can lose
+  // writes: the threshold would seem to cover that step, but the count covers only this load.
   return hasThresholdOnLost(plan, step) && !mayLoseLater(plan, step);
 }
 

@@ -116,8 +116,7 @@ export function latencyBasisOf({ alwaysWaits, untimed, topology, replicas }: Fou
 }
 
 /**
- * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics. A metric without
- * `needsOnly` needs more than the clients saw.
+ * Returns the steps to which a threshold applies if the user has named no row: those that measure its metrics.
  * @param named the quorums that the user asked for. They are always included, and so fail a threshold whose metrics they lack.
  */
 export function subjectsOf(
@@ -127,6 +126,8 @@ export function subjectsOf(
   named: readonly number[],
 ): readonly string[] {
   const metrics = termsIn(threshold.text, ROW_METRICS);
+  // Some rows have only what the clients saw: the number of their writes, or also the time of each request. A metric has `needsOnly` if
+  // one of these is enough for it.
   const needsOnlyCounts = metrics.every(({ needsOnly }) => needsOnly === 'write counts');
   const needsOnlyRequests = metrics.every(({ needsOnly }) => needsOnly !== undefined);
   const present = found.topology?.present;
@@ -158,20 +159,26 @@ const VALUE_FACTOR = 2;
 /** Returns why the writes of the plan would take too much of the server's free space; null if they would not. */
 export function spaceProblem({ space }: Pick<FoundDatabase, 'space'>, { steps, initialWarmUp }: DatabasePlan): string | null {
   if (space === null) return null;
-  const bytes = steps.reduce((sum, { load }) => {
-    // A closed loop that ends by time has neither `writes` nor `rate`. Its number of writes is unknown, and counts as 0.
-    const measured = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
-    const written = measured === 0 ? 0 : measured + initialWarmUp + load.warmup;
-    // A server without a history keeps one value per key. If the number of writes is unknown, every key may be written.
-    const storedValues = space.keepsHistory ? written : Math.min(load.keys, written || load.keys);
-    return sum + storedValues * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
-  }, 0);
+  let bytes = 0;
+  for (const { load } of steps) {
+    bytes += storedValuesOf(load, initialWarmUp, space.keepsHistory) * (VALUE_FACTOR * load.valueBytes + KEY_BYTES);
+  }
   if (bytes <= MAX_SPACE * space.freeBytes) return null;
   const [needed, free] = [bytes, space.freeBytes].map((size) => `${(size / 2 ** 20).toFixed(1)} MiB`);
   return (
     `the writes of this run take up to ${needed}, which is more than a tenth of the free space of the server (${free}): ` +
     'write less with --writes or --value-bytes'
   );
+}
+
+/** Returns how many values a load leaves on the server. With a history, that is one per write, and otherwise one per key. */
+function storedValuesOf(load: LoadOptions, initialWarmUp: number, keepsHistory: boolean): number {
+  const measuredWrites = load.writes ?? ((load.rate ?? 0) * (load.durationMs ?? 0)) / 1_000;
+  // A closed loop that ends by time has neither `writes` nor `rate`. It may write every key, but its history cannot be estimated.
+  const isCountUnknown = measuredWrites === 0;
+  if (isCountUnknown) return keepsHistory ? 0 : load.keys;
+  const allWrites = measuredWrites + initialWarmUp + load.warmup;
+  return keepsHistory ? allWrites : Math.min(load.keys, allWrites);
 }
 
 /** The number of single writes that are followed to each replica before a load of several at a time. */

@@ -47,11 +47,11 @@ export function summarizeLevel(level: string, samples: readonly Sample[], untime
 interface DatabaseObservations extends EstimateInput {
   readonly database: ExternalDatabase;
   readonly levels: readonly CommitLevelResult[];
-  /** The latency of each quorum, if a write waits for the fastest of all replicas. */
+  /** The latency of each quorum, if a write waits for the fastest of all replicas. Its `ms` is null if the latency is unknown. */
   readonly rows: ReadonlyMap<number, SettingLatency>;
   /** The ids of the replicas that stored the last write for which kvctl waited at all replicas. Null if it waited for none, as on etcd. */
   readonly storing: readonly string[] | null;
-  /** The replicas that no longer replicated when the run ended. */
+  /** The replicas that were disconnected (`stopped`), or no longer stored or applied writes, when the run ended. */
   readonly review: Review;
 }
 
@@ -59,6 +59,7 @@ interface DatabaseObservations extends EstimateInput {
 export function withDatabase(result: RunResult, plan: DatabasePlan, observed: DatabaseObservations): RunResult {
   const { rows, review, storing } = observed;
   const database = databaseResult(plan, observed);
+  // If kvctl has never waited for all replicas, only the review can show that a replica does not work.
   const storingReplicas = storing ?? database.replicas.map(({ id }) => id);
   const isWorking = (id: string): boolean => !review.stopped.some((stopped) => stopped.id === id) && !review.notStoring?.includes(id);
   const workingReplicas = storingReplicas.filter(isWorking).length;
@@ -119,6 +120,7 @@ function summarizeReplicas({ database, writes, review, storing }: DatabaseObserv
       noted: writes.filter((write) => write.lags.get(id) != null).length,
       lag_ms: lags.length === 0 ? null : { median: percentile(lags, 50), p95: percentile(lags, 95) },
     };
+    // `stages` has the times until the replica had received a write (`written`), and until it had applied the write (`replayed`).
     const { written = [], replayed = [] } = stages?.get(id) ?? {};
     if (written.length > 0) replica = { ...replica, received_ms: percentile(sorted(written), 50) };
     if (replayed.length > 0 && !isNotApplying) replica = { ...replica, replayed_ms: percentile(sorted(replayed), 50) };
@@ -164,12 +166,15 @@ function completeTopology(
   { database, storing, review }: DatabaseObservations,
 ): Topology {
   const zoneField = (id: string): { readonly zone?: string } => (zones[id] === undefined ? {} : { zone: zones[id] });
-  const observedState = (id: string): Partial<TopologyReplica> => {
-    if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
+  const isSilent = (id: string): boolean => {
     // kvctl times its writes only at the replicas of `found`. For any other receiver of the log, only the review shows whether it stores.
     const isTimedByKvctl = database.found.replicas.some((each) => each.id === id);
-    const isSilent = isTimedByKvctl ? storing !== null && !storing.includes(id) : review.notStoring?.includes(id);
-    if (isSilent) return { is_silent: true };
+    if (!isTimedByKvctl) return review.notStoring?.includes(id) ?? false;
+    return storing !== null && !storing.includes(id);
+  };
+  const observedState = (id: string): Partial<TopologyReplica> => {
+    if (review.stopped.some((each) => each.id === id)) return { condition: 'not connected' };
+    if (isSilent(id)) return { is_silent: true };
     return review.notApplying?.includes(id) ? { condition: 'not applying' } : {};
   };
   return {

@@ -51,14 +51,21 @@ export function forecastRow(found: FoundDatabase, writes: readonly ObservedWrite
   const samples = forecast(isTimed ? observed : observed.map(withoutLagTimes), quorum);
   const row = { samples, trace: traceFromLag(timedWrites(found, writes)), load: sequentialLoad(samples) };
   if (isTimed) return { ...row, parity: parityOfLastWrite(found.replicas, observed, quorum) };
-  // Without the times of the replicas, it is unknown which of them had the last write when it was acknowledged. So the parity is computed
-  // as after a load: as many replicas as the quorum count as in sync, or none if the write failed. The server has not counted its `acks`.
-  const { lags, applyLags } = observed.at(-1) ?? {};
-  const lastLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
-  // The wait until all lags of the last write were known is the longest of these lags. A lag is null after a timeout, and is left out.
-  const waitedMs = Math.max(0, ...lastLags.map((ms) => ms ?? 0));
   const reachedQuorum = samples.at(-1)?.ok ? quorum : 0;
-  return { ...row, parity: parityAfterLoad(found.replicas, { quorum: reachedQuorum, acks: null, lags, applyLags, waitedMs }) };
+  return { ...row, parity: untimedParity(found, observed.at(-1), reachedQuorum) };
+}
+
+/**
+ * Without the times of the replicas, it is unknown which of them had the last write when it was acknowledged. So the parity is computed as
+ * after a load: `reachedQuorum` replicas count as in sync, which is 0 if the write failed.
+ */
+function untimedParity({ replicas }: FoundDatabase, lastWrite: ObservedWrite | undefined, reachedQuorum: number): DatabaseParity {
+  const { lags, applyLags } = lastWrite ?? {};
+  const allLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
+  // The wait until all lags of the last write were known is the longest of these lags. A lag is null after a timeout, and is left out.
+  const waitedMs = Math.max(0, ...allLags.map((ms) => ms ?? 0));
+  // The write waited for no replica, so the server has not counted its `acks`.
+  return parityAfterLoad(replicas, { quorum: reachedQuorum, acks: null, lags, applyLags, waitedMs });
 }
 
 /**

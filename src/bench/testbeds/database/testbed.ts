@@ -53,7 +53,10 @@ export class DatabaseTestbed implements Testbed {
   readonly #latencyByQuorum = new Map<number, SettingLatency>();
   /** The replicas that stored the last write for which kvctl waited at all replicas; null until it has waited for one. */
   #storingReplicas: readonly string[] | null = null;
-  /** The check that the replicas still replicate, which `close` makes. Null until the run may have written, so that none is needed. */
+  /**
+   * The result of the check that the replicas still replicate. It is null until `prepare` permits writes, and then empty until `close`
+   * makes the check. If it is still null, the run has written nothing, and `close` skips the check.
+   */
   #review: Review | null = null;
   #machineAtStart: MachineTimes | null = null;
   #stepBeganMs: Ms = 0;
@@ -279,26 +282,24 @@ export class DatabaseTestbed implements Testbed {
     run.recorder.judgeLoad(step.step, { ...parity, ...times });
   }
 
-  /** A concurrent load begins with a few single commits, and is left out if one fails, so that it does not pile up commits that hang. */
+  /**
+   * Makes the commits of a level. A concurrent load begins with a few single commits as a trial. If one of them fails, they are the result
+   * and the load is left out, so that it does not pile up commits that hang.
+   */
   async #commitAtLevel(context: DatabaseStepContext): Promise<RowData['load'] & Pick<RowData, 'samples'>> {
     const { step, database, signal } = context;
     const connect = (): LoadClient => {
       if (database.writerAt === undefined) throw new Error(`expected a database with the level ${step.value}`);
       return this.#withVersions(database.writerAt(step.value));
     };
-    const singles: Sample[] = [];
-    let consecutiveFailures = 0;
-    const singlesContext = isOneByOne(step.load) ? context : withWrites(context, 1);
-    for await (const sample of writeOneByOne(singlesContext, connect())) {
-      // Failures of the warm-up count too: without its synchronous standbys, the server fails every write, and the load never begins.
-      if (sample.phase === 'load' || !sample.ok) singles.push({ ...sample, phase: 'load' });
-      consecutiveFailures = sample.ok ? 0 : consecutiveFailures + 1;
-      if (consecutiveFailures === MAX_CONSECUTIVE_FAILURES) break;
-    }
-    const isDone = isOneByOne(step.load) || singles.some(({ ok }) => !ok) || signal.aborted;
-    return isDone ? { ...sequentialLoad(singles), samples: singles } : sendLoad(context, connect);
+    const hasOnlySingles = isOneByOne(step.load);
+    const singles = await commitOneByOne(hasOnlySingles ? context : withWrites(context, 1), connect());
+    const hasFailure = singles.some(({ ok }) => !ok);
+    if (hasOnlySingles || hasFailure || signal.aborted) return { ...sequentialLoad(singles), samples: singles };
+    return sendLoad(context, connect);
   }
 
+  /** Records the row of a quorum. If a write was not replicated, or the run ended before any success, only the raw data are kept. */
   async #recordRow({ step, run }: DatabaseStepContext, data: RowData, loadStallMs: Ms = 0): Promise<void> {
     const { samples, trace, parity } = data;
     const { found, unreplicated } = this.#database;
@@ -336,4 +337,17 @@ export class DatabaseTestbed implements Testbed {
     const othersBusy = othersBusyBetween(this.#machineAtStart, readMachineTimes([]));
     return { database: this.#database, observed: this.#observedWrites, beganMs: this.#stepBeganMs, longestStallMs, othersBusy };
   }
+}
+
+/** Makes one commit at a time, and stops if too many fail in a row. Returns the measured commits and the failures of the warm-up. */
+async function commitOneByOne(context: DatabaseStepContext, writer: LoadClient): Promise<Sample[]> {
+  const samples: Sample[] = [];
+  let consecutiveFailures = 0;
+  for await (const sample of writeOneByOne(context, writer)) {
+    // Failures of the warm-up count too: without its synchronous standbys, the server fails every write, and the load never begins.
+    if (sample.phase === 'load' || !sample.ok) samples.push({ ...sample, phase: 'load' });
+    consecutiveFailures = sample.ok ? 0 : consecutiveFailures + 1;
+    if (consecutiveFailures === MAX_CONSECUTIVE_FAILURES) break;
+  }
+  return samples;
 }

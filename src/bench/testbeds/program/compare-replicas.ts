@@ -26,8 +26,8 @@ type KeyDifference = Pick<ParityReason, 'key' | 'leader' | 'replica'> & {
   readonly values: readonly [leader: string | null, follower: string | null];
 };
 
-/** The most writes that a result lists. */
-const MAX_WRITES = 8;
+/** How many of the last writes of a key an example lists. */
+const LAST_WRITES = 8;
 
 /** Compares all followers. `isSettled` is true if what they lack now will not arrive any more. */
 export async function compareFollowers(
@@ -40,6 +40,7 @@ export async function compareFollowers(
   const byKey = Map.groupBy(writes, ({ key }) => key);
   const keys = [...byKey.keys()];
   const [ofLeader = [], ...ofFollowers] = await Promise.all([servers.leader, ...servers.followers].map((node) => readAll(api, node, keys)));
+  // The leader's row has no differences. It is built only to find out whether all its reads succeeded.
   const leaderRow = toParityRow(servers.leader, ofLeader, [], isSettled);
   // If the leader could not be read, no follower can be compared. The leader's row is then the only one, and says why.
   if (leaderRow.compared_by === null) return { rows: [leaderRow], differences: [], example: null };
@@ -50,6 +51,7 @@ export async function compareFollowers(
     );
     return { node, row: toParityRow(node, readings, differences, isSettled), differences };
   });
+  // A failed read looks like a missing value, so the differences of a follower that could not be read are left out.
   const differences = found
     .filter(({ row }) => row.compared_by !== null)
     .flatMap(({ node, differences: ofFollower }) => ofFollower.map((difference) => ({ node: node.name, ...difference })));
@@ -64,6 +66,7 @@ async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promis
   return readings;
 }
 
+/** Compares one key, whose writes are `writes`. Returns its difference, or an empty list if both nodes have the same value. */
 function differenceAt(writes: readonly LabWrite[], ofLeader: LabRead, ofFollower: LabRead): KeyDifference[] {
   const values = [textOf(ofLeader), textOf(ofFollower)] as const;
   const [atLeader, atFollower] = values;
@@ -119,7 +122,7 @@ function toParityRow(node: LabNode, readings: readonly LabRead[], differences: r
 function describeKeyHistory(node: string, { key, values: [leader, follower] }: KeyDifference, writes: readonly LabWrite[]) {
   const inOrder = writes.toSorted((a, b) => a.sentMs - b.sentMs);
   // Lists the last writes of the key, and also the write of the follower's value, which can be much older.
-  const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - MAX_WRITES);
+  const last = inOrder.filter(({ value }, index) => value === follower || index >= inOrder.length - LAST_WRITES);
   const originMs = last[0]?.sentMs ?? 0;
   return {
     node,

@@ -119,7 +119,9 @@ export class LabTestbed implements Testbed {
   async #investigate({ step, quorum }: MeasureStep, { plan, signal, progress }: PlanRun): Promise<void> {
     try {
       const canFitCurve = this.#lab.delay !== null && plan.steps.length >= MIN_ROWS;
-      if (this.#singleWrites === undefined && quorum > 0 && canFitCurve) {
+      // A run makes the single writes only once, after the first row that waits for a follower.
+      const areSingleWritesDue = this.#singleWrites === undefined && quorum > 0;
+      if (canFitCurve && areSingleWritesDue) {
         progress({ phase: 'acting', text: 'making single writes' });
         this.#singleWrites = await repeatAfterSuspension(() => writeSingly(this.#lab, quorum, signal));
       }
@@ -133,20 +135,18 @@ export class LabTestbed implements Testbed {
     }
   }
 
-  /**
-   * Returns true if kvctl should make more writes to find out why followers stay different (cause-experiment.ts). One such experiment is
-   * usually enough, and a run has at most two. A leader may stop sending a write once its quorum is reached, which cannot happen at the
-   * *full* quorum of all followers. So a second experiment follows if the first had the full quorum, and could not show that mistake. It
-   * also follows at the full quorum if the first found missing writes, because writes that are missing there have another cause.
-   */
+  /** Returns true if kvctl should make more writes to find out why followers stay different (cause-experiment.ts). */
   #needsExperiment(quorum: number): boolean {
-    const { length: followers } = this.#lab.servers.followers;
+    // A run has at most two experiments.
     const [first, second] = this.#experiments;
     if (first === undefined) return true;
     if (second !== undefined) return false;
-    const wasFirstAtFullQuorum = first.quorum === followers;
-    const isFullQuorum = quorum === followers;
-    return wasFirstAtFullQuorum || (isFullQuorum && foundMissing(first));
+    // A leader may wrongly stop sending a write once its quorum is reached. That cannot happen at the quorum of all
+    // followers, so a first experiment at that quorum could not show the mistake.
+    const fullQuorum = this.#lab.servers.followers.length;
+    if (first.quorum === fullQuorum) return true;
+    // If the first experiment found missing writes, a second one shows whether they are also missing where that mistake has no effect.
+    return quorum === fullQuorum && foundMissing(first);
   }
 
   async #measure(step: MeasureStep, run: PlanRun): Promise<RowValues | null> {
