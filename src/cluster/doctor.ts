@@ -90,6 +90,7 @@ export function checkNode(version = process.versions.node, oldest = oldestNode()
   );
 }
 
+/** `quota` is the CPU limit of a container around this process, and may be a fraction such as 1.5 processors; null without a limit. */
 export function checkCores(machineCores = cpus().length, quota = host.cpuQuota(), usable = availableParallelism()): DoctorCheck {
   const available = Math.min(machineCores, usable);
   const isLimited = quota !== null && quota.processors < machineCores;
@@ -100,7 +101,9 @@ export function checkCores(machineCores = cpus().length, quota = host.cpuQuota()
   const advice =
     'enough for simulated delays of a few ms or more. ' +
     'For shorter delays, or to measure throughput, the nodes compete for the CPU: use --followers';
-  return check('cores', 'warn', found, `${advice} ${Math.max(1, Math.floor(cores) - 2)} or trust ratios, not absolute values`, cores);
+  // The leader and the load generator each need a core, too.
+  const followers = Math.max(1, Math.floor(cores) - 2);
+  return check('cores', 'warn', found, `${advice} ${followers} or trust ratios, not absolute values`, cores);
 }
 
 /** Returns the hard limit, or NaN. The soft limit does not matter, because Node raises it to the hard one. */
@@ -232,21 +235,22 @@ function checkEngines(): DoctorCheck {
 async function checkLeftovers(home: string): Promise<DoctorCheck[]> {
   const leftOver = leftOverNames(home);
   const clusterChecks = listNames(home).map(async (name) => {
-    if (!leftOver.includes(name)) return checkLeftoversIn(name, home).catch(reportUninspectable);
+    if (!leftOver.includes(name)) return checkLeftoversOfCluster(name, home).catch(reportUninspectable);
     const advice = `${suggest('down --purge', ` -n ${name}`)} removes it`;
     return check('leftovers', 'warn', `cluster "${name}" was made for a run that was killed`, advice);
   });
   const found = (await Promise.all(clusterChecks)).filter((result) => result !== null);
   const orphans = await findOrphans(home);
   for (const { finding, advice } of orphans.found) found.push(check('leftovers', 'warn', finding, advice));
-  const doubts = orphans.doubts.join(', and ');
   if (found.length > 0) return found;
+  // `doubts` are the reasons why the search may have missed nodes.
+  const doubts = orphans.doubts.join(', and ');
   const summary = doubts === '' ? 'no nodes left over from interrupted runs' : `none in the known clusters, but ${doubts}`;
   return [check('leftovers', 'ok', summary, null, 0)];
 }
 
 /** Returns a warning if nodes of the cluster have ended by themselves, or a killed benchmark has left its settings; otherwise null. */
-async function checkLeftoversIn(name: string, home: string): Promise<DoctorCheck | null> {
+async function checkLeftoversOfCluster(name: string, home: string): Promise<DoctorCheck | null> {
   const state = readState(clusterPaths(name, home));
   if (state === null) return null;
   const stopped = (await observeNodes(state)).filter((item) => item.state === 'stopped');

@@ -33,6 +33,7 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
     const resolved = resolveToLocalState(cluster);
     if (resolved.target === 'remote') return readBackupFile(backupPath(resolved));
     const state = readState(clusterPaths(resolved.name));
+    // Another token means that the cluster was purged, and a new one has its name.
     return state?.token === resolved.token ? (state.run ?? null) : null;
   } catch (error) {
     return ignoreIoError(error);
@@ -49,7 +50,7 @@ export async function writeBackup(cluster: Cluster, backup: SettingsBackup | nul
   try {
     const resolved = resolveToLocalState(cluster);
     if (resolved.target === 'remote') return writeBackupFile(backupPath(resolved), backup);
-    // Another token means that the cluster was purged, and a new one has its name.
+    // As in `readBackup`, a state with another token belongs to a new cluster of the same name, and stays unchanged.
     await changeState(resolved, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
       state.token === resolved.token ? { ...state, run: backup ?? undefined } : state,
     );
@@ -73,7 +74,9 @@ export interface Benchmark {
 /** Returns the benchmark that uses the cluster; null if none does. */
 export function findBenchmark(cluster: Cluster): Benchmark | null {
   const backup = readBackup(cluster);
-  const found = backup === null ? null : sameProcess(backup);
+  if (backup === null) return null;
+  // A backup names the process of its benchmark. `sameProcess` returns null if that process has ended.
+  const found = sameProcess(backup);
   return found === null ? null : { pid: found.pid, isSuspended: found.isPaused };
 }
 
@@ -82,6 +85,7 @@ export function describeSuspended({ pid }: Benchmark): string {
   return `pid ${pid} is suspended: continue it with \`fg\` in its terminal, or end it with \`kill -9 ${pid}\``;
 }
 
+/** Runs `work` once, under the lock of the cluster's settings. If the state directory is unusable, `work` runs without the lock. */
 export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   let hasBegun = false;
   try {
@@ -92,7 +96,7 @@ export async function withSettingsLock<T>(cluster: Cluster, work: () => Promise<
     });
   } catch (error) {
     if (hasBegun) throw error;
-    // The lock itself has failed. If the state directory is unusable, the work runs without the lock.
+    // The error is from taking the lock, and not from `work`.
     ignoreIoError(error);
     return work();
   }

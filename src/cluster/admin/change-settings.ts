@@ -66,13 +66,10 @@ export function stateAfterQuorumChange(state: ClusterState, leader: string, { qu
   // After an unforced change, a majority has stored the earlier quorums, too, so the record is dropped.
   if (!isForced) return changed;
 
-  if (quorum < previous) {
-    const lowest = earlier?.leader === leader ? Math.min(earlier.quorum, quorum) : quorum;
-    changed.forced = { leader, quorum: lowest };
-  } else if (earlier !== undefined) {
-    changed.forced = earlier;
-  }
-  return changed;
+  // A forced change that does not lower the quorum adds no risk, but it does not end an earlier one either.
+  if (quorum >= previous) return earlier === undefined ? changed : { ...changed, forced: earlier };
+  const lowest = earlier?.leader === leader ? Math.min(earlier.quorum, quorum) : quorum;
+  return { ...changed, forced: { leader, quorum: lowest } };
 }
 
 export interface RecordedChange {
@@ -112,7 +109,7 @@ export async function changeQuorum(
 export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number, isForced = false): Promise<number> {
   const { write_quorum: before } = await client.status(leaderUrl);
   const isLower = before !== null && quorum < before;
-  const options = isLower && !isForced ? {} : { force: true };
+  const options = isForced || !isLower ? { force: true } : {};
   const { previous } = await client.setQuorum(leaderUrl, quorum, options);
   return previous;
 }
@@ -146,17 +143,8 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   const isVerdictReliable = wasLeader || isDatabase(before.store);
   const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 
-  let recordingFailure: string | null = null;
-  if (!request.dry_run) {
-    const { quorum } = request;
-    if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
-    if (cluster.target !== 'remote') {
-      recordingFailure = await changeState(cluster, { signal }, (state) =>
-        stateAfterPromotion(state, { id: node.id, before, request, response }),
-      );
-      await sendLinksToNewLeader(cluster, node.id);
-    }
-  }
+  const promotion = { id: node.id, before, request, response };
+  const recordingFailure = request.dry_run ? null : await recordPromotion(cluster, promotion, signal);
   const warnings = [forcedQuorumWarning(cluster, response), notRecordedWarning('the new leader could not be recorded', recordingFailure)];
   return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
 }
@@ -167,6 +155,17 @@ interface CompletedPromotion {
   readonly before: NodeStatus;
   readonly request: PromoteRequest;
   readonly response: PromoteResponse;
+}
+
+/** Updates the backup, the state file and the links of the new leader. Returns why the state file was not written; otherwise null. */
+async function recordPromotion(cluster: Cluster, promotion: CompletedPromotion, signal: AbortSignal): Promise<string | null> {
+  const { quorum } = promotion.request;
+  if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
+  // A remote cluster has no state file.
+  if (cluster.target === 'remote') return null;
+  const failure = await changeState(cluster, { signal }, (state) => stateAfterPromotion(state, promotion));
+  await sendLinksToNewLeader(cluster, promotion.id);
+  return failure;
 }
 
 /** A promotion of the node that already leads can change only the quorum. */

@@ -66,14 +66,15 @@ export class SettingsLease {
   /** The length of the backup's `typed_quorums` at the last `setQuorum`. */
   #typedQuorumCount = 0;
 
-  /** Returns null if another benchmark has the lease. A backup that was not restored stays, because it has the user's settings. */
+  /** Saves the user's settings in the backup, and returns the lease. Returns null if another benchmark has the lease. */
   static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
     return withSettingsLock(cluster, async () => {
       if (otherBenchmark(cluster) !== null) return null;
       const found = await atLeader(readSettings);
-      // The settings in an existing backup take precedence, because the present ones may be those of a killed benchmark.
+      // An existing backup was not restored, so the settings that were just found may be those of a killed benchmark.
+      const userSettings = { ...found, ...readBackup(cluster) };
       // The process, the leader and `network_changes` (how often `kvctl network` has run since) describe this benchmark, so they are new.
-      const backup = { ...found, ...readBackup(cluster), ...thisProcess(), leader: found.leader, network_changes: undefined };
+      const backup = { ...userSettings, ...thisProcess(), leader: found.leader, network_changes: undefined };
       await writeBackup(cluster, backup);
       return new SettingsLease(cluster, atLeader, backup, new Set([found.quorum]));
     });
@@ -188,7 +189,9 @@ export class SettingsLease {
   async #restoreNetwork({ cluster, client, leader }: ClusterWithLeader): Promise<string[]> {
     const { backup } = this;
     const current = await client.network(leader.url);
-    // A new leader may have other links without any change by a client.
+    // A difference between the benchmark's network and the current one is a change by another client, and stays. That comparison needs
+    // a record from the same leader, because a new leader may have other links anyway. Without such a record, the whole current network
+    // counts as the benchmark's, and so all of it is restored.
     const isSameLeader = leader.id === backup.leader;
     const ofBenchmark = isSameLeader && this.#benchmarkNetwork !== null ? this.#benchmarkNetwork : current;
     const links = Object.entries(backup.links).map(([id, saved]) => {

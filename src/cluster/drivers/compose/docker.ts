@@ -231,6 +231,9 @@ async function execute([file = '', ...args]: readonly string[], options: Command
   // With a grace period, the command is not ended by `signal`, but by `graceOver`, which aborts `graceMs` later.
   const hasGrace = graceMs !== undefined && signal?.aborted === false;
   const graceOver = new AbortController();
+  // execa ends a command together with this process, unless the command is detached. A command without a signal must run to its end, and
+  // `endAfterGrace` ends one that has a grace period.
+  const isEndedWithProcess = signal !== undefined && !hasGrace;
   // execa's types accept only literal numbers as file descriptors.
   const destination = into === undefined ? 'pipe' : (into as 3);
   const child = execa(file, args, {
@@ -239,9 +242,8 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     ...(input === undefined ? {} : { input, cwd: '/' }),
     all: true,
     reject: false,
-    // execa ends a command together with this process, unless it is detached. A command without a signal must run to its end, and one
-    // with a grace period is ended below. `sharesCtrlC` is false on Windows, where the children of a detached command would open windows.
-    detached: host.sharesCtrlC && (signal === undefined || hasGrace),
+    // `sharesCtrlC` is false on Windows, where the children of a detached command would open windows.
+    detached: host.sharesCtrlC && !isEndedWithProcess,
     // `docker compose` is a child of `docker`, which does not pass signals on in Docker 24. The child would keep the output open.
     killDescendants: true,
     // A command without a time limit, such as `docker logs --follow`, can print without end, so its output is not collected.
@@ -260,17 +262,7 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     const cancelTimeout = afterAwake(timeoutMs, expire);
     void child.then(cancelTimeout);
   }
-  if (hasGrace) {
-    const endLater = (): void => void setTimeout(() => graceOver.abort(), graceMs).unref();
-    const end = (): void => void child.kill();
-    signal.addEventListener('abort', endLater);
-    // execa does not end a detached command with this process.
-    process.once('exit', end);
-    void child.then(() => {
-      signal.removeEventListener('abort', endLater);
-      process.off('exit', end);
-    });
-  }
+  if (hasGrace) endAfterGrace(child, signal, graceMs, graceOver);
   if (onLine !== undefined) for await (const line of child.iterable({ from: 'all' })) onLine(`${line}`);
   const { exitCode, code, isCanceled, stdout, all } = await child;
   return {
@@ -282,6 +274,23 @@ async function execute([file = '', ...args]: readonly string[], options: Command
     stdout: `${stdout ?? ''}`,
     output: `${all ?? ''}`,
   };
+}
+
+/** Ends a running command `graceMs` after the signal, by aborting `graceOver`, or at once if this process exits. */
+function endAfterGrace(
+  child: PromiseLike<unknown> & { kill(): boolean },
+  signal: AbortSignal,
+  graceMs: number,
+  graceOver: AbortController,
+): void {
+  const endLater = (): void => void setTimeout(() => graceOver.abort(), graceMs).unref();
+  const endNow = (): void => void child.kill();
+  signal.addEventListener('abort', endLater);
+  process.once('exit', endNow);
+  void child.then(() => {
+    signal.removeEventListener('abort', endLater);
+    process.off('exit', endNow);
+  });
 }
 
 const DOCKER_VARIABLES = /^(PATH|HOME|TMPDIR|XDG_RUNTIME_DIR|DOCKER_(HOST|CONTEXT|CONFIG|CERT_PATH|TLS_VERIFY|BUILDKIT))$/;
@@ -344,6 +353,7 @@ export function isEngineDown({ cause }: KvctlError): boolean {
 /** Returns the command's name for messages, for example `docker network connect`: without options, ids and names. */
 function commandName([program = '', ...args]: readonly string[]): string {
   const isOption = (word: string | undefined) => word !== undefined && /^-./.test(word);
+  // The word after an option is taken for its value.
   const names = args.filter((word, index) => !isOption(word) && !isOption(args[index - 1]));
   const isGroup = COMMAND_GROUPS.has(names[0] ?? '');
   return [basename(program), ...names.slice(0, isGroup ? 2 : 1)].join(' ');
