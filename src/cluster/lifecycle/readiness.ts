@@ -80,6 +80,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     const pollBeganAt = performance.now();
     const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
+    // A poll reports no errors, so a timeout shows only in its duration.
     const hasPollTimedOut = performance.now() - pollBeganAt >= 0.9 * STATUS_TIMEOUT_MS;
     if (snapshot.leader === null && hasPollTimedOut) client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
     if (snapshot.leader !== null && snapshot.missing.length === 0) {
@@ -87,7 +88,8 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
       return snapshot.leader.node;
     }
     const awaited = snapshot.leader?.replicas.filter(({ node }) => initial.wanted.includes(node)) ?? [];
-    if (catchUps.observe(awaited) && options.extendsOnProgress) deadlineMs = awakeNow() + options.timeoutMs;
+    const hasProgressed = catchUps.observe(awaited);
+    if (hasProgressed && options.extendsOnProgress) deadlineMs = awakeNow() + options.timeoutMs;
     const step = describeStep(snapshot.leader, catchUps);
     if (step !== shownStep) options.onStep?.(step);
     shownStep = step;
@@ -139,7 +141,9 @@ function unreadyNodes(leader: NodeStatus, { wanted, stoppedAt }: ReadinessOption
     if (!isOpen) return [{ id, why: `leader ${leader.node} ${describePhase(leader)}` }];
     const link = leader.replicas.find(({ node }) => node === id);
     if (link === undefined) return [{ id, why: `leader ${leader.node} does not know it` }];
-    if (link.silent_ms === null || link.silent_ms > sinceStoppedMs) return [{ id, why: `it has not answered leader ${leader.node} yet` }];
+    // `silent_ms` is the time since the follower's last response. A response from before the stop came from its old process.
+    const hasNotResponded = link.silent_ms === null || link.silent_ms > sinceStoppedMs;
+    if (hasNotResponded) return [{ id, why: `it has not answered leader ${leader.node} yet` }];
     if (link.stuck !== undefined) return [{ id, why: link.stuck.finding, stuck: link.stuck }];
     if (!link.is_up) return [{ id, why: 'the leader does not reach it' }];
     return link.link === 'stream' ? [] : [{ id, why: 'it has not caught up yet' }];
@@ -283,7 +287,8 @@ async function leaderlessError(
 
 async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapshot, catchUps: CatchUpWatch): Promise<KvctlError> {
   const { leader, missing, statuses } = snapshot;
-  const silent = options.wanted.find((id) => leader === null && !statuses.some(({ node }) => node === id));
+  // The error explains one node. Without a leader, all wanted nodes are missing, so a node that does not respond is preferred.
+  const silent = leader === null ? options.wanted.find((id) => !statuses.some(({ node }) => node === id)) : undefined;
   const first = silent === undefined ? (missing[0] as UnreadyNode) : { id: silent, why: 'it does not answer' };
   const names = missing.map(({ id }) => id).join(', ');
   const seconds = options.timeoutMs / 1000;
@@ -295,12 +300,14 @@ async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapsh
     return new KvctlError(code, { message, finding, next: [[{ kind: 'heal', nodes: [] }]] }, detail);
   }
   const waitingFor = await fetchWaitingFor(options.state, first.id);
+  if (waitingFor !== null) return notReadyError(options, first.id, `${expected}: ${waitingFor}`, null);
   const link = leader?.replicas.find(({ node }) => node === first.id);
-  const lag = link === undefined || waitingFor !== null ? null : catchUps.describe(link);
-  if (lag === null) return notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
+  const lag = link === undefined ? null : catchUps.describe(link);
+  if (lag === null) return notReadyError(options, first.id, `${expected}: ${first.why}`, null);
+  // The node is catching up. If progress extends the timeout, then the timeout means that the catch-up has stalled.
   if (options.extendsOnProgress)
     return notReadyError(options, first.id, `${expected}: it ${lag}, and the leader has reported no progress in that time`, null);
-  // The node is healthy, so its log would explain nothing.
+  // A fixed timeout was only too short for the catch-up. The node is healthy, so the message omits the end of its log.
   const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
   const finding = `${expected}: it ${lag}`;
   const message = `${finding}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;

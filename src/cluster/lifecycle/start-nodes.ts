@@ -69,6 +69,7 @@ export async function startGateway(
 /** Waits until the started nodes are ready, and returns the id of the leader. */
 export function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
   const { waitTimeoutMs, signal, onStep } = options;
+  // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
   return waitUntilReady({ ...started, shared, ...timeout, signal, onStep });
 }
@@ -144,6 +145,8 @@ function portHint({ name, spec }: ClusterState): string | null {
 function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
   const { spec, nodes, gateway } = state;
   if (!traitsOf(spec.store).hasGateway) return wanted.map(({ port }) => port);
-  const gatewayNodes = gateway === undefined || lacksGateway(state) ? nodes : [];
-  return [...gatewayNodes.map(({ port }) => port), ...wanted.map(({ port }) => port + nodes.length)];
+  const isGatewayRunning = gateway !== undefined && !lacksGateway(state);
+  const gatewayPorts = isGatewayRunning ? [] : nodes.map(({ port }) => port);
+  const serverPorts = wanted.map(({ port }) => port + nodes.length);
+  return [...gatewayPorts, ...serverPorts];
 }

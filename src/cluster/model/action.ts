@@ -12,7 +12,7 @@ export type Action =
   | { readonly kind: 'quorum'; readonly quorum: number; readonly isForced?: boolean }
   | { readonly kind: 'network'; readonly change: NetworkChange }
   | { readonly kind: 'kill' | 'pause' | 'resume' | 'restart'; readonly nodes: string }
-  /** forced: although acknowledged writes may be lost. alone: forced, and with the node's own data only. */
+  /** `isForced` promotes even if acknowledged writes may be lost. `isAlone` also forces, and uses only the node's own data. */
   | { readonly kind: 'promote'; readonly nodes: string; readonly isForced?: boolean; readonly isAlone?: boolean }
   /** Links between nodes of different groups. A single group is cut from all other nodes; without groups (heal) all links are meant. */
   | { readonly kind: 'partition' | 'heal'; readonly groups: readonly string[] }
@@ -129,7 +129,10 @@ export function nodesOf(action: PageAction): string | null {
   return action.kind === 'network' && action.change.nodes !== 'followers' ? action.change.nodes : null;
 }
 
-/** Returns every node that the action names, also in a delay like `0-200,n2=5`. */
+/**
+ * Returns the selector of `nodesOf`, if the action has one. For a change of the network of all followers, returns the nodes that its delay
+ * names, such as n2 in `0-200,n2=5`.
+ */
 export function namedNodes(action: PageAction): string[] {
   const node = nodesOf(action);
   if (node !== null) return [node];

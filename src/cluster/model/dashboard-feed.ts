@@ -128,32 +128,42 @@ export class DashboardFeed {
 
   /** Returns what to ask the leader's trace for: every write that is new or may still change, but not more of them than are shown. */
   traceQuery({ head }: Pick<LeaderReport, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
-    const { stride = 1, nodes = [] } = this.#lastClusterLine?.cluster ?? {};
+    const stride = this.#lastClusterLine?.cluster?.stride ?? 1;
     const { epoch, seq: headSeq } = versionOf(head);
-    const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
-    const running = new Set(nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
-    // The age at which a write normally has the acks of all followers.
-    const longestAckMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
-    const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
-      const ageMs = atMs - admittedMs;
-      if (ended === null) return ageMs < WRITE_TIMEOUT_MS;
-      // The ack of a running follower is awaited beyond the normal time, because the machine may be busy. That of another follower is not.
-      const isAwaited = ([id, follower]: [string, ShownWrite['followers'][string]]): boolean =>
-        follower.ackedMs === null && (ageMs < longestAckMs || running.has(id));
-      return ageMs < Math.max(WRITE_TIMEOUT_MS, longestAckMs) && Object.entries(followers).some(isAwaited);
-    };
     // The query begins just before the oldest write of this epoch that may still change. Without one, it begins after the newest write
     // that was seen, or in a new epoch so far before the head that `FIRST_WRITES` writes are shown.
-    for (const { write } of this.#writes.values()) {
-      // The age is tested first, because most writes are too old to change, and this loop runs several times a second.
-      if (atMs - write.atMs > Math.max(WRITE_TIMEOUT_MS, longestAckMs) || !mayChange(write)) continue;
-      const { epoch: writeEpoch, seq } = versionOf(write.version);
-      if (writeEpoch === epoch) return { since: `${epoch}.${seq - 1}`, stride };
-    }
+    const changingSeq = this.#oldestChangingSeq(epoch, atMs);
+    if (changingSeq !== null) return { since: `${epoch}.${changingSeq - 1}`, stride };
     const hasSeenThisEpoch = versionOf(this.#newestVersion).epoch === epoch;
     if (hasSeenThisEpoch) return { since: this.#newestVersion, stride };
     const firstShownSeq = Math.max(0, headSeq - FIRST_WRITES * stride);
     return { since: `${epoch}.${firstShownSeq}`, stride };
+  }
+
+  /** Returns the sequence number of the oldest write of this epoch that may still end or get an ack; null if there is none. */
+  #oldestChangingSeq(epoch: number, atMs: Ms): number | null {
+    const nodes = this.#lastClusterLine?.cluster?.nodes ?? [];
+    const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
+    const running = new Set(nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
+    // The age at which a write normally has the acks of all followers.
+    const longestAckMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
+    // From this age on, a write counts as final.
+    const finalAgeMs = Math.max(WRITE_TIMEOUT_MS, longestAckMs);
+    const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
+      const ageMs = atMs - admittedMs;
+      if (ageMs >= finalAgeMs) return false;
+      if (ended === null) return ageMs < WRITE_TIMEOUT_MS;
+      const unacked = Object.entries(followers).filter(([, { ackedMs }]) => ackedMs === null);
+      if (ageMs < longestAckMs) return unacked.length > 0;
+      // Beyond the normal time, only the ack of a running follower is awaited, because the machine may be busy.
+      return unacked.some(([id]) => running.has(id));
+    };
+    for (const { write } of this.#writes.values()) {
+      if (!mayChange(write)) continue;
+      const version = versionOf(write.version);
+      if (version.epoch === epoch) return version.seq;
+    }
+    return null;
   }
 
   /** Merges a page of the leader's trace. `process` identifies the process that responded, because each has a separate clock. */
@@ -207,6 +217,7 @@ export class DashboardFeed {
     const lines = [...this.#clusterLines, ...this.#marks].filter(isNew).sort((a, b) => a.atMs - b.atMs);
     const writes = [...this.#writes.values()].filter(({ changedMs }) => changedMs > sinceMs).map(({ write }) => write);
     const refused = this.#refused.filter((write) => write.atMs + write.endedMs > sinceMs);
+    // The newest line of the cluster is always sent, even if it is old or was not kept because only numbers had changed.
     const last = this.#lastClusterLine === null || lines.includes(this.#lastClusterLine) ? [] : [this.#lastClusterLine];
     return [{ kind: 'time', atMs }, ...lines, ...last, { kind: 'writes', atMs, writes, refused }];
   }
@@ -452,7 +463,8 @@ export interface Acknowledged {
 export function lostAmong(acknowledged: readonly Acknowledged[], newest: ReadonlyMap<string, string | null>): string[] {
   const isLost = ({ key, version }: Acknowledged): boolean => {
     const found = newest.get(key);
-    return found !== undefined && isNewer(versionOf(version), versionOf(found ?? ''));
+    if (found === undefined) return false;
+    return isNewer(versionOf(version), found === null ? ZERO : versionOf(found));
   };
   return acknowledged.filter(isLost).map(({ version }) => version);
 }

@@ -35,9 +35,10 @@ export interface TimeLine {
 }
 
 /**
- * The whole cluster as it was at `atMs`; it replaces the previous one. Sent after changes, at most four times a second. Of the
- * last minute, only those are kept in which more than numbers have changed (`behind`, `lacks`, `isEqual`, `writesPerSecond`,
- * `stride`). So they show since when a node was away, and which quorum and delays were in force when.
+ * The whole cluster as it was at `atMs`; it replaces the previous line. It is sent after changes, at most four times a second.
+ *
+ * A page that opens later gets the last minute without the older lines in which only `behind`, `isBehind`, `lacks`, `isEqual`,
+ * `writesPerSecond` or `stride` changed. The remaining lines show since when a node was away, and when the quorum and the delays changed.
  */
 export interface ClusterLine {
   readonly kind: 'cluster';

@@ -176,18 +176,21 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
   const [bestConnected] = nodes.filter(isAvailable).sort((a, b) => cutFrom(a.id).length - cutFrom(b.id).length);
   // A node counts as cut off if a partition separates it from this one.
   const referenceNode = leader ?? bestConnected?.id ?? '';
+  const isCutOffNode = (id: string): boolean => cutFrom(referenceNode).includes(id);
   const marked = nodes.map(({ id, condition, isBlank }): Availability => {
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
-    const isCutOff = cutFrom(referenceNode).includes(id);
-    // A `heal` that names two nodes leaves the link between them cut, and a candidate needs it.
-    const isCutFromPeer = leader === null && isCutOff && cutFrom(id).some((other) => cutFrom(referenceNode).includes(other));
+    const isCutOff = isCutOffNode(id);
     // `isCut` does not repeat the condition `cut off`. It makes `bringBack` heal all links, instead of those of the named nodes.
-    if (isAvailable({ condition }) || condition === 'cut off')
-      return { id, condition: isCutOff ? 'cut off' : condition, isCut: isCutFromPeer };
-    // A node that returns does not need its links to nodes that are cut off themselves.
-    const lacksNeededLink = cutFrom(id).some((other) => !cutFrom(referenceNode).includes(other));
-    return { id, condition, isCut: leader === null ? lacksNeededLink : isCutOff };
+    if (isAvailable({ condition }) || condition === 'cut off') {
+      if (!isCutOff) return { id, condition, isCut: false };
+      // A `heal` that names two nodes leaves the link between them cut, and without a leader a candidate needs that link.
+      return { id, condition: 'cut off', isCut: leader === null && cutFrom(id).some(isCutOffNode) };
+    }
+    // The node is unavailable for another reason, and keeps that condition. When it returns, it needs its link to the leader.
+    if (leader !== null) return { id, condition, isCut: isCutOff };
+    // Without a leader, it needs its links to all nodes that are not cut off themselves.
+    return { id, condition, isCut: !cutFrom(id).every(isCutOffNode) };
   });
   return marked.map((node) => (cutFrom(node.id).length === 0 ? node : { ...node, cutFrom: cutFrom(node.id) }));
 }
@@ -312,7 +315,7 @@ export function diagnoseConnecting(cluster: SeenCluster): Diagnosis | null {
 
 /** Diagnoses a cluster that has a leader. Returns null if enough followers can store a write. */
 function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null {
-  const { nodes, quorum, store } = cluster;
+  const { nodes, quorum } = cluster;
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
@@ -320,19 +323,11 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
   if (cutOffLeader !== undefined)
     return { kind: 'too few', available, unresponsiveLeader: null, ...replacement, plans: [bringBack([cutOffLeader])] };
-  // Nodes that need no new data come first, because they are cheaper to bring back.
-  const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || node.needsCopy === true;
-  const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
+  const unavailable = followers.filter((node) => !isAvailable(node));
+  const needed = followersToRecover(cluster, followers, quorum - available);
+  const recoverySteps = recoverFollowers(needed, nodes);
   // Blank followers wait until all other nodes are back, unless an operator decides that those never will.
   const areBlanksBlocked = followers.some((node) => node.isBlank && isAvailable(node)) && !canRefillBlankNodes(nodes);
-  // A node of the memory store returns blank. If blank nodes cannot be refilled now, the plan must bring back all unavailable nodes.
-  const needsAll = (store === 'memory' || followers.some(({ isBlank }) => isBlank)) && !canRefillBlankNodes(nodes);
-  // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
-  const mayBeReplaced = unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut);
-  // The same can happen at any moment if the followers that are cut off can elect a leader by themselves.
-  const mayElect = hasFailover(cluster) && canElect(cluster);
-  const needed = needsAll || mayBeReplaced || mayElect ? unavailable : unavailable.slice(0, quorum - available);
-  const recoverySteps = recoverFollowers(needed, nodes);
   // The new epoch of a refill needs a majority, too.
   const mayRefill = areBlanksBlocked && nodes.filter(isAvailable).length >= majorityOf(nodes.length);
   const refill: readonly NextStep[] = mayRefill
@@ -347,6 +342,21 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
     ...replacement,
     plans: plans.filter((plan) => plan.length > 0),
   });
+}
+
+/** Returns the unavailable followers that a plan brings back. Usually these are only as many as the quorum lacks. */
+function followersToRecover(cluster: SeenCluster, followers: readonly SeenNode[], lacking: number): readonly SeenNode[] {
+  // Nodes that need no new data come first, because they are cheaper to bring back.
+  const needsData = (node: SeenNode): boolean => isDamaged(node) || needsRepair(node) || node.needsCopy === true;
+  const unavailable = followers.filter((node) => !isAvailable(node)).sort((a, b) => Number(needsData(a)) - Number(needsData(b)));
+  // A node of the memory store returns blank. If blank nodes cannot be refilled now, the plan must bring back all unavailable nodes.
+  const needsRefill = cluster.store === 'memory' || followers.some(({ isBlank }) => isBlank);
+  if (needsRefill && !canRefillBlankNodes(cluster.nodes)) return unavailable;
+  // A leader that is cut off may not know that it was replaced. Its successor then needs a majority to lead again.
+  if (unavailable.some(({ isNotedLeader, isCut }) => isNotedLeader && isCut)) return unavailable;
+  // The same can happen at any moment if the followers that are cut off can elect a leader by themselves.
+  if (hasFailover(cluster) && canElect(cluster)) return unavailable;
+  return unavailable.slice(0, lacking);
 }
 
 /** Returns the steps that let these followers store writes again: those that bring them back, then repairs, and then purges. */
@@ -397,9 +407,11 @@ function withoutPrematurePromotion(diagnosis: Diagnosis, { nodes, lastLeader, is
   // If the last leader is unknown, it may be any node.
   const possibleLeaders = lastLeader === null ? nodes : nodes.filter(({ id }) => id === lastLeader);
   const mayReturn = possibleLeaders.some(({ condition }) => condition === 'unreachable' || condition === 'paused');
-  if (!isFirstStart && !mayReturn) return diagnosis;
-  const plans = isFirstStart ? [] : withoutForcedPromotion(diagnosis.plans);
-  if (plans.length > 0) return { ...diagnosis, plans };
+  if (!isFirstStart) {
+    if (!mayReturn) return diagnosis;
+    const plans = withoutForcedPromotion(diagnosis.plans);
+    if (plans.length > 0) return { ...diagnosis, plans };
+  }
   const recovery = bringBack(nodes.filter((node) => !isAvailable(node)));
   return { ...diagnosis, plans: [recovery.length > 0 ? recovery : [{ kind: 'status' }]] };
 }
@@ -459,8 +471,10 @@ function plansForNewLeader(cluster: SeenCluster): Plans {
   const lacksMajorityWithData = needsVotes && available + returning.length < majorityOf(nodes.length);
   if (lacksMajorityWithData) return [forcedRefillSteps(cluster, returning)];
   const hasLeaderLostData = isEmptied || nodes.some(({ id, isBlank, isOutdated }) => id === lastLeader && (isBlank || isOutdated));
+  // The last leader cannot supply its writes, so the nodes with data return, and one of them is promoted unless a failover will follow.
   if (missingVotes > 0 && hasLeaderLostData && !hasSuccessor) return [promotionAfterReturn(cluster, returning)];
 
+  // This is at most one step, `promote` or `ask`. It is not recommended while votes are missing.
   const promotionSteps = missingVotes > 0 ? [] : recommendPromotion(cluster);
   const [step] = promotionSteps;
   // The step `ask` advises a dry run, which would only report that nodes are missing.
@@ -472,8 +486,9 @@ function plansForNewLeader(cluster: SeenCluster): Plans {
   const lastLeaderPlans = canLastLeaderReturn ? [bringBack([last, ...others].slice(0, Math.max(1, neededNodes)))] : [];
   if (step?.kind === 'promote') return plansWithPromotion(cluster, step, lastLeaderPlans);
 
-  const plans: (readonly NextStep[])[] = [...lastLeaderPlans];
-  if (!canLastLeaderReturn || step !== undefined) plans.push([...bringBack(others.slice(0, neededNodes)), ...promotionSteps]);
+  // No node can be promoted now. The alternative to the last leader's return brings back other nodes, and then makes the dry run, if any.
+  const byOtherNodes = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
+  const plans = canLastLeaderReturn && step === undefined ? lastLeaderPlans : [...lastLeaderPlans, byOtherNodes];
   if (plans.flat().length > 0) return plans;
   // Without any step, only empty nodes run.
   return returning.length > 0 ? [bringBack(returning)] : [[{ kind: 'status' }]];

@@ -95,12 +95,15 @@ function judgeSecondReading(readings: KeyReadings & { readonly second: RowPair }
   if (isSameRow(row, first.leader) || isSameRow(row, second.leader)) return 'verified';
   // The leader also had no row for a while, so the follower may have been read in that state.
   if (row === undefined && wasAbsent) return 'unverified';
+  // A follower that is stuck never reached the checkpoint, so an older or missing row is only lag.
   if (context.isStuckBehind && compareRowVersions(row, first.leader) < 0) return 'lag';
   // A row that is older than the leader's is wrong. Both readings of the leader count, because versions begin again after FLUSHDB of Redis.
-  if (row !== undefined && compareRowVersions(row, first.leader) < 0 && compareRowVersions(row, second.leader) < 0) return 'wrong';
+  const isOlderThanBoth = compareRowVersions(row, first.leader) < 0 && compareRowVersions(row, second.leader) < 0;
+  if (row !== undefined && isOlderThanBoth) return 'wrong';
 
   // If the follower's row has changed between its readings, it may come from a write that the leader's readings do not show.
   if (!isSameRow(row, first.follower)) return 'unverified';
+  // The same holds for a version that the leader gave out during the comparison, or may still hide while it waits for its quorum.
   if (isWrittenSinceCheckpoint(row, context)) return 'unverified';
   if (context.mayShowPendingCommit && compareRowVersions(row, second.leader) > 0) return 'unverified';
   // The leader has not given out this version, even after all readings, so none of its writes explains the row.
@@ -134,6 +137,7 @@ function contradictsWatermark({ leader, follower }: RowPair, context: FollowerCo
   const { watermark, checkpoint } = context;
   if (watermark === null) return false;
   const order = compareRowVersions(follower, leader);
+  // The caller has found that the rows differ, so the same version means another value.
   if (order === 0) return true;
   if (order < 0) return leader !== undefined && !isNewer(leader.version, watermark);
   // A follower that is still in an older epoch has writes that it will roll back (INTERNALS.md, "Opening an epoch").

@@ -70,10 +70,15 @@ export async function readDigestsFirst(replicas: ComparedNodes): Promise<FirstRe
   const [header] = await Promise.all([leaderHeader, ...followers.map(compareDigest)]);
 
   const unproven = followers.filter(({ id }) => !readingById.has(id));
-  const byRows = unproven.length === 0 ? null : await readAllRows({ ...replicas, followers: unproven });
-  for (const read of byRows?.followers ?? []) readingById.set(read.node, read);
+  let checkpoint: FirstReading['checkpoint'] = header;
+  if (unproven.length > 0) {
+    // The leader is read again for its rows. The differences refer to that newer reading, so it becomes the checkpoint.
+    const byRows = await readAllRows({ ...replicas, followers: unproven });
+    checkpoint = byRows.checkpoint;
+    for (const read of byRows.followers) readingById.set(read.node, read);
+  }
   const readings = followers.map(({ id }) => readingById.get(id)).filter((reading) => reading !== undefined);
-  return { checkpoint: byRows?.checkpoint ?? header, followers: readings };
+  return { checkpoint, followers: readings };
 }
 
 export async function readAllRows(replicas: ComparedNodes): Promise<FirstReading> {
@@ -125,6 +130,7 @@ async function pairDumps(leaderDump: ReceivedDump, { client, followers, onRows }
     } catch (error) {
       return rowForReadFailure(follower, error as KvctlError);
     } finally {
+      // If the follower has failed early, its pairing must not go on collecting the leader's rows.
       pairings.delete(follower);
     }
   };

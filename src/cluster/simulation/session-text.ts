@@ -127,6 +127,7 @@ export function mistakeIn(action: PageAction, followers: number): string | null 
 }
 
 function mistakeInNodeId(node: string, followers: number): string | null {
-  const number = /^n([1-9]\d?)$/.exec(node)?.[1];
-  return Number(number) <= followers + 1 ? null : `expected a node from n1 to n${followers + 1}, got ${JSON.stringify(node.slice(0, 20))}`;
+  const digits = /^n([1-9]\d?)$/.exec(node)?.[1];
+  const isKnown = digits !== undefined && Number(digits) <= followers + 1;
+  return isKnown ? null : `expected a node from n1 to n${followers + 1}, got ${JSON.stringify(node.slice(0, 20))}`;
 }

@@ -256,24 +256,20 @@ export class CoreCluster {
   #createDrive(id: NodeId, replica: Replica): Drive {
     return new Drive(replica, (effect) => {
       const node = this.node(id);
-      const done = this.#execute(node, effect);
-      // Only an input has the field `t`.
-      const isInput = done !== null && 't' in done;
-      const message = isInput ? null : done;
-      const result = isInput ? done : null;
+      const { message = null, failure = null } = this.#execute(node, effect);
       for (const watcher of this.watchers) watcher(node, effect, message);
-      return result;
+      return failure;
     });
   }
 
-  /** Returns the message that the effect put into the pool, or the input for a call that failed at once; else null. */
-  #execute(node: CoreNode, effect: Effect): VirtualMessage | Input | null {
+  /** Returns the `message` that the effect put into the pool, or the `failure` of a call that ended at once, or neither. */
+  #execute(node: CoreNode, effect: Effect): { readonly message?: VirtualMessage; readonly failure?: Input } {
     switch (effect.t) {
       case 'persist':
       case 'saveHard':
         assert(node.committing === null, `${node.id} asks its disk for one thing at a time`);
         node.committing = effect;
-        return null;
+        return {};
       case 'send': {
         const call = { from: node.id, fromLife: node.life, to: effect.to, request: effect.request, isOver: false };
         const body = { t: 'request', message: effect.message } as const;
@@ -281,10 +277,10 @@ export class CoreCluster {
         const isCut = node.replica.network.dropIfCut('out', effect.to);
         if (!isCut && this.node(effect.to).isRunning) {
           this.pool.push(message);
-          return message;
+          return { message };
         }
         call.isOver = true;
-        return { t: 'failed', request: effect.request, reason: isCut ? 'partitioned' : 'refused' };
+        return { failure: { t: 'failed', request: effect.request, reason: isCut ? 'partitioned' : 'refused' } };
       }
       case 'respond': {
         const pending = this.#pendingRequests.get(effect.id);
@@ -299,10 +295,10 @@ export class CoreCluster {
           body: { t: 'answer', message: effect.message } as const,
         };
         this.pool.push(message);
-        return message;
+        return { message };
       }
       default:
-        return null;
+        return {};
     }
   }
 

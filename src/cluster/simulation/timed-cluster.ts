@@ -87,9 +87,9 @@ export class TimedCluster {
   rate: number;
   /** By node id: the result of the latest dry run of a promotion, while there is no leader. */
   readonly candidacies = new Map<NodeId, NodeCandidacy>();
-  /** Acknowledged writes that the node which leads now does not have. */
+  /** The acknowledged writes that were lost in all changes of the leader so far. */
   readonly lost: ClientWrite[] = [];
-  /** How many entries of `lost` are from before the present leader. */
+  /** How many entries `lost` had before the present leader opened. The later entries were lost in the last change of the leader. */
   lostBefore = 0;
   /** Writes that no leader accepted, or that got no response. The code that shows them empties this list. */
   refused: ShownRefusal[] = [];
@@ -153,6 +153,7 @@ export class TimedCluster {
   /** Runs the next event if it is due by `until`, else returns null. `message` is true if the event delivered a message. */
   next(until: Ms): { readonly message: boolean } | null {
     const at = this.#schedule.nextAt;
+    // There are two sources of events: the timers of the nodes (`tick`) and the schedule. At equal times, a timer comes first.
     if (this.core.tick(Math.min(at, until))) return { message: false };
     if (at > until) return null;
     this.core.now = at;
@@ -167,7 +168,7 @@ export class TimedCluster {
     this.reading = null;
     this.#execute(action, done);
     if (this.leader !== null || action.kind === 'read') return;
-    // What the nodes said before may no longer hold.
+    // There is no leader, and the action may have changed which nodes could lead, so the dry runs are repeated at once.
     this.candidacies.clear();
     this.#dryRunPromotions();
   }

@@ -176,6 +176,7 @@ export function linksFrom({ links }: Pick<RuntimeSettings, 'links'>, id: string)
 /** Returns which links between this node and others are cut, and which are no longer. */
 export function cutsAt({ cut }: Pick<RuntimeSettings, 'cut'>, id: string): LinkChanges {
   const pairs = [...cut.keys()].map((direction) => direction.split(' ')).filter((pair) => pair.includes(id));
+  // Each other node occurs once for each direction. Both give the same entry, and `Object.fromEntries` keeps one.
   const others = pairs.flat().filter((other) => other !== id);
   const changes = others.map((other): [string, LinkChanges[string]] => {
     const isIncomingLost = cut.get(`${other} ${id}`) ?? false;

@@ -124,13 +124,18 @@ export function explainRefusedSettings({ title, settingStatement }: StoreTraits)
  * one was asked for, because without `--port` any port will do.
  */
 export function describeDifferences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
-  const current = { ...existing, port: wanted.port === null ? null : (existingPort ?? wanted.port) };
+  const comparesPorts = wanted.port !== null && existingPort !== null;
+  const current = { ...existing, port: comparesPorts ? existingPort : wanted.port };
   const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
   // A cluster keeps its quorum and its delay only with the same number of followers. After `kvctl up --followers 5 --quorum 4`, the command
   // `kvctl up --followers 3` asks for the default quorum, 3. The user has not typed that quorum, so only the number of followers is
   // reported as a difference.
-  const isReset = (name: string): boolean =>
-    current.followers !== wanted.followers && (name === 'quorum' || (name === 'delay' && wanted.delay === DEFAULT_DELAY));
+  const isReset = (name: string): boolean => {
+    if (current.followers === wanted.followers) return false;
+    // A delay other than the default was typed, so it is still compared.
+    if (name === 'delay') return wanted.delay === DEFAULT_DELAY;
+    return name === 'quorum';
+  };
   const compared = [
     ...options.filter((name) => !isReset(name)).map((name) => [name, current[name], wanted[name]]),
     ...SETTINGS.map((name) => [name, comparableSetting(existing, name), comparableSetting(wanted, name)]),

@@ -83,8 +83,9 @@ export const clusterState = z.object({
   /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),
   /**
-   * The process that will remove this temporary cluster; absent for a cluster that the user started. `down` and `up` end the
-   * ownership, unless it is exclusive and the owner still runs.
+   * The process that will remove this temporary cluster; absent for a cluster that the user started. The user can keep the dashboard's
+   * cluster with `down` and `up`, after which it has no owner. Other commands set `is_exclusive`: while such a command runs, it remains
+   * the owner even after `down` and `up`.
    */
   owner: z.optional(z.object({ pid: z.int(), start_time: z.string(), is_exclusive: z.optional(z.boolean()) })),
   /** The backup of the settings; absent unless a benchmark uses this cluster, or was killed while it did. */
