@@ -65,7 +65,10 @@ export interface Driver {
   /** Does what takes long and must happen before any node starts: finds Docker, builds or downloads the image. Touches no cluster. */
   prepare(spec: ClusterSpec, options: DriverOptions): Promise<void>;
 
-  /** Compares the state file with what is running. It looks once and neither signals nor asks the nodes. */
+  /**
+   * Compares the state file with what is running. It looks once, and sends no signal. It asks the nodes only if Docker lists none of their
+   * containers, because another container engine may run them.
+   */
   observe(state: ClusterState): Promise<ObservedNode[]>;
 
   /** Returns true if there is data that the next start would continue with. */
@@ -76,6 +79,7 @@ export interface Driver {
 
   /**
    * Sends SIGTERM to all nodes, paused ones too, and SIGKILL to those that are still there after `graceMs`. Returns when all are gone.
+   * The driver of a database may send other signals first, and may shorten the grace period.
    * @param isPurged true if their data are deleted next, so that they need no clean shutdown
    */
   stop(living: readonly ObservedNode[], graceMs: number, isPurged?: boolean): Promise<void>;
@@ -98,6 +102,7 @@ export interface Driver {
   /**
    * Throws `node_failed` if no other node could send these nodes their data after `removeData`. Without this method, the protocol
    * of the nodes decides.
+   * @param timeoutMs how long the check of the primary's log may take, for a database that refills a replica from that log
    */
   requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void>;
 

@@ -52,7 +52,7 @@ export function startFailureInLog(source: NodeLogFile): NodeFailure | null {
   return startFailureInLines(tailLog(source, 2).lines);
 }
 
-/** Like `startFailureInLog`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damaged data, as JSON. */
+/** Like `startFailureInLog`. A node that gives up ends its log with `kvctl node: MESSAGE`. The line before may report damage as JSON. */
 export function startFailureInLines(lines: readonly LogLine[]): NodeFailure | null {
   const [last = '', before = ''] = lines.map(({ text }) => text).toReversed();
   const message = /^kvctl node: (.+)$/.exec(last)?.[1];
@@ -97,7 +97,8 @@ function rewind(position: ReadPosition): void {
 function readAppended(position: ReadPosition): LogLine[] {
   const file = openLog(position.source.log);
   if (file === null) {
-    // A new file may be longer than the removed one by the next poll.
+    // The file was removed. By the next poll, a new file may have grown beyond the old position, and the comparison of the sizes below
+    // would then miss the change.
     rewind(position);
     return [];
   }

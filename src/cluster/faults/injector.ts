@@ -174,7 +174,6 @@ export class FaultInjector {
     const previous = this.#cluster.leader.id;
     const { sentence, refusal }: PromotionAttempt = candidate === undefined ? {} : await this.#promote(candidate, action);
     const hasNewLeader = sentence !== undefined;
-
     const detail = sentence ?? `${action.nodes} was refused, or led already`;
     let result: ActionResult = { detail, nodes, pairs: [], isObserved: hasNewLeader };
     if (refusal !== undefined) result = { ...result, refusal };
@@ -214,20 +213,16 @@ export class FaultInjector {
     await this.#settings.setQuorum(this.#settings.quorum);
     const followers = nodes.map(({ id }) => id).filter((id) => id !== this.#cluster.leader.id);
     if (await this.#waitUntilFollowing(followers)) return;
-    throw new KvctlError(
-      'not_ready',
-      `not all of ${followers.join(', ')} follow the leader after the last fault: see the log of the leader`,
-    );
+    const message = `not all of ${followers.join(', ')} follow the leader after the last fault: see the log of the leader`;
+    throw new KvctlError('not_ready', message);
   }
 
   async #sendSignal(kind: 'kill' | 'pause' | 'resume', ids: readonly string[]): Promise<readonly FaultOutcome[]> {
     const { name } = this.#cluster;
     const signal = this.#signal;
     // The nodes count as unresponsive before the signal is sent, so that no concurrent action waits for them.
-    if (kind !== 'resume') {
-      const responsiveIds = ids.filter((id) => !this.#unresponsive.has(id));
-      for (const id of responsiveIds) this.#unresponsive.set(id, 'signalled');
-    }
+    const newlySignalled = kind === 'resume' ? [] : ids.filter((id) => !this.#unresponsive.has(id));
+    for (const id of newlySignalled) this.#unresponsive.set(id, 'signalled');
     let outcomes: readonly FaultOutcome[];
     if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
     else if (kind === 'pause') outcomes = await pause(name, ids, { signal, skipsStopped: true });
@@ -261,6 +256,7 @@ export class FaultInjector {
   async #restartWithReseed(ids: readonly string[]): Promise<void> {
     const { name, waitTimeoutMs = REJOIN_TIMEOUT_MS } = this.#cluster;
     const pollOptions = { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal: this.#signal };
+    // A base backup needs an available primary, so each attempt waits for one, unless this restart starts the primary itself.
     const hasPrimary = () => ids.includes(this.#cluster.leader.id) || !this.unavailable.has(this.#cluster.leader.id);
     const attempt = async () => {
       await until(hasPrimary, pollOptions);
@@ -345,20 +341,18 @@ export class FaultInjector {
     }
   }
 
-  /**
-   * A promotion gets the long timeout if the candidate reaches all nodes, because a follower may need that time to catch up. Under faults
-   * it gets the short one: if the faults leave no majority, it would only use up its time. A database that can promote any node needs no
-   * majority, so an explicit timeout applies there in any case.
-   */
+  /** Returns a timeout from `PROMOTION_TIMEOUT_MS`, the shortest, to `MAX_PROMOTION_MS`. `waitTimeoutMs` is the user's explicit timeout. */
   #promotionTimeoutMs(candidate: NodeAddress): Ms {
     const { nodes, store, waitTimeoutMs } = this.#cluster;
+    const clamp = (wantedMs: Ms): Ms => Math.max(PROMOTION_TIMEOUT_MS, Math.min(wantedMs, MAX_PROMOTION_MS));
     const isReached = ({ id }: NodeAddress): boolean =>
       !this.cannotFollow(id) && !this.#settings.isCut(candidate.id, id) && !this.#settings.isCut(id, candidate.id);
-    // `PROMOTION_TIMEOUT_MS` is the short timeout, to which the last line raises a 0.
-    let wantedMs = 0;
-    if (nodes.every(isReached)) wantedMs = waitTimeoutMs ?? DEFAULT_WAIT_MS;
-    else if (traitsOf(store).successor === 'any') wantedMs = waitTimeoutMs ?? 0;
-    return Math.max(PROMOTION_TIMEOUT_MS, Math.min(wantedMs, MAX_PROMOTION_MS));
+    // Without faults, the timeout is long, because a follower may need that time to catch up.
+    if (nodes.every(isReached)) return clamp(waitTimeoutMs ?? DEFAULT_WAIT_MS);
+    // A database that can promote any node needs no majority, so an explicit timeout applies even under faults.
+    if (traitsOf(store).successor === 'any') return clamp(waitTimeoutMs ?? PROMOTION_TIMEOUT_MS);
+    // The faults may leave no majority, and the promotion would then only use up its time.
+    return PROMOTION_TIMEOUT_MS;
   }
 
   async #wasStoppedByPromotion(oldLeader: string): Promise<boolean> {

@@ -142,6 +142,7 @@ async function setLinks(
   const ids = cluster.nodes.map(({ id }) => id);
   const pairs = pairsOf(ids, groups);
   const affected = ids.filter((id) => pairs.some((pair) => pair.includes(id)));
+  // `links` has only the links of these pairs, so the nodes keep the cuts of all other links.
   const links = withCuts({ cut: new Map() }, change, pairs);
   if (cluster.target === 'remote') {
     const unreached = await findUnreachedNodes(cluster, affected, pairs, change);
@@ -150,15 +151,15 @@ async function setLinks(
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
   return withNodesLocked(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
-    const absent = findAwayNodes(state, observed, groups.flat());
-    // The gateway of a database has the links of all nodes, also of those that are down.
+    const away = findAwayNodes(state, observed, groups.flat());
+    // The gateway of a database has the links of all nodes, so it also takes the request for a node that is away.
     const hasRunningGateway = state.gateway !== undefined && !lacksGateway(state);
-    const away = hasRunningGateway ? [] : absent;
-    await sendCuts(state, without(affected, away), links, CALL_MS);
+    const skipped = hasRunningGateway ? [] : away.filter((id) => affected.includes(id));
+    await sendCuts(state, without(affected, skipped), links, CALL_MS);
     recordCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
     // A stopped node is not reported as unreached, because it gets the cuts at its next start. A paused node keeps its old cuts.
     const stopped = stoppedOf(observed).map(({ node }) => node.id);
-    return { pairs, unreached: away.filter((id) => affected.includes(id) && !stopped.includes(id)), reconnected: [] };
+    return { pairs, unreached: without(skipped, stopped), reconnected: [] };
   });
 }
 
@@ -176,8 +177,8 @@ function recordCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly No
   }
 }
 
-function without(ids: readonly string[], away: readonly string[]): string[] {
-  return ids.filter((id) => !away.includes(id));
+function without(ids: readonly string[], excluded: readonly string[]): string[] {
+  return ids.filter((id) => !excluded.includes(id));
 }
 
 /** Tells the nodes with these ids which of their links are cut. */
@@ -192,6 +193,7 @@ function findAwayNodes({ name }: ClusterState, observed: readonly ObservedNode[]
   const wanted = observed.filter(({ node }) => named.includes(node.id));
   requireRunning(name, wanted, observed);
   const away = observed.filter(isAway).map(({ node }) => node.id);
+  // All named nodes run at this point, so a named node that is away must be off its network.
   const disconnected = named.filter((id) => away.includes(id));
   if (disconnected.length > 0) throw offNetworkError(name, disconnected);
   return away;

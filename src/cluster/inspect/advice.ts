@@ -93,16 +93,17 @@ export interface EffectOfChange {
 export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise<EffectOfChange> {
   const fetchStatus = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
   const status = await pollFor(fetchStatus, (current) => !isOpening(cluster, current), { withinMs: RETRY_MS, everyMs: POLL_MS });
-  const collectFacts = async (skipsDryRuns: boolean): Promise<SeenCluster> => {
-    const facts = await inspectCluster(cluster, status, { skipsDryRuns });
-    // The reasons that the nodes report for a missing failover are older than the change.
+  const collectFacts = async (options: InspectOptions): Promise<SeenCluster> => {
+    const facts = await inspectCluster(cluster, status, options);
+    // `hasSuccessor` says that automatic failover can replace the leader. It is computed here, because the reasons that the nodes report
+    // for a missing failover are older than the change.
     return { ...facts, hasSuccessor: status.failover !== null && canElect(facts) };
   };
   const hasSilentNode = status.nodes.some(mayStaySilent);
-  let trouble = await diagnoseFromFacts(cluster, status, () => collectFacts(hasSilentNode), { undo });
+  let trouble = await diagnoseFromFacts(cluster, status, () => collectFacts({ skipsDryRuns: hasSilentNode }), { undo });
   // The step `ask` would tell the user to make a dry run.
   const needsDryRuns = trouble?.next[0]?.some(({ kind }) => kind === 'ask') ?? false;
-  if (needsDryRuns) trouble = await diagnoseFromFacts(cluster, status, () => collectFacts(false), { undo });
+  if (needsDryRuns) trouble = await diagnoseFromFacts(cluster, status, () => collectFacts({ skipsDryRuns: false }), { undo });
   if (trouble === null) return {};
 
   // Two steps ask for no repair: `wait` if the nodes are about to elect a leader, and `status` if there is nothing to do but look again,
@@ -154,6 +155,11 @@ async function diagnoseFromFacts(
   // A write with its own `--quorum` gets other words, because the writes of other clients may succeed.
   const format = requestedQuorum === undefined ? formatDiagnosis : formatForOwnQuorum;
   if (trouble !== null) return withFailoverObstacle(format(confirmed, trouble, commandsFor(cluster)), facts);
+  return diagnoseDatabase(cluster, status, facts);
+}
+
+/** Returns a trouble that no node causes: the database's quorum was weakened outside kvctl, or the database is full. Otherwise null. */
+function diagnoseDatabase(cluster: Cluster, status: ClusterStatus, facts: SeenCluster): DiagnosisText | null {
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
     const finding = `${unreplicatedFinding(facts.store)}: the quorum in force is ${status.effective_quorum}, and not ${facts.quorum}`;
     return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
@@ -248,6 +254,7 @@ export function conditionsOf(cluster: Cluster, status: ClusterStatus): Availabil
 
 /** Returns the directions in which messages are dropped, like `n1 n2`. */
 function cutDirections(cluster: Cluster, { nodes }: ClusterStatus): Set<string> {
+  // `cut_from` is null for a node that has not reported its cuts. Only the links of such a node are taken from the state file.
   const isSilent = (id: string): boolean => nodes.some((row) => row.node === id && row.cut_from === null);
   const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []);
   const cuts = new Set(recorded.filter((direction) => direction.split(' ').some(isSilent)));

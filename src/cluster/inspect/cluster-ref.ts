@@ -111,11 +111,7 @@ export async function discoverCluster(
     throw new KvctlError('usage', `--node-url: expected nodes among ${ids.join(', ')}, got ${JSON.stringify(unknownId)}`);
   const urlOf = (member: NodeStatus['members'][number]) => nodeUrls.get(member.id) ?? member.public_url ?? member.url;
   const entry = answer.members.find(({ id }) => id === answer.node);
-  let entryUrl = url;
-  if (entry !== undefined && (await hasSeveralAddresses(url))) {
-    // The next request to that name could reach another node, so use the node's own address if it works from here.
-    if (await respondsAt(urlOf(entry), answer)) entryUrl = urlOf(entry);
-  }
+  const entryUrl = entry === undefined ? url : await chooseEntryUrl(url, urlOf(entry), answer);
   return {
     name: url,
     target: 'remote',
@@ -128,6 +124,15 @@ export async function discoverCluster(
     memberChange: answer.member_change,
     failoverMs: answer.failover?.timeout_ms ?? 0,
   };
+}
+
+/**
+ * Returns the address for further requests to the node that has responded at the user's URL. If that URL stands for several nodes, the
+ * next request could reach another one, so the node's own address is used instead, provided that it works from here.
+ */
+async function chooseEntryUrl(givenUrl: string, ownUrl: string, status: NodeStatus): Promise<string> {
+  if (!(await hasSeveralAddresses(givenUrl))) return givenUrl;
+  return (await respondsAt(ownUrl, status)) ? ownUrl : givenUrl;
 }
 
 /** Returns true for a name like that of a headless service of Kubernetes, with which each connection may reach another node. */

@@ -134,8 +134,9 @@ export function newestOf<Status extends NodeStatus>(answers: readonly Status[]):
 }
 
 /**
- * Returns true for a leader that was cut off and does not know its successor. A candidate that is stuck in a newer epoch, which
- * no other node knows, replaces no leader.
+ * Returns true for a leader that was cut off and does not know its successor. Either the successor has responded as an open leader, or a
+ * node follows a leader of a newer epoch, and the old leader has lost its majority. A candidate that is stuck in a newer epoch, which no
+ * other node knows, replaces no leader.
  */
 export function isReplaced(leader: NodeStatus, answers: readonly NodeStatus[]): boolean {
   if (leader.phase !== 'open') return false;
@@ -183,8 +184,9 @@ export function reportedLeaderOf(answers: readonly NodeStatus[]): ReportedLeader
     const silentMs = recentSilenceOf(follower);
     // A leader reports commits only after it has opened its epoch.
     const isOpen = epoch === newestEpoch && parseVersion(committed)?.epoch === epoch;
-    if (node !== null && silentMs !== null && isOpen && !answers.some((answer) => answer.node === node))
-      return { node, follower, silentMs };
+    if (node === null || silentMs === null || !isOpen) continue;
+    const hasLeaderResponded = answers.some((answer) => answer.node === node);
+    if (!hasLeaderResponded) return { node, follower, silentMs };
   }
   return null;
 }
@@ -202,15 +204,20 @@ function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): 
 }
 
 /**
- * Returns why none of the nodes takes over by itself; null as long as one may. Each node reports that after its pre-vote.
- * @param running the nodes that run, if that is known: then the caller does not wait until they have looked for a leader
+ * Returns why none of the nodes takes over by itself; null as long as one may. Each node reports a reason only after its pre-vote. Until
+ * all have done so, the number of running nodes may already show that the failover cannot succeed.
+ * @param running the ids of the nodes that run; null if that is unknown
  */
 export function explainMissingFailover(answers: readonly NodeStatus[], running: readonly string[] | null = null): string | null {
   // A node that has lost its data (`is_blank`) never takes over, and so reports no reason.
   const reasons = answers.filter(({ failover, is_blank }) => failover && !is_blank).map(({ failover }) => failover?.waiting_for ?? null);
-  const mayOneTakeOver = reasons.length === 0 || reasons.includes(null);
-  if (!mayOneTakeOver) return reasons[0] ?? null;
-  if (running === null) return null;
+  const haveAllGivenReasons = reasons.length > 0 && !reasons.includes(null);
+  if (haveAllGivenReasons) return reasons[0] ?? null;
+  return running === null ? null : explainTooFewRunning(answers, running);
+}
+
+/** Returns why the running nodes are too few for a failover; null if they are enough, or if none of them has responded. */
+function explainTooFewRunning(answers: readonly NodeStatus[], running: readonly string[]): string | null {
   if (running.length === 0) return 'no node runs';
   const last = newestOf(answers);
   if (last === null) return null;

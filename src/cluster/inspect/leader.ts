@@ -44,7 +44,7 @@ import {
 import { isClusterStopped, stoppedError } from './liveness.ts';
 import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
-/** Timeout of the first request for the status of a local node. Each further request may take as long as all before it. */
+/** Timeout of the first request for the status of a local node. */
 const STATUS_TIMEOUT_MS: Ms = 1_500;
 const RETRY_MS: Ms = 100;
 
@@ -63,6 +63,7 @@ export async function findLeader(cluster: Cluster, query: LeaderQuery = {}): Pro
   const startMs = awakeNow();
   const elapsedMs = (): Ms => awakeNow() - startMs;
   for (;;) {
+    // An attempt may take as long as all earlier ones together, so the timeouts double, until the time that is left limits them.
     const leftMs = Math.max(MIN_ATTEMPT_MS, timeoutMs - elapsedMs());
     const attemptMs = Math.min(leftMs, Math.max(firstTimeoutMs, elapsedMs()));
     const { silent, ...found } = await askOnce(cluster, attemptMs, signal);
@@ -159,9 +160,13 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSea
   const running = cluster.target === 'remote' ? null : (await runningNodes(cluster)).map(({ id }) => id);
   const mayFailOver = hasFailover && explainMissingFailover(answers, running) === null;
   if (during === 'failover' || running === null) return mayFailOver;
+  // A node that runs but has not responded is still starting, and may become the leader or vote for one.
   const isStarting = answers.length < running.length;
+  if (isStarting) return true;
   const isOpening = leader !== null && whyStuck(leader, answers) === null;
-  return isStarting || (running.length >= majorityOf(cluster.nodes.length) && (isOpening || mayFailOver));
+  // Both ways to a leader need the votes of a majority.
+  const doesMajorityRun = running.length >= majorityOf(cluster.nodes.length);
+  return doesMajorityRun && (isOpening || mayFailOver);
 }
 
 /** Returns why a candidate cannot become the leader without an operator. Returns null if it can, or if another node may take over. */
@@ -227,6 +232,11 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
     const { noLeaderError } = await import('./advice.ts');
     throw await noLeaderError(cluster, 'node_failed', finding);
   }
+  throw await remoteLeaderError(cluster, answers);
+}
+
+/** Returns the error for a cluster whose processes kvctl cannot see. Its leader may be down, or only unreachable from here. */
+async function remoteLeaderError(cluster: Cluster, answers: readonly NodeStatus[]): Promise<KvctlError> {
   const last = newestOf(answers)?.leader;
   const silent = cluster.nodes.find(({ id }) => id === last && !answers.some(({ node }) => node === id));
   if (silent !== undefined) {
@@ -237,11 +247,11 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
       reported?.node === silent.id
         ? `${silent.id} leads, as ${reported.follower.node} reports, but kvctl cannot reach it at ${silent.url}: ${nodeUrlAdvice([silent.id])}`
         : `the last leader, ${silent.id}, does not respond at ${silent.url}: start it if it is down, or ${nodeUrlAdvice([silent.id])}`;
-    throw new KvctlError('unreachable', message, { node: silent.id });
+    return new KvctlError('unreachable', message, { node: silent.id });
   }
   const asked = cluster.nodes.map(({ id }) => id).filter((id) => answers.some(({ node }) => node === id));
   const what = `none of the nodes that respond (${asked.join(', ')}) is the leader: ${suggest('status', optionOf(cluster))} shows what each says`;
-  throw new KvctlError('node_failed', what, { asked });
+  return new KvctlError('node_failed', what, { asked });
 }
 
 /** Returns the error for running nodes that have not responded. It advises no change, because they may only be slow. */

@@ -6,6 +6,7 @@
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { PromoteRequest } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import type { FailedContainer } from '../drivers/compose/logs.ts';
 import type { NodeFailure } from '../drivers/log-files.ts';
@@ -105,35 +106,51 @@ export interface PromotionDryRun {
 
 /** Lets a node find out whether it could lead, which changes nothing. Nodes that do not answer it within `timeoutMs` count as missing. */
 export async function dryRunAt(client: Pick<KvClient, 'promote'>, url: string, timeoutMs: Ms): Promise<PromotionDryRun> {
+  // Not every refusal lists the responders, so the last list of any attempt is kept.
   let responders: readonly string[] = [];
-  let isDoubtful = false;
-  /** Returns the node's refusal; null if it could lead. */
-  const tryDryRun = (isForced: boolean): Promise<KvctlError | null> => {
-    const request = { dry_run: true, timeout_ms: timeoutMs };
-    return client.promote(url, isForced ? { ...request, force: true } : request).then(
-      (response) => {
-        responders = response.responders;
-        // A doubt is a setting of a database's replica, such as a replication filter, that may have changed its data.
-        isDoubtful = response.doubts !== undefined;
-        return null;
-      },
-      (error: KvctlError) => {
-        responders = error.detail.responders ?? responders;
-        return error;
-      },
-    );
+  const attempt = async (request: PromoteRequest): Promise<DryRunResponse> => {
+    const response = await requestDryRun(client, url, request);
+    responders = response.responders ?? responders;
+    return response;
   };
-  // A node refuses a dry run during a promotion, and one of an earlier version also when another dry run arrives. Such a refusal names no
-  // missing nodes. The pause is random, so that concurrent commands do not keep interrupting each other.
-  const wasNotInterrupted = (refusal: KvctlError | null): boolean => refusal?.code !== 'not_open' || refusal.detail.missing !== undefined;
-  const findRefusal = (isForced: boolean): Promise<KvctlError | null> =>
-    pollFor(() => tryDryRun(isForced), wasNotInterrupted, { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) });
-  const refusal = await findRefusal(false);
+  // The pause is random, so that concurrent commands do not keep interrupting each other.
+  const repeatWhileInterrupted = (request: PromoteRequest): Promise<DryRunResponse> =>
+    pollFor(
+      () => attempt(request),
+      (response) => !wasInterrupted(response),
+      { withinMs: RETRY_TIMEOUT_MS, everyMs: RETRY_PAUSE_MS * (1 + Math.random()) },
+    );
+
+  const request = { dry_run: true, timeout_ms: timeoutMs };
+  const { refusal, isDoubtful } = await repeatWhileInterrupted(request);
   if (refusal === null) return { candidacy: { kind: isDoubtful ? 'doubtful' : 'safe' }, responders };
   // `not_lossless` means that the promotion could lose acknowledged writes. A second dry run shows whether force would help: it does not
   // help a node that has not reached the newest epoch.
-  const isForcible = refusal.code === 'not_lossless' && (await findRefusal(true)) === null;
+  const isForcible = refusal.code === 'not_lossless' && (await repeatWhileInterrupted({ ...request, force: true })).refusal === null;
   const why = refusal.finding;
   const candidacy: NodeCandidacy = isForcible ? { kind: 'unsafe', why, complete: refusal.detail.complete } : { kind: 'impossible', why };
   return { candidacy, responders };
+}
+
+interface DryRunResponse {
+  /** Null if the node could lead. */
+  readonly refusal: KvctlError | null;
+  /** True if a setting of a database's replica, such as a replication filter, may have changed its data. */
+  readonly isDoubtful: boolean;
+  readonly responders: readonly string[] | undefined;
+}
+
+function requestDryRun(client: Pick<KvClient, 'promote'>, url: string, request: PromoteRequest): Promise<DryRunResponse> {
+  return client.promote(url, request).then(
+    ({ doubts, responders }) => ({ refusal: null, isDoubtful: doubts !== undefined, responders }),
+    (refusal: KvctlError) => ({ refusal, isDoubtful: false, responders: refusal.detail.responders }),
+  );
+}
+
+/**
+ * A node refuses a dry run during a promotion, and a node of an older kvctl also when another dry run arrives. Such a refusal names no
+ * missing nodes.
+ */
+function wasInterrupted({ refusal }: DryRunResponse): boolean {
+  return refusal?.code === 'not_open' && refusal.detail.missing === undefined;
 }

@@ -49,7 +49,7 @@ export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_qu
   readonly target: string;
   /** The machine that last started nodes; null for a cluster that kvctl did not start. */
   readonly host: string | null;
-  /** The node that answers as leader, and if several do, the one of the highest epoch. For a remote cluster, also one that a follower reports. */
+  /** The node that responds as the leader of the highest epoch. For a remote cluster, also a leader that a follower reports. */
   readonly leader: string | null;
   /** The leader, or the node that led last as far as those that answer know. */
   readonly last_leader: string | null;
@@ -75,8 +75,8 @@ export interface NodeRow
   readonly node: string;
   readonly role: 'leader' | 'follower' | null;
   /**
-   * unreachable: it runs but does not respond. failed: it runs and responds, but takes nothing more until it is started again. elsewhere: it
-   * was started by another machine that shares the state directory. unknown: kvctl reaches neither this node nor its leader.
+   * unreachable: it runs but does not respond. failed: it runs and responds, but takes nothing more until it is started again. elsewhere:
+   * it was started by another machine that shares the state directory. unknown: kvctl reaches neither this node nor its leader.
    */
   readonly state: ProcessState | 'unreachable' | 'failed' | 'unknown';
   /** Present if kvctl cannot reach a node of a remote cluster, and the row has what this other node reports about it. */
@@ -210,11 +210,11 @@ function relevantDrifts(leader: NodeStatus | null, newest: NodeStatus | null): C
   return drifts?.length ? drifts : undefined;
 }
 
-/** Completes the row of a node with the fields that depend on the other nodes. */
+/** Returns the row of a node: its base row, and the fields that depend on the responses of all nodes. */
 function buildNodeRow(node: InspectedNode, report: NodeReport, responses: ClusterResponses): NodeRow {
   const { cluster, statuses, leader, reported, cutFromLeader } = responses;
   const { status, cutFrom } = report;
-  let row = toNodeRow(node, report, leader);
+  let row = baseRowOf(node, report, leader);
 
   if (status !== null) {
     // A leader that is not open may list no replicas. The lag then comes from the positions that the nodes report themselves.
@@ -269,7 +269,10 @@ function connectingMsOf(follower: NodeStatus, leader: NodeStatus): number {
   return link?.connecting_ms ?? Math.min(link?.silent_ms ?? leader.uptime_ms, follower.uptime_ms);
 }
 
-/** Returns what the nodes that respond report about one that kvctl cannot reach. */
+/**
+ * Returns what the nodes that respond report about one that kvctl cannot reach. A leader reports on all its followers. A follower reports
+ * only on its leader, so if kvctl cannot reach the leader, the state of any other silent node is unknown.
+ */
 function reportedByOthers(id: string, leader: NodeStatus | null, reported: ReportedLeader | null): Partial<NodeRow> {
   if (reported !== null) {
     if (id !== reported.node) return { state: 'unknown' };
@@ -291,7 +294,7 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
   }
   const quick = await askNodes(running, { timeoutMs: QUICK_TIMEOUT_MS, lineage });
   const leader = leaderOf(quick);
-  // A link that is cut on purpose says nothing about the node at its end.
+  // A silent node gets no second request if the leader cannot reach it either, unless a partition is the reason for that.
   const downLinks = leader?.replicas.filter(({ node, is_up }) => !is_up && !leader.cut_from?.includes(node)) ?? [];
   const answeredOrDownIds = [...quick, ...downLinks].map(({ node }) => node);
   const slow = running.filter(({ id, isDisconnected }) => !isDisconnected && !answeredOrDownIds.includes(id));
@@ -300,7 +303,7 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
   return [...quick, ...late];
 }
 
-/** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests for them. */
+/** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests. */
 async function completeReport(client: KvClient, node: InspectedNode, status: NodeStatus | null): Promise<NodeReport> {
   if (status === null) return { status, failure: null, cutFrom: null };
   if (status.cut_from !== undefined) return { status, failure: toFailure(status.failure, status.damage), cutFrom: status.cut_from };
@@ -406,7 +409,7 @@ interface NodeReport {
 type PartialNodeRow = Omit<NodeRow, 'is_replaced' | 'is_outdated' | 'unseen_rollbacks'>;
 
 /** Returns the fields that follow from the node's own report, and from the leader's link to it. */
-function toNodeRow(node: InspectedNode, report: NodeReport, leader: NodeStatus | null): PartialNodeRow {
+function baseRowOf(node: InspectedNode, report: NodeReport, leader: NodeStatus | null): PartialNodeRow {
   const { status, failure, cutFrom } = report;
   const link = leader?.replicas.find((replica) => replica.node === node.id);
   // A leader has no lag, unless it is outdated: it has then lost writes that a follower may still have.

@@ -41,7 +41,10 @@ const POLL_MS = 100;
 /** How long a leader may take to reach a follower that has just returned. */
 const RECONNECT_MS = 5_000;
 
-/** Throws `not_ready`, with the next steps, if writes fail for a reason that `trouble` does not cover. */
+/**
+ * If writes still fail for one of the reasons listed at `WritableOutcome.trouble`, that diagnosis is only returned. For any other reason,
+ * it throws `not_ready` with the next steps.
+ */
 export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): Promise<WritableOutcome> {
   const { name, cut } = outcome.state;
   // `cut` lists the links that `kvctl partition` has cut.
@@ -89,13 +92,12 @@ function examine(name: string, { home, signal, waitTimeoutMs = DEFAULT_WAIT_MS }
     const isElectingLeader = firstStep === 'wait';
     const isOnlyConnecting = firstStep === 'status' && status.nodes.some((row) => row.is_connecting);
     if (isElectingLeader || isOnlyConnecting) return false;
+    // Waiting does not repair a database, end a pause or a partition, or start a node.
+    if (needsAdministrator(status, trouble) || hasPauseOrCut(state, status)) return true;
+    if (status.nodes.some((row) => row.state === 'stopped')) return true;
+    // Any other trouble may end when a slow node responds, or when the leader reaches a follower that has just returned.
     const haveAllResponded = status.nodes.every((row) => row.state !== 'unreachable');
-    return (
-      needsAdministrator(status, trouble) ||
-      hasPauseOrCut(state, status) ||
-      status.nodes.some((row) => row.state === 'stopped') ||
-      (haveAllResponded && awakeNow() > reconnectDeadlineMs)
-    );
+    return haveAllResponded && awakeNow() > reconnectDeadlineMs;
   };
   return pollFor(examineOnce, isFinal, { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal });
 }

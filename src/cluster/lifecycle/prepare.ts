@@ -109,10 +109,12 @@ export function requireSameSpec(running: ClusterState, spec: ClusterSpec): void 
 /** Returns the differences in those options that the data of a cluster fix. */
 function fixedDifferences(existing: ClusterState, spec: ClusterSpec): string[] {
   const { followers, store, target } = spec;
-  // `storesPorts` is true for etcd, whose data name the ports of the other members.
+  // `storesPorts` is true for etcd, whose data name the ports of the other members. Any other store may move, so it gets a port of null,
+  // which matches every port.
   const port = traitsOf(existing.spec.store).storesPorts ? spec.port : null;
-  const asked: ClusterSpec = { ...existing.spec, followers, store, port, target };
-  return describeDifferences(existing.spec, existing.nodes[0]?.port ?? null, asked);
+  // Only the fixed options are taken from the new spec, so no other option can differ.
+  const withFixedOptions: ClusterSpec = { ...existing.spec, followers, store, port, target };
+  return describeDifferences(existing.spec, existing.nodes[0]?.port ?? null, withFixedOptions);
 }
 
 /**
@@ -161,7 +163,8 @@ export async function reservePortsAndWriteState(
     const token = kept?.token ?? randomBytes(24).toString('hex');
     const project = kept?.project ?? (spec.target === 'compose' ? await freeProject(paths) : paths.project);
     const plan = planCluster(spec, basePort, { ...paths, project }, token);
-    if (kept !== null && kept.nodes[0]?.port !== basePort) {
+    const arePortsChanged = kept !== null && kept.nodes[0]?.port !== basePort;
+    if (arePortsChanged) {
       const driver = await driverOf(spec);
       await driver.move(plan, kept);
     }
@@ -215,6 +218,7 @@ export function discardDataAndState(paths: ClusterPaths): void {
   removeState(paths);
 }
 
+/** Returns the first port. A cluster whose data are kept stays at its ports, unless --port asks for others (`spec.port` is not null). */
 async function chooseBasePort(spec: ClusterSpec, kept: ClusterState | null, paths: ClusterPaths, choice: PortChoice = {}): Promise<number> {
   const keptPort = kept?.nodes[0]?.port;
   const reserved = reservedPorts(spec.name, paths.home);

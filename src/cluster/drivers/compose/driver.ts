@@ -109,7 +109,10 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   return started.map(({ node, container }) => ({ id: node.id, exit: exitPoller(container?.id ?? null) }));
 }
 
-/** Returns a function that tells how the container ended. It asks Docker at most once a second. */
+/**
+ * Returns a function that tells how the container ended. Its result is null while the container runs, and also between two checks, because
+ * it asks Docker at most once a second. A node without a container (`id` is null) counts as ended for an unknown reason.
+ */
 function exitPoller(id: string | null): () => Promise<NodeExit | null> {
   let nextMs = performance.now() + EXIT_POLL_MS;
   return async () => {
@@ -141,6 +144,7 @@ async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Pro
 
 /** Copies the volumes for a copied cluster directory, which does not contain them. Throws `node_failed` while the original runs. */
 async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original: ClusterState): Promise<void> {
+  // In a plan for containers, `data_root` is the name of the Compose project, and `data_dir` is the name of a node's volume.
   const existing = await listClusterVolumes(original);
   const alive = (await observeContainers(original)).filter(({ state }) => state !== 'stopped');
   const running = alive.map(({ node }) => node.id);

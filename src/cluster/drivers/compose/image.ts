@@ -1,8 +1,8 @@
 /**
  * Names and builds the image of a node.
  *
- * Invariant: images of equal names have equal contents. The name holds a hash of everything that the stage `node-only` is made of, so an
- * image is built again only when the sources change, and a container never runs other code than the kvctl that started it.
+ * Invariant: images of equal names have equal contents. The name holds a hash of all files that go into the Dockerfile's stage `node-only`,
+ * so an image is built again only when the sources change, and a new container runs the same code as the kvctl that creates it.
  */
 
 import { createHash } from 'node:crypto';
@@ -112,7 +112,9 @@ async function registryArgument(): Promise<string[]> {
 
 /** Returns all files of which the image is made, relative to the root. */
 export function filesOf(root: string): string[] {
-  if (existsSync(join(root, 'src', 'store', 'node'))) return [...COMMON_FILES, ...SOURCE_FILES].flatMap((part) => filesIn(root, part));
+  const isCheckout = existsSync(join(root, 'src', 'store', 'node'));
+  if (isCheckout) return [...COMMON_FILES, ...SOURCE_FILES].flatMap((part) => filesIn(root, part));
+  // In an installed package, dist/build.json names the directory of the bundles.
   const { directory } = JSON.parse(readFileSync(join(root, 'dist', 'build.json'), 'utf8')) as { directory: string };
   return [
     ...COMMON_FILES.flatMap((part) => filesIn(root, part)),

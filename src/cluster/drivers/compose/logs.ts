@@ -33,6 +33,7 @@ interface ContainerLog {
 }
 
 const LOGS_MS = 30_000;
+const NO_TIMEOUT = 0;
 /** How often to look for the new container of a node that is started again, in ms. */
 const FIND_AGAIN_MS = 1_000;
 
@@ -104,21 +105,25 @@ async function readTail(
   return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };
 }
 
-/** Passes on the lines after this time (as in `DatedLine`) until aborted. */
+/**
+ * Passes on the lines after this time (as in `DatedLine`) until aborted. `docker logs --follow` ends when the container stops, so each
+ * round looks for the container again, and continues after the newest line that was shown.
+ */
 async function follow(log: ContainerLog, after: string, onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void> {
-  let last = after;
+  let newestShown = after;
   while (!signal.aborted) {
-    const since = last;
+    // `since` stays fixed for a whole round. Lines of stdout and stderr may arrive out of order, so a line can be older than
+    // `newestShown` although it has not been shown yet.
+    const since = newestShown;
     const onLine = (text: string) => {
-      // Lines of stdout and stderr may arrive out of order.
       const fresh = parseDated(log.node, text).filter(({ at }) => at > since);
-      for (const { at } of fresh) if (at > last) last = at;
+      for (const { at } of fresh) if (at > newestShown) newestShown = at;
       if (fresh.length > 0) onLines(fresh.map(({ line }) => line));
     };
     const id = await log.findContainerId();
     try {
       const command = ['logs', '--follow', '--timestamps', '--since', since];
-      if (id !== undefined) await docker([...command, id], { timeoutMs: 0, signal, onLine });
+      if (id !== undefined) await docker([...command, id], { timeoutMs: NO_TIMEOUT, signal, onLine });
     } catch (error) {
       // The container was removed meanwhile; there may soon be another one.
       if (!signal.aborted && !(error instanceof KvctlError && error.code === 'node_failed')) throw error;

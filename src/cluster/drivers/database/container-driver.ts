@@ -1,6 +1,6 @@
 /**
- * The driver for clusters whose data a real database keeps in containers (compose-file.ts). The gateway in front of them is a process of this
- * machine, as it is for a database in processes.
+ * The driver for clusters whose data a real database keeps in containers (compose-file.ts). The gateway in front of them is a process of
+ * this machine, as it is for a database in processes.
  *
  * The *gateway* is kvctl's own process that serves the HTTP API for the database. To *refill* a node is to give it the data of the others
  * (reseed.ts). The trait `copiesOldLeader` holds for PostgreSQL, whose old primary can follow a new one only with a new copy of the data.
@@ -18,7 +18,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
-import { databasePortOf, planOf } from '../../spec/node-plan.ts';
+import { databasePortOf, type NodePlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import { listClusterVolumes, observeContainers } from '../compose/containers.ts';
 import { adviseLocalTarget, dockerInfo } from '../compose/docker.ts';
@@ -118,20 +118,25 @@ async function startContainers(options: NodeStartOptions): Promise<readonly Star
   const { state, paths, nodes } = options;
   if (nodes.length === 0) return [];
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
-  if (!traitsOf(state.spec.store).copiesOldLeader) return composeDriver.start(options);
-  const others = nodes.filter((node) => node !== primary);
+  return traitsOf(state.spec.store).copiesOldLeader ? startPrimaryFirst(options, primary) : composeDriver.start(options);
+}
+
+/** Starts the containers of PostgreSQL. `primary` is undefined if only standbys are to be started. */
+async function startPrimaryFirst(options: NodeStartOptions, primary: NodePlan | undefined): Promise<readonly StartedNode[]> {
+  const { state, paths, nodes } = options;
+  const standbys = nodes.filter((node) => node !== primary);
   // A standby may have a copy of its old data in its volume. If an earlier version of kvctl has created its container, that container
   // would overwrite the copy at its start. So the copies of all standbys whose containers already exist are exported first.
   const existing = (await observeContainers(state)).filter(({ container }) => container !== null).map(({ node }) => node.id);
-  const reused = others.map(({ id }) => id).filter((id) => existing.includes(id));
+  const reused = standbys.map(({ id }) => id).filter((id) => existing.includes(id));
   await exportCopies(state, paths, reused);
   if (primary === undefined) return composeDriver.start(options);
   // A standby begins with a copy of the primary, which must run.
   const [first] = await composeDriver.start({ ...options, nodes: [primary] });
   const startedPrimary = first as StartedNode;
   await untilOpen(primary.url, startedPrimary);
-  if (others.length === 0) return [startedPrimary];
-  const startedStandbys = await composeDriver.start({ ...options, nodes: others });
+  if (standbys.length === 0) return [startedPrimary];
+  const startedStandbys = await composeDriver.start({ ...options, nodes: standbys });
   return [startedPrimary, ...startedStandbys];
 }
 

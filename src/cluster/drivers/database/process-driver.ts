@@ -21,7 +21,7 @@ import { findChildren, signalProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { EngineName } from '../../../store/api/store.ts';
-import { planOf } from '../../spec/node-plan.ts';
+import { type NodePlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
@@ -109,38 +109,52 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
   const engine = state.spec.store as EngineName;
   // Throws `no_engine` if the database is not installed, before any process is started.
   findProgram(engine);
-  const { prepare, commandOf, dataIn: signOfData } = DATABASES[engine].server;
+  // `dataIn` names an entry that a data directory contains once it has data.
+  const { dataIn: signOfData } = DATABASES[engine].server;
   const all = planOf(state, paths).nodes;
   const idsWithData = all.filter(({ data_dir }) => existsSync(join(data_dir as string, signOfData))).map(({ id }) => id);
   // A running gateway remembers the tables and passwords of the deleted data.
   if (idsWithData.length === 0) await endGateway(state);
   const gateway = await startGateway(state, all, paths, onStarted);
-  return startRefilled(options, idsWithData, async ({ state, nodes }) => {
-    const primary = primaryOf(state, paths);
-    const ownsPort = ownersIn(paths.stateFile);
-    const index = all.findIndex(({ id }) => id === primary.id);
-    // False if an unrelated program has taken the primary's port. That program must not get the password.
-    const isManagedServer = (): boolean => ownsPort(index, Number(primary.environment['PORT']));
-    // A diverged replica has writes that the primary has lost, so its data must not be replaced unasked.
-    const divergedIndexes = openDiverged(paths.dataRoot).value;
-    const diverged = divergedIndexes.map((node) => all[node]?.id).filter((id) => id !== undefined);
-    await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined, diverged }).catch((cause: unknown) => {
-      // Ctrl-C also ends programs like initdb.
-      throw options.signal?.aborted ? new KvctlError('interrupted', 'interrupted while preparing the data of the nodes', {}, cause) : cause;
-    });
-    await untilListening(gateway, state, paths);
-    // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
-    const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
-    const isFirstStart = state.born_at === null;
-    // Each process begins as kvctl's exec.ts, which reads the server's command from a variable, and turns into that server under the same
-    // pid. `data_dir` is null so that the local driver does not create the directory, which is the task of `prepare`.
-    const commands = ordered.map((node) => ({
-      ...node,
-      data_dir: null,
-      environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, isFirstStart)) },
-    }));
+  // `startRefilled` may start the nodes in two batches, and may reset `born_at` in the state of a batch.
+  return startRefilled(options, idsWithData, async (batch) => {
+    const primary = primaryOf(batch.state, paths);
+    await prepareData(batch, primary, all);
+    await untilListening(gateway, batch.state, paths);
+    const commands = serverCommands(batch, primary, all);
     return localDriver.start({ ...options, nodes: commands, entry: resolveEntry('cluster/engine/exec') });
   });
+}
+
+/** Prepares the data directories of the nodes that are about to start. `all` has every node of the cluster. */
+async function prepareData({ state, paths, nodes, signal }: NodeStartOptions, primary: NodePlan, all: readonly NodePlan[]): Promise<void> {
+  const { prepare } = DATABASES[state.spec.store as EngineName].server;
+  const ownsPort = ownersIn(paths.stateFile);
+  const primaryIndex = all.findIndex(({ id }) => id === primary.id);
+  // False if an unrelated program has taken the primary's port. That program must not get the password.
+  const isManagedServer = (): boolean => ownsPort(primaryIndex, Number(primary.environment['PORT']));
+  // A diverged replica has writes that the primary has lost, so its data must not be replaced unasked.
+  const divergedIndexes = openDiverged(paths.dataRoot).value;
+  const diverged = divergedIndexes.map((node) => all[node]?.id).filter((id) => id !== undefined);
+  await prepare(nodes, primary, { isManagedServer, isTemporary: state.owner !== undefined, diverged }).catch((cause: unknown) => {
+    // Ctrl-C also ends programs like initdb.
+    throw signal?.aborted ? new KvctlError('interrupted', 'interrupted while preparing the data of the nodes', {}, cause) : cause;
+  });
+}
+
+/** Returns the nodes as the local driver has to start them, in the order of their start. */
+function serverCommands({ state, nodes }: NodeStartOptions, primary: NodePlan, all: readonly NodePlan[]): NodePlan[] {
+  const { commandOf } = DATABASES[state.spec.store as EngineName].server;
+  // The primary comes last, so that the gateway finds the processes of the replicas, and waits for their logs.
+  const ordered = nodes.toSorted((a, b) => Number(a.id === primary.id) - Number(b.id === primary.id));
+  const isFirstStart = state.born_at === null;
+  // Each process begins as kvctl's exec.ts, which reads the server's command from a variable, and turns into that server under the same
+  // pid. `data_dir` is null so that the local driver does not create the directory, which is the task of `prepareData`.
+  return ordered.map((node) => ({
+    ...node,
+    data_dir: null,
+    environment: { [EXEC_VARIABLE]: JSON.stringify(commandOf(node, all, isFirstStart)) },
+  }));
 }
 
 /** Returns an entry for every process that a server of these nodes has started. */

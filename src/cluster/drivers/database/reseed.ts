@@ -70,12 +70,13 @@ export function primaryOf(state: ClusterState, paths: ClusterPaths): NodePlan {
 export async function requireRefill(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void> {
   // Without any data the cluster begins again.
   if (ids.length === state.nodes.length) return;
-  // With a timeout of 0, the members of etcd are asked once, without waiting for an election.
-  if (traitsOf(state.spec.store).successor === 'elected') await findMajority(state, paths, ids, 0);
-  else {
-    requireOtherPrimary(state, paths, ids);
-    await requireWholeLog(state, paths, ids, timeoutMs);
+  if (traitsOf(state.spec.store).successor === 'elected') {
+    // With a timeout of 0, the members of etcd are asked once, without waiting for an election.
+    await findMajority(state, paths, ids, 0);
+    return;
   }
+  requireOtherPrimary(state, paths, ids);
+  await requireWholeLog(state, paths, ids, timeoutMs);
 }
 
 /** Returns the restarted replicas that will never catch up by themselves, and that a new copy of the primary's data repairs. */
@@ -132,18 +133,15 @@ async function requireWholeLog(state: ClusterState, paths: ClusterPaths, ids: re
       `nothing was deleted, because the log of ${id} could not be checked: try again, with a --wait-timeout above ${timeoutMs / 1000}s if the log is long`,
       { nodes: ids },
     );
-  if (canRefill !== false) return;
-  const names = ids.join(', ');
-  const restart = suggest(`restart ${[id, ...ids].join()}`, nameOption(state.name));
+  if (canRefill === false) throw incompleteLogError(state, id, ids);
+}
+
+function incompleteLogError({ name, target }: ClusterState, primary: string, ids: readonly string[]): KvctlError {
+  const restart = suggest(`restart ${[primary, ...ids].join()}`, nameOption(name));
   const remedy =
-    state.target === 'local' ? `: ${restart} copies the files of ${id} to a replica that is stuck or has no data directory` : '';
-  throw new KvctlError(
-    'node_failed',
-    `nothing was deleted, because ${id} has purged or lost a part of the log that would fill ${names} again${remedy}`,
-    {
-      nodes: ids,
-    },
-  );
+    target === 'local' ? `: ${restart} copies the files of ${primary} to a replica that is stuck or has no data directory` : '';
+  const message = `nothing was deleted, because ${primary} has purged or lost a part of the log that would fill ${ids.join(', ')} again`;
+  return new KvctlError('node_failed', `${message}${remedy}`, { nodes: ids });
 }
 
 function engineOptions(state: ClusterState, paths: ClusterPaths): EngineOptions {
@@ -175,7 +173,8 @@ export async function startRefilled(
   if (state.born_at === null || idsWithData.length === 0) return start({ ...options, state: { ...state, born_at: null } });
   const emptied = nodes.filter(({ id }) => !idsWithData.includes(id));
   const ids = emptied.map(({ id }) => id);
-  if (traitsOf(state.spec.store).successor !== 'elected' || emptied.length === 0) {
+  const mustReaddMembers = traitsOf(state.spec.store).successor === 'elected' && emptied.length > 0;
+  if (!mustReaddMembers) {
     requireOtherPrimary(state, paths, ids);
     return start(options);
   }
@@ -205,6 +204,7 @@ async function retryMemberChange(
   });
 }
 
+/** Throws `node_failed` if the primary is among the nodes to refill. */
 function requireOtherPrimary(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): void {
   const { id } = primaryOf(state, paths);
   if (!ids.includes(id)) return;

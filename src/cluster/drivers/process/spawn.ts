@@ -77,17 +77,7 @@ export async function spawnNode(command: NodeCommand, record: (identity: Process
     // The process may have been killed already.
     pipe.on('error', () => {});
     try {
-      // On Windows, the process is found only after the launcher has registered it.
-      const startTime = (): string | null => {
-        const found = findProcess(pid);
-        if (found !== null) return found.start_time;
-        // A process that has already ended gets a placeholder, which matches no running process.
-        return end === null ? null : 'ended at once';
-      };
-      const start_time = await until(startTime, { withinMs: REGISTER_MS, everyMs: POLL_MS });
-      if (start_time === null)
-        throw new KvctlError('node_failed', `${command.id} did not start within ${REGISTER_MS / 1000} s: see ${command.log}`);
-      record({ pid, start_time });
+      record(await waitForIdentity(command, pid, () => end !== null));
       // The launcher waits for one byte before it loads the program.
       pipe.write('.');
     } finally {
@@ -97,6 +87,22 @@ export async function spawnNode(command: NodeCommand, record: (identity: Process
   } finally {
     closeSync(log);
   }
+}
+
+/**
+ * Returns the pid and the start time of a new process. It polls, because on Windows the process is found only after the launcher has
+ * registered it. Throws `node_failed` after a timeout.
+ */
+async function waitForIdentity({ id, log }: NodeCommand, pid: number, hasEnded: () => boolean): Promise<ProcessIdentity> {
+  const findStartTime = (): string | null => {
+    const found = findProcess(pid);
+    if (found !== null) return found.start_time;
+    // A process that has already ended gets a placeholder, which matches no running process.
+    return hasEnded() ? 'ended at once' : null;
+  };
+  const start_time = await until(findStartTime, { withinMs: REGISTER_MS, everyMs: POLL_MS });
+  if (start_time === null) throw new KvctlError('node_failed', `${id} did not start within ${REGISTER_MS / 1000} s: see ${log}`);
+  return { pid, start_time };
 }
 
 /**
