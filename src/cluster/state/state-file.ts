@@ -82,7 +82,10 @@ function parseState(paths: ClusterPaths): ClusterState | null {
   }
 }
 
-/** Earlier versions left the spare behind when they removed the data of a cluster. Such a spare is ignored. */
+/**
+ * Returns the state in the spare, unless the data of the cluster were removed: earlier versions left the spare behind when they did that.
+ * A missing `dataRoot` shows such a removal only if the cluster keeps its data there, and not in Docker volumes or in memory.
+ */
 function stateOfMissingFile(paths: ClusterPaths): ClusterState | null {
   const spare = readSpare(paths);
   if (spare === null) return null;
@@ -162,10 +165,18 @@ export function readableStates(home = stateHome()): ClusterState[] {
 
 /** Returns the names of clusters that were made for a run whose process was killed before it could remove them. */
 export function leftOverNames(home = stateHome()): string[] {
-  const isLeftOver = ({ owner, machine }: ClusterState) => owner !== undefined && isThisMachine(machine) && sameProcess(owner) === null;
   return readableStates(home)
     .filter(isLeftOver)
     .map(({ name }) => name);
+}
+
+function isLeftOver({ owner, machine }: ClusterState): boolean {
+  // Only a temporary cluster has an owner, which is the process that will remove it.
+  if (owner === undefined) return false;
+  // The owner's pid means nothing on another machine that shares the state directory.
+  if (!isThisMachine(machine)) return false;
+  const hasOwnerEnded = sameProcess(owner) === null;
+  return hasOwnerEnded;
 }
 
 /** Replaces the state file and its spare. The caller holds the cluster's lock. Throws `io`. */
