@@ -56,15 +56,26 @@ export function assess(
   const unreachable = all.filter((node) => observations[node] === null);
   const incomplete = all.filter((node) => observations[node]?.isComplete === false);
   const isPrimaryComplete = observations[primary]?.isComplete === true;
-  const possibleSources = observations.map((observation, node) => (node === primary || diverged.includes(node) ? null : observation));
-  const longest = isPrimaryComplete ? primary : nodeWithLongestLog(possibleSources, candidate);
-  // A diverged candidate cannot catch up from another node.
-  const leadsWithOwnData = gather === 'none' || diverged.includes(candidate);
-  const source = leadsWithOwnData ? candidate : longest;
+  const source = chooseSource({ candidate, gather }, observations, primary, diverged);
   const minSafeQuorum = losslessQuorum(unreachable.length + incomplete.length, isPrimaryComplete);
   const kMin = state.quorums.kMinAfter(observations[source]?.received ?? UNKNOWN_POSITION);
   const isLossless = gather === 'all' && diverged.length === 0 && keepsAllWrites(minSafeQuorum, kMin);
   return { observations, unreachable, incomplete, diverged, source, minSafeQuorum, kMin, isLossless };
+}
+
+/** Returns the node from which the candidate catches up, or the candidate itself if it leads with its own data. */
+function chooseSource(
+  { candidate, gather }: PromotionChoice,
+  observations: Observations,
+  primary: number,
+  diverged: readonly number[],
+): number {
+  if (gather === 'none') return candidate;
+  // A diverged candidate cannot catch up from another node.
+  if (diverged.includes(candidate)) return candidate;
+  if (observations[primary]?.isComplete === true) return primary;
+  const possibleSources = observations.map((observation, node) => (node === primary || diverged.includes(node) ? null : observation));
+  return nodeWithLongestLog(possibleSources, candidate);
 }
 
 /**

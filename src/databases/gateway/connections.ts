@@ -64,7 +64,7 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
   readonly #open: () => Promise<Connection>;
   readonly #close: (connection: Connection) => void;
   readonly #limit: number;
-  /** The connections that wait for a response. */
+  /** The connections that wait for a response. `#busy` also counts the requests whose connection is still being opened. */
   readonly #inUse = new Set<Connection>();
   #idle: Connection[] = [];
   #busy = 0;
@@ -149,6 +149,7 @@ class ControlConnection<Connection extends { readonly isOpen: boolean }> {
     try {
       return await work(await connection);
     } catch (error) {
+      // A connection that failed is not used again. If `close` was called during the work, it is closed already.
       if (this.#connection === connection) this.close();
       throw error;
     }

@@ -152,8 +152,11 @@ export class Leadership {
     return true;
   }
 
+  /** Returns true if it has begun a new phase `opening`. */
   primaryStarted(observedIn: PrimaryPhase, incarnation: string, now: Ms): boolean {
-    if (observedIn !== this.#phase || observedIn.name === 'promoting' || observedIn.incarnation === incarnation) return false;
+    if (observedIn !== this.#phase || observedIn.name === 'promoting') return false;
+    const isKnownStart = observedIn.incarnation === incarnation;
+    if (isKnownStart) return false;
     this.#enter({ name: 'opening', incarnation, since: now });
     return true;
   }
@@ -179,7 +182,9 @@ export class Leadership {
 
   /** Records an election of etcd, but only in memory. The file keeps the node that was promoted last, which leads after the next start. */
   elected(observedIn: PrimaryPhase, primary: number, raftTerm: number): void {
-    if (observedIn !== this.#phase || observedIn.name === 'promoting' || raftTerm < this.#raftTerm) return;
+    if (observedIn !== this.#phase || observedIn.name === 'promoting') return;
+    const isDeposedLeader = raftTerm < this.#raftTerm;
+    if (isDeposedLeader) return;
     this.#raftTerm = raftTerm;
     if (primary === this.#term.primary) return;
     this.#term = { ...this.#term, primary };
@@ -209,7 +214,9 @@ export class Leadership {
   abortPromotion(): void {
     const { name, incarnation } = this.#phase;
     if (name !== 'promoting') return;
+    // The primary becomes the source again, so replicas that follow another source have to connect again.
     if (this.roles.source !== this.#term.primary) this.#linkGeneration += 1;
+    // `advancePromotion` has kept the incarnation only if the primary had passed its comparison with the replicas.
     if (incarnation === null) this.#enter({ name: 'opening', incarnation, since: 0 });
     else this.#enter({ name: 'installing', incarnation });
   }

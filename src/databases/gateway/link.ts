@@ -108,7 +108,7 @@ export class ProxyLink {
     return [...this.#acceptedOnPort].reduce((sum, connection) => sum + connection.busyWaitMs, this.#endedBusyWaitMs);
   }
 
-  /** How long the chunks on their way still wait for their delay. They keep it if `delayMs` is lowered, and later chunks wait behind them. */
+  /** How long the queued chunks still wait for their delay. They keep it if `delayMs` is lowered, and later chunks wait behind them. */
   get remainingDelayMs(): Ms {
     return Math.max(0, ...[...this.#controlled].map((connection) => connection.remainingDelayMs));
   }
@@ -164,24 +164,27 @@ export class ProxyLink {
     let greeting: string | null = null;
     let lastOwner: ProxyLink | null = null;
     // Evaluated for every chunk, because the leader may change, and is unknown until the first election.
-    const resolveOwner = (): ProxyLink | null => {
+    const updateOwner = (): ProxyLink | null => {
       if (this.#ownerByGreeting === null) return this;
       const owner = greeting === null ? null : this.#ownerByGreeting(greeting);
-      if (owner !== null && owner !== lastOwner) owner.#addControlled(connection, replica);
-      lastOwner = owner ?? lastOwner;
+      if (owner === null) return null;
+      // From now on, the cuts and resets of a new owner apply to this connection, too.
+      if (owner !== lastOwner) owner.#addControlled(connection, replica);
+      lastOwner = owner;
       return owner;
     };
+    // The handshake passes without a delay. It ends when the replica asks for the log.
     let hasAskedForLog = this.isLogRequest === null;
     replica.on('data', (data: Buffer) => {
       hasAskedForLog ||= this.isLogRequest?.(data) === true;
     });
     const drawDelay = (): Ms => {
-      const owner = resolveOwner();
+      const owner = updateOwner();
       const delayMs = owner === null ? 0 : owner.#admitChunk();
       return hasAskedForLog ? delayMs : 0;
     };
     const drawLoss = (): boolean => {
-      const owner = resolveOwner();
+      const owner = updateOwner();
       return owner === null ? false : owner.#drawLoss();
     };
     const connection = new ProxiedConnection(replica, this.#upstream(), { drawDelay, drawLoss }, this.#isManagedServer);

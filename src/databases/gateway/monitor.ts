@@ -111,16 +111,21 @@ export class Monitor {
     const { time } = this.#context;
     while (!this.#isStopped) {
       const isConnected = await this.#checkConnection(node, watch);
-      if (isConnected) this.#sampler.tick(node);
-      if (!isConnected) watch.dueAt = time.now() + this.#retryMs(watch);
-      else if (watch.dueAt <= time.now()) {
-        // If `wake` is called during the poll, it lowers this time, and the next poll follows at once.
-        watch.dueAt = Number.POSITIVE_INFINITY;
-        // A request that needs this server reports its error.
-        const isSettled = await this.#poll(node).catch(() => false);
-        watch.dueAt = Math.min(watch.dueAt, time.now() + this.#pauseMs(node, watch, isSettled));
+      if (isConnected) {
+        this.#sampler.tick(node);
+        if (watch.dueAt <= time.now()) {
+          // If `wake` is called during the poll, it lowers this time, and the next poll follows at once.
+          watch.dueAt = Number.POSITIVE_INFINITY;
+          // A request that needs this server reports its error.
+          const isSettled = await this.#poll(node).catch(() => false);
+          watch.dueAt = Math.min(watch.dueAt, time.now() + this.#pauseMs(node, watch, isSettled));
+        }
+      } else {
+        watch.dueAt = time.now() + this.#retryMs(watch);
       }
       this.#replicaLog.update(node);
+      // Between two polls, the loop still looks for a restart at each tick. A server that rejects connections is exempt, because it logs
+      // each attempt.
       const longestSleepMs = watch.rejectsSince === null ? TICK_MS : LONGEST_RETRY_MS;
       await new Promise<void>((resolve) => {
         watch.endPause = resolve;
@@ -184,7 +189,8 @@ export class Monitor {
     if (engine.control === null && phase.name !== 'open' && node !== roles.primary) await this.#followEarlyElection(node);
     // While the primary is closed, a replica has nothing to do, and the next phase wakes it. A promotion is the exception, because the
     // replica may have to connect to the source.
-    if (phase.name !== 'open') return phase.name !== 'promoting' && node !== roles.primary;
+    if (phase.name === 'promoting') return false;
+    if (phase.name !== 'open') return node !== roles.primary;
     if (engine.control === null) return this.#pollEtcdMember(node);
     if (node !== roles.primary) {
       const isSettled = await this.#pollReplica(node);
@@ -285,8 +291,13 @@ export class Monitor {
   async #recordRefill(node: number, { incarnation, received, mayHaveLostWrites }: Observation): Promise<boolean> {
     const { leadership, servers, replicas, refills } = this.#context;
     const { phase, roles } = leadership;
-    if (mayHaveLostWrites) refills.forget(node);
-    if (mayHaveLostWrites || !replicas.mayFollow(node) || incarnation !== this.#watches[node]?.incarnation) return false;
+    if (mayHaveLostWrites) {
+      refills.forget(node);
+      return false;
+    }
+    if (!replicas.mayFollow(node)) return false;
+    // After a restart that `#checkConnection` has not handled yet, `mayFollow` still describes the earlier incarnation.
+    if (incarnation !== this.#watches[node]?.incarnation) return false;
     if (refills.isComplete(node, incarnation)) return true;
     let goal = refills.goalOf(node, incarnation);
     if (goal === null) {

@@ -123,6 +123,7 @@ export class Opening {
     if (!isStarting) return;
 
     const relation = engine.control?.compareFiles?.(node, leadership.roles.primary) ?? 'unknown';
+    // If the files are inconclusive, a divergence that is on record still counts.
     const isAhead = relation === 'ahead' || (relation === 'unknown' && replicas.mayHaveDiverged(node));
     // A stranded replica never finishes its start, because it waits for a part of the log that the primary lacks.
     if (isAhead) return replicas.recordStranded(node, processes.pidOf(node));
@@ -159,7 +160,7 @@ export class Opening {
     const replicaIncarnation = await servers.incarnationOf(node).catch(() => null);
     // etcd compares the logs of its members itself.
     const relation = await (engine.control?.compareLog(node, primary).catch((error: Error) => error) ?? 'contained');
-    const incarnation = await servers.incarnationOf(primary).catch(() => null);
+    const primaryIncarnation = await servers.incarnationOf(primary).catch(() => null);
     if (phase !== leadership.phase) return;
     this.#comparisons.delete(node);
     this.#failures.delete(node);
@@ -168,7 +169,7 @@ export class Opening {
       return;
     }
     // If the primary has restarted meanwhile, the result is about a log that may no longer exist.
-    if (incarnation !== phase.incarnation) return;
+    if (primaryIncarnation !== phase.incarnation) return;
     // A replica that is ahead of an open primary has diverged, because that primary may have taken new writes.
     const hasPrimaryOpened = phase.name === 'open';
     replicas.recordComparison(node, replicaIncarnation, this.#allowForDirectWrites(node, relation), hasPrimaryOpened);
@@ -197,9 +198,10 @@ export class Opening {
       leadership.foundOutdated(phase);
       return whyOutdated(this.#context);
     }
-    const starting = others.filter((node) => !replicas.isCompared(node) && processes.isRunning(node));
+    // A replica whose process runs may still be starting, and may turn out to be ahead. The primary waits for it for a limited time.
+    const uncompared = others.filter((node) => !replicas.isCompared(node) && processes.isRunning(node));
     const mayStillWait = phase.name === 'opening' && time.now() - phase.since < WAIT_FOR_REPLICAS_MS;
-    if (starting.length > 0 && mayStillWait) return `its log is compared with that of ${list(servers.idsOf(starting))} first`;
+    if (uncompared.length > 0 && mayStillWait) return `its log is compared with that of ${list(servers.idsOf(uncompared))} first`;
     if (await this.#detectEarlyRewind(phase)) return 'it has a new log';
     // A slow comparison may have ended meanwhile.
     if (replicas.isPrimaryOutdated) return whyOutdated(this.#context);

@@ -58,13 +58,13 @@ export async function promote(
   requireQuorumInRange(context, quorum);
   engine.requireClusterQuorum?.(quorum);
   const claim = { kind: 'promotion' } as const;
-  // A dry run changes nothing, so it claims nothing.
-  const isAnotherUnderWay = isDryRun ? leadership.change?.kind === 'promotion' : !leadership.claim(claim);
-  if (isAnotherUnderWay)
-    throw new KvctlError('not_open', {
-      finding: 'expected one promotion at a time, but another one is under way',
-      next: [[{ kind: 'status' }]],
-    });
+  if (isDryRun) {
+    // A dry run changes nothing, so it claims nothing.
+    if (leadership.change?.kind === 'promotion') throw anotherPromotionError();
+  } else {
+    const isClaimed = leadership.claim(claim);
+    if (!isClaimed) throw anotherPromotionError();
+  }
   try {
     const verdict = await judgePromotion(context, { candidate, force, gather, timeoutMs });
     const order = { candidate, force, gather, timeoutMs, quorum, deadline: time.now() + timeoutMs };
@@ -85,6 +85,7 @@ export async function promote(
       // response is read now.
       const { epoch } = leadership.roles;
       leadership.release(claim);
+      // A change of the quorum makes its own claim, so it can begin only now.
       if (isAlreadyPrimary) await changeQuorum(context, quorum);
       const others = servers.except(candidate).filter((node) => !outcome.missing.includes(node));
       const notFollowing = await awaitFollowers(context, others);
@@ -94,6 +95,13 @@ export async function promote(
   } finally {
     leadership.release(claim);
   }
+}
+
+function anotherPromotionError(): KvctlError {
+  return new KvctlError('not_open', {
+    finding: 'expected one promotion at a time, but another one is under way',
+    next: [[{ kind: 'status' }]],
+  });
 }
 
 async function replacePrimary(

@@ -125,6 +125,7 @@ export class Reconciler {
       if (needsMaintenance && role.name === 'replica') await this.#applySetting(node, role);
       return;
     }
+    // If the call below fails, this flag stays set, so the next pass sends the setting again.
     server.isSettingUncertain = true;
     // `#takeRole` has given a new primary its quorum already.
     const isNewPrimary = isNewRole && role.name === 'primary';
@@ -141,6 +142,7 @@ export class Reconciler {
     if (role.name !== 'primary') return;
     // A member of etcd that the others have elected leads already.
     if (control === null && this.#state.leadership.phase.name === 'open') return;
+    // The role is meant for one incarnation. A server that has restarted since may have lost data, and must be compared first.
     if (control !== null && role.incarnation !== this.#progressOf(node).incarnation) throw new Error('it has started again');
     this.#state.quorums.willUse(role.quorum);
     // After a rewind, the new log must begin beyond `rewoundFrom`, the end of the old one. `log.highest` is the highest position that the

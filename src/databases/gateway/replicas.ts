@@ -67,9 +67,9 @@ export class Replicas {
     return this.#diverged.value.includes(node);
   }
 
-  /** True if a promotion can still recover what the primary has lost. */
+  /** True if a replica is ahead, but has not diverged. A promotion can then still recover what the primary has lost. */
   get isPrimaryOutdated(): boolean {
-    return this.ahead.length > this.diverged.length;
+    return this.ahead.some((node) => !this.mayHaveDiverged(node));
   }
 
   isCompared(node: number): boolean {
@@ -91,7 +91,7 @@ export class Replicas {
     return true;
   }
 
-  /** Returns why a replica may not follow; null if it may, or if this incarnation was not compared. The first plan is to reseed it. */
+  /** Returns why a replica may not follow; null if it may, or if this incarnation was not compared. */
   whyExcluded(node: number, incarnation: string, primary: number): Advice | null {
     const isCompared = this.#relations.has(node) && this.#comparedIncarnations.get(node) === incarnation;
     if (!isCompared || this.mayFollow(node)) return null;
@@ -100,7 +100,8 @@ export class Replicas {
     if (this.#relations.get(node) === 'replaced')
       return { finding: `${id} has writes that the promotion of ${primaryId} gave up`, next: byReseeding(node) };
     const finding = `${id} has writes that ${primaryId} has lost`;
-    if (!this.#diverged.value.includes(node)) return { finding, next: [] };
+    // Without a divergence, a promotion can still recover these writes, so reseeding the replica is not suggested.
+    if (!this.mayHaveDiverged(node)) return { finding, next: [] };
     if (this.#isOtherDivergedLogLonger(node)) return { finding, next: byReseeding(node) };
     return { finding, next: [...byReseeding(node), [{ kind: 'promote', nodes: [id], isForced: true, isAlone: true }]] };
   }
@@ -110,8 +111,13 @@ export class Replicas {
    * promoting this one would give that up.
    */
   #isOtherDivergedLogLonger(node: number): boolean {
-    const endOf = (replica: number): number => this.#tracker.of(replica).stored ?? UNKNOWN_POSITION;
-    return endOf(node) !== UNKNOWN_POSITION && this.#diverged.value.some((other) => endOf(other) > endOf(node));
+    const received = this.#receivedBy(node);
+    return received !== UNKNOWN_POSITION && this.#diverged.value.some((other) => this.#receivedBy(other) > received);
+  }
+
+  /** Returns how far a node had received the log when it was last observed. */
+  #receivedBy(node: number): number {
+    return this.#tracker.of(node).stored ?? UNKNOWN_POSITION;
   }
 
   /** @param hasPrimaryOpened true if the primary may have taken writes since its start */
@@ -169,8 +175,7 @@ export class Replicas {
 
   /** A replaced primary needs a new copy, and so does a replica that was last seen beyond the position of the promotion. */
   recordNodesNeedingCopy(oldPrimary: number, position: number): void {
-    for (const node of this.#missedPromotion)
-      if (node === oldPrimary || (this.#tracker.of(node).stored ?? UNKNOWN_POSITION) > position) this.#needingCopy.add(node);
+    for (const node of this.#missedPromotion) if (node === oldPrimary || this.#receivedBy(node) > position) this.#needingCopy.add(node);
   }
 
   hasStreamed(node: number, linkGeneration: number): boolean {

@@ -1,6 +1,6 @@
 /**
- * Builds the responses of `GET /status` and `GET /admin/network` for a node of a database, in the form that kvctl's own nodes use. Fields that
- * mean nothing for a database have fixed values. It only reads the servers and the state of the gateway.
+ * Builds the responses of `GET /status` and `GET /admin/network` for a node of a database, in the form that kvctl's own nodes use.
+ * Fields that mean nothing for a database have fixed values. It only reads the servers and the state of the gateway.
  *
  * A primary is *open* when it takes writes, and *outdated* if a replica has writes that it lacks. In a *rewind*, its position goes
  * backwards without a restart. A *drift* is a setting that was changed outside kvctl. A replica is *stuck* if it will never catch up by
@@ -43,12 +43,10 @@ export class Reporter {
 
   async status(node: number): Promise<NodeStatus> {
     const { leadership, servers, config, quorums, processes, time } = this.#context;
-    // A server that is still starting gets a status that says what it waits for. If its port is closed, it is down: the error
-    // is passed on, so that another node can be promoted.
     const seen = await this.#observe(node).catch((error) => {
-      const isStarting = node === leadership.roles.primary && leadership.phase.name !== 'open' && this.#opening.obstacle !== null;
-      const isWaiting = isStarting || servers.whyNeverOpens(node) !== null;
-      if (isWaiting && !isRefused(error.cause)) return null;
+      // A server that is still starting gets a status without an observation, which says what it waits for. If its port is closed, it is
+      // down: the error is passed on, so that another node can be promoted.
+      if (this.#isStillStarting(node) && !isRefused(error.cause)) return null;
       throw error;
     });
     const { roles, quorum } = leadership;
@@ -113,6 +111,14 @@ export class Reporter {
     });
     const nodes = Object.fromEntries(servers.except(node).map((other) => [servers.idOf(other), settingOf(other)]));
     return { seed: network.seeding.seed, writes_since_seed: network.seeding.writes, nodes };
+  }
+
+  /** Returns true for a primary that has failed to open so far, and for a replica whose start waits for a log that the primary has lost. */
+  #isStillStarting(node: number): boolean {
+    const { leadership, servers } = this.#context;
+    const isClosedPrimary = node === leadership.roles.primary && leadership.phase.name !== 'open';
+    if (isClosedPrimary && this.#opening.obstacle !== null) return true;
+    return servers.whyNeverOpens(node) !== null;
   }
 
   #settings(): Pick<NodeStatus, 'engine' | 'drifts' | 'effective_quorum' | 'is_unreplicated'> {

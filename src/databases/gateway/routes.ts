@@ -136,7 +136,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
       timeoutMs,
       gateway.engine.read(node, key, { primary, isLocal, isOwnOnly: lacksToken(context) }),
     );
-    // After the read, because the primary may have been fenced while it was under way.
+    // The leader is checked again after the read, because a promotion may have closed it while the read was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
     const silentMs = lostContactMs(gateway.leaderSilentMs(node));
     if (row === null)
@@ -147,6 +147,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
       });
     // A foreign value was written by an application, so kvctl's version does not identify it.
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
+    // The value is JSON text already, so the response is built as text, by adding fields to the item.
     const itemWithoutClosingBrace = itemText(row).slice(0, -1);
     // Only a primary that hides its pending writes shows nothing but committed ones. Otherwise it is unknown.
     const committed = gateway.engine.hidesPending && node === primary ? true : null;
@@ -203,8 +204,8 @@ function statusHandlers({ gateway, log, metrics, node, id, lacksToken }: RouteCo
       context.res.once('close', () => {
         openDumps -= 1;
       });
-      const rows = query.tombstones ? 'values and tombstones' : 'values';
-      const text = dumpText(gateway, node, query.rows ? rows : 'none', lacksToken(context));
+      const partsWithRows = query.tombstones ? 'values and tombstones' : 'values';
+      const text = dumpText(gateway, node, query.rows ? partsWithRows : 'none', lacksToken(context));
       // Ends the scan even if the client leaves before the body is read.
       context.res.once('close', () => void text.return(undefined));
       // Read the first chunk before sending headers, so that an early failure gets an error response. A later one aborts the stream.

@@ -91,12 +91,7 @@ export class Servers {
   async observeWithoutLimit(node: number): Promise<Observation> {
     const { engine, state } = this.#options;
     const incarnation = await this.incarnationOf(node);
-    const isComplete = (): boolean => {
-      const { phase, roles } = state.leadership;
-      if (node === roles.primary) return phase.name === 'open' && phase.incarnation === incarnation;
-      return state.refills.isComplete(node, incarnation);
-    };
-    const wasComplete = isComplete();
+    const wasComplete = this.#isComplete(node, incarnation);
     // The log is read before the call. A later response may overtake this one and raise the log's highest position, so that this response
     // would look like a rewind.
     const { log } = state.rewinds;
@@ -109,15 +104,22 @@ export class Servers {
       if (state.rewinds.isUnrecorded) return this.observeWithoutLimit(node);
     }
     // The primary's log has reached at least the position of a replica that follows it, which helps to detect a later rewind.
-    const isFollowing =
-      node !== roles.primary && phase.name === 'open' && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
+    const isReplicaOfOpenPrimary = node !== roles.primary && phase.name === 'open';
+    const isFollowing = isReplicaOfOpenPrimary && wasComplete && status.isStreaming && state.replicas.mayFollow(node);
     if (isFollowing && log?.incarnation === phase.incarnation) state.rewinds.recordPosition(log, status.position);
     this.#recordProgress(node, incarnation, status);
     // etcd protects the logs of its members itself. Any other node must have been complete before and after the call.
-    const hasAllWrites = engine.control === null || (wasComplete && isComplete() && !status.mayHaveLostWrites);
+    const hasAllWrites = engine.control === null || (wasComplete && this.#isComplete(node, incarnation) && !status.mayHaveLostWrites);
     const seen = { ...status, incarnation, isComplete: hasAllWrites };
     this.#lastSeen.set(node, seen);
     return seen;
+  }
+
+  #isComplete(node: number, incarnation: string): boolean {
+    const { leadership, refills } = this.#options.state;
+    const { phase, roles } = leadership;
+    if (node === roles.primary) return phase.name === 'open' && phase.incarnation === incarnation;
+    return refills.isComplete(node, incarnation);
   }
 
   /** Records the positions of a node, and whether it is connected to the primary. */

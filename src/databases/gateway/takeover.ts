@@ -56,9 +56,9 @@ export class Takeover {
     const { leadership, replicas, quorums, snapshots, engine } = this.#context;
     const { candidate, quorum } = this.#order;
     const assessment = await this.#stopWrites(before);
+    // The transfer names the source, and the replicas that may receive its log.
     const transfer = this.#transferOf(assessment);
     if (engine.control !== null) leadership.advancePromotion({ name: 'catching up', ...transfer });
-    // The transfer names the source, and the replicas that may receive its log.
     if (transfer.source !== candidate) await this.#catchUp(assessment);
     await this.#awaitReplay(assessment);
     if (engine.control === null) await this.#handOver();
@@ -135,6 +135,7 @@ export class Takeover {
       return seen !== null && seen.log === goal.log && seen.received >= goal.received && seen.position >= toApply;
     };
     if (await until(isCaughtUp, this.#pollOptions())) return;
+    // The candidate has not caught up in time. The rest only chooses the error.
     const isPlanned = source === this.#oldPrimary;
     let why = await whyNotReplaying(this.#context, candidate);
     if (why === null && !isPlanned) why = await whyNotReplaying(this.#context, source);
@@ -150,6 +151,8 @@ export class Takeover {
   async #awaitReplay(assessment: Assessment): Promise<void> {
     const { engine } = this.#context;
     const { candidate } = this.#order;
+    // A candidate whose replay has failed will not apply the rest of its log. The promotion discards that rest, so the engine sets the log
+    // aside first.
     if (assessment.observations[candidate]?.hasReplayFailed)
       return engine.control?.keepUnapplied?.(candidate).catch(({ message }: Error) => Promise.reject(this.#notPromotedError(message)));
     const isReady = async (): Promise<boolean> => isReplayed(this.#context, candidate, await this.#observeUnchanged(candidate, assessment));
@@ -202,7 +205,9 @@ export class Takeover {
     const { servers } = this.#context;
     const seen = await retryUntilSuccess(() => servers.observe(node), this.#pollOptions());
     const { incarnation, received } = observations[node] as Observation;
-    if (seen.incarnation === incarnation && (node !== source || seen.received >= received)) return seen;
+    const hasRestarted = seen.incarnation !== incarnation;
+    const isShortenedSource = node === source && seen.received < received;
+    if (!hasRestarted && !isShortenedSource) return seen;
     throw this.#notPromotedError(`${servers.idOf(node)} restarted or discarded a part of its log meanwhile: ask again`);
   }
 

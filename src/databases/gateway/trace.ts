@@ -87,9 +87,11 @@ export class GatewayTrace {
     const items: TraceItem[] = [];
     for (const write of wanted) {
       const acks = write.followers.map(({ id }) => this.#msUntilSeen(id, write));
-      const lacksAcks = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need && nowMs - write.endMs < APPLY_MS;
+      // A poll shows a write later than the follower has acknowledged it. So a write also waits briefly until its quorum was seen.
+      const isQuorumUnseen = write.isAcknowledged && acks.filter(Number.isFinite).length < write.need;
+      const waitsForQuorum = isQuorumUnseen && nowMs - write.endMs < APPLY_MS;
       const followsWriteInFlight = write.atMs > (oldest?.atMs ?? nowMs);
-      if (lacksAcks || followsWriteInFlight) break;
+      if (waitsForQuorum || followsWriteInFlight) break;
       items.push(estimateTimes(write, acks));
     }
     return items;
@@ -103,12 +105,18 @@ export class GatewayTrace {
     return isSameEpoch ? Math.max(0, first.atMs - atMs) : Number.POSITIVE_INFINITY;
   }
 
-  /** Asks a follower as long as it may lack a write. */
+  /** Returns true if a follower with this head may lack a write, and a dashboard has recently asked for the trace. */
+  #needsPoll(head: number): boolean {
+    const mayLackWrite = this.#writesInFlight.size > 0 || head < this.#newestSeq;
+    return mayLackWrite && this.#time.now() - this.#lastRequestAt < KEPT_MS;
+  }
+
+  /** Records each new head of a follower. At most one such loop runs for each follower. */
   async #poll({ id, head: headOf }: TracedFollower): Promise<void> {
     if (this.#followersBeingPolled.has(id)) return;
     this.#followersBeingPolled.add(id);
     let last = 0;
-    while ((this.#writesInFlight.size > 0 || last < this.#newestSeq) && this.#time.now() - this.#lastRequestAt < KEPT_MS) {
+    while (this.#needsPoll(last)) {
       const polledAt = this.#time.now();
       const head = await headOf().catch(() => last);
       const atMs = this.#time.now();

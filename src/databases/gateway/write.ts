@@ -127,8 +127,8 @@ export class Writer {
     const outcome = await engine.write(node, write);
     const drifts = [...driftsBefore, ...readings.weakeningDrifts];
     if (drifts.length === 0 || write.quorum === 0) return outcome;
-    const setting = drifts.find((drift) => !isExternalReplica(drift));
-    if (setting !== undefined) return this.#asUnreplicated(outcome, setting);
+    const weakSetting = drifts.find((drift) => !isExternalReplica(drift));
+    if (weakSetting !== undefined) return this.#asUnreplicated(outcome, weakSetting);
     if (outcome.failureReason !== null) return { ...outcome, acks: this.#certainCopies(outcome) };
     // Only an external replica weakens the quorum, so the gateway counts the copies on its own replicas.
     const acks = await this.#copies.count(incarnation, write.quorum, deadline);
@@ -137,8 +137,11 @@ export class Writer {
     return { seq: outcome.seq, acks, isUnreplicated: true, failureReason };
   }
 
+  /** Turns a write that the server has reported as a success into a failure that names the setting. */
   #asUnreplicated(outcome: WriteOutcome, { name, value }: SettingDrift): WriteOutcome {
-    if (outcome.failureReason !== null && !outcome.isUnreplicated) return outcome;
+    // The engine sets `isUnreplicated` if it has itself turned a success of the server into a failure, because copies were missing.
+    const hasServerReportedSuccess = outcome.failureReason === null || outcome.isUnreplicated;
+    if (!hasServerReportedSuccess) return outcome;
     const { servers } = this.#context;
     const failureReason = `${servers.title} has committed it with ${name} = ${value}, which weakens the quorum`;
     return { seq: outcome.seq, acks: this.#certainCopies(outcome), isUnreplicated: true, failureReason };
