@@ -239,6 +239,6 @@ test('an unreplicated write is drawn as a triangle, and another failed write as 
 
 test('the description of a chart with a single failed write does not speak of all writes', () => {
   const { result, input } = makeRun();
-  const { alt } = timeChart(withLoads(result), [{ ...input.requests[0]!, ok: false }])!;
-  expect(alt).toContain('The write failed');
+  const { alt } = timeChart(withLoads(result), [{ ...input.requests[0]!, ok: false, isUnreplicated: true }])!;
+  expect(alt).toContain('The write failed, unreplicated');
 });

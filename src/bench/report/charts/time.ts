@@ -203,7 +203,8 @@ export function outcomeText(points: readonly TimePoint[], noun: string): string 
   if (failed.length === 0) return `${all} succeeded`;
   const failures = failed.length === points.length ? `${all} failed` : `${failed.length} of ${count(points.length, noun)} failed`;
   const unreplicated = failed.filter((point) => point.isUnreplicated).length;
-  return unreplicated === 0 ? failures : `${failures}, ${unreplicated} of them unreplicated (△)`;
+  if (unreplicated === 0) return failures;
+  return failed.length === 1 ? `${failures}, unreplicated (△)` : `${failures}, ${unreplicated} of them unreplicated (△)`;
 }
 
 function altText({ marks }: Run, writes: readonly TimePoint[], reads: readonly TimePoint[]): string {
