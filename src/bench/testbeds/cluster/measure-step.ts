@@ -30,7 +30,7 @@ import { connectionsFor, prepareForActions, runTimedLoad, type TimedLoad } from 
 
 /** What the earlier rows and the warm-up have left for a row. `Filling` says whether its keys must be written again before it. */
 export interface RowPast extends Filling {
-  /** The delays before each change that the sweep has made since its previous row. */
+  /** The delays that the sweep has replaced since its previous row. If one was lowered, the row waits for the messages that still have it. */
   readonly earlierDelays: readonly Delays[];
 }
 
@@ -42,6 +42,10 @@ interface SentLoad {
   readonly observer: LagObserver;
   /** The nodes that have led until the last response, in order. */
   readonly leaders: readonly string[];
+}
+
+function hasLeaderChangedDuringLoad({ leaders }: SentLoad): boolean {
+  return leaders.length > 1;
 }
 
 /** Sets the quorum and the network of the row. Call it before `measureRow`. */
@@ -93,11 +97,9 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
     if (!load.isInterrupted) context.recorder.recordFindings(lateActionFindings(step, load.elapsedMs));
 
-    // `sent.leaders` ends with the last response, and `leaders` ends now. A planned action can replace the leader in between, so a step
-    // with actions counts such a change, too. Without actions, only a change during the load counts.
     const leaders = leadersSoFar();
-    const countedLeaders = step.during.length > 0 ? leaders : sent.leaders;
-    const hasNewLeader = countedLeaders.length > 1;
+    // A planned action can replace the leader after the last response. The row reports that change, too, because the action belongs to it.
+    const hasNewLeader = step.during.length > 0 ? leaders.length > 1 : hasLeaderChangedDuringLoad(sent);
     // The report notes if the warm-up has filled fewer keys than the load reads (`limitedTo`), or if keys have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
     const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
@@ -124,16 +126,16 @@ async function observeAfter(
   warmUp: readonly Sample[],
 ): Promise<Pick<LoadObservations, 'after' | 'trace' | 'parity'>> {
   const { cluster, otherClients } = context;
-  const { settings, before, load, observer, leaders } = sent;
+  const { settings, before, load, observer } = sent;
   const state = await readStateAfter(context, step, sent).finally(() => observer.stop());
   const traceOfAllClients = await traceSince(cluster, before.status.head);
   const trace = otherClients === null ? traceOfAllClients : ownTrace(traceOfAllClients, [...warmUp, ...load.samples]);
   const changesByOtherClients = otherClients?.changesIn({ step, settings, network: before.network, trace }) ?? [];
   // `trace` is that of the present leader. After a change of the leader it may lack a part of the load, so it is not checked for
   // missing writes, and the changes of the settings that were found with it are not reported.
-  const hasNewLeader = leaders.length > 1;
-  const after = hasNewLeader ? state : withChanges(state, changesByOtherClients);
-  if (!hasNewLeader) warnOfShortTrace(context, step, trace, load);
+  const isTraceOfWholeLoad = !hasLeaderChangedDuringLoad(sent);
+  const after = isTraceOfWholeLoad ? withChanges(state, changesByOtherClients) : state;
+  if (isTraceOfWholeLoad) warnOfShortTrace(context, step, trace, load);
   // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
   const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
   const traced = hasRestart ? null : parityFromTrace(load.samples, trace);
@@ -147,12 +149,15 @@ async function observeAfter(
 async function judgeLoad(
   context: StepContext,
   step: MeasureStep,
-  { load, observer, leaders }: SentLoad,
+  sent: SentLoad,
   trace: readonly WriteTrace[],
 ): Promise<Pick<LoadObservations, 'samples' | 'lag' | 'losses'>> {
   const { audit, recorder, nowMs } = context;
+  const { load, observer } = sent;
   const samples = withQuorumsInForce(load.samples, load.beganMs, recorder.marks.list(nowMs()));
-  const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader: leaders.length > 1 });
+  // The audit finds the planned actions in the step, and so already allows for a change of the leader that they cause later.
+  const hasNewLeader = hasLeaderChangedDuringLoad(sent);
+  const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader });
   return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace }), losses };
 }
 

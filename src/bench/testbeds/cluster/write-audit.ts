@@ -120,9 +120,10 @@ export class WriteAudit {
   /** Call it right before a load, whose reads depend on what the leader has now. */
   async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
     this.#enterNewMarks(context);
+    if (!this.#ledger.needsReading) return;
     // A read that misses a lost write must not count as stale. So for a load with reads, a reading that is not final is better than none.
     const hasReads = load.readShare > 0;
-    if (this.#ledger.needsReading) this.#ledger.judge(await this.#read(context, { acceptsNonFinal: hasReads }));
+    this.#ledger.judge(hasReads ? await this.#readNow(context) : await this.#readIfFinal(context));
   }
 
   /**
@@ -146,10 +147,10 @@ export class WriteAudit {
     const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
     // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale.
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
+    let proof: LossProof | null = null;
     // The results of this load cannot wait for a later reading, so they use one that is not final if there is no other.
-    const loadNeedsProof = isLostMeasured || mayMissLoss;
-    const readsLeader = loadNeedsProof || ledger.needsReading;
-    const proof = readsLeader ? ledger.judge(await this.#read(context, { acceptsNonFinal: loadNeedsProof })) : null;
+    if (isLostMeasured || mayMissLoss) proof = ledger.judge(await this.#readNow(context));
+    else if (ledger.needsReading) proof = ledger.judge(await this.#readIfFinal(context));
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
     const losses = proof !== null && isLostMeasured ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
     if (!needsLossTotal(context)) ledger.forgetOverwritten();
@@ -162,6 +163,7 @@ export class WriteAudit {
     if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) recordDoubt(LOAD_DOUBTS.later);
     const wasLeaderRead = proof.rows !== null;
     if (!wasLeaderRead) recordDoubt(LOAD_DOUBTS.unread);
+    // `unprotected` counts the lost writes that no quorum had promised to keep, as at quorum 0 or before a forced promotion.
     const { lost, unprotected } = this.#ledger.countLost(entries, proof);
     // Without the leader's data, versions and snapshots can prove a loss, but not that there was none. So a count of 0 is left out.
     if (!wasLeaderRead && lost === 0) return {};
@@ -247,25 +249,32 @@ export class WriteAudit {
 
   /** Settles the ledger if it needs that, and if a leader accepts writes. */
   async #settle(context: AuditedRun): Promise<void> {
-    const reading = await this.#read(context, { acceptsNonFinal: false });
+    const reading = await this.#readIfFinal(context);
     if (reading !== null) this.#ledger.judge(reading);
   }
 
   /**
-   * Reads the leader's data. With `acceptsNonFinal`, it always tries, because the caller needs a proof now. Otherwise it reads only if the
-   * ledger needs a reading and the leader can give a final one. Returns null if the data were not read.
+   * Reads the leader's data only if the ledger needs a reading, and if that reading would be final. Returns null otherwise. The ledger needs
+   * one if a write may have been lost, or the leader has changed after a write, since the last final reading.
    */
-  async #read(context: AuditedRun, { acceptsNonFinal }: { readonly acceptsNonFinal: boolean }): Promise<LeaderSnapshot | null> {
-    const ledger = this.#ledger;
-    // `needsReading` is true if the leader has changed, or a write may have been lost, since the last final reading. Without that need, a
-    // run with a total still settles the ledger when it reads the leader anyway, so that later readings need not judge the same writes.
-    const settlesEarly = acceptsNonFinal && needsLossTotal(context);
-    const maySettle = ledger.needsReading || settlesEarly;
-    const isFinal = maySettle && (await hasFinalLeader(context, ledger));
-    if (!isFinal && !acceptsNonFinal) return null;
-    // `hasFinalLeader` may have found another leader.
+  async #readIfFinal(context: AuditedRun): Promise<LeaderSnapshot | null> {
+    if (!this.#ledger.needsReading) return null;
+    if (!(await hasFinalLeader(context, this.#ledger))) return null;
+    return this.#read(context, { isFinal: true });
+  }
+
+  /** Reads the leader's data even if the reading is not final, for a caller that needs a proof now. Returns null if that fails. */
+  async #readNow(context: AuditedRun): Promise<LeaderSnapshot | null> {
+    // A run with a total settles the ledger with each reading that it can, so that later readings need not judge the same writes again.
+    const shouldSettle = this.#ledger.needsReading || needsLossTotal(context);
+    const isFinal = shouldSettle && (await hasFinalLeader(context, this.#ledger));
+    return this.#read(context, { isFinal });
+  }
+
+  async #read(context: AuditedRun, { isFinal }: { readonly isFinal: boolean }): Promise<LeaderSnapshot | null> {
+    // The caller's `hasFinalLeader` may have found another leader.
     this.#enterNewMarks(context);
-    const reading = await readLeader(context, ledger, isFinal);
+    const reading = await readLeader(context, this.#ledger, isFinal);
     await this.#collectSnapshots(context);
     return reading;
   }
@@ -300,7 +309,8 @@ function needsLossTotal({ plan, cluster }: AuditedRun): boolean {
 /** Returns true if the load gets the metric `lost`, which can fail the run. */
 function hasLostMetric({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
   const mayHaveLostWrites = step.during.length > 0 || hasNewLeader;
-  // A load may overwrite the key of a lost write. Only the versions of kvctl's own nodes still show that loss, so a database gets no count.
+  // A load may overwrite the key of a lost write. The versions of kvctl's own nodes still show that loss. On a database, only the snapshot
+  // of a promotion shows it, and a restart has none. So a database gets only the total, which can be a lower bound.
   if (mayHaveLostWrites) return !traitsOf(cluster.store).hasGateway;
   // An undisturbed load gets the metric only for a threshold, such as `lost==0`. It does not get the metric if a later step can lose
   // writes: the threshold would seem to cover that step, but the count covers only this load.
