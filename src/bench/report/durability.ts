@@ -210,7 +210,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     style: 'thin',
     points: promoted.map((row) => ({ x: row.avg_latency_ms, y: row.safe.lost / row.safe.trials })),
   };
-  // The name of each line stands at the right edge of the plot, at the height of the line's last point.
+  // The name of each line stands at the right edge of the plot, near the height of the line's last point.
   const namePositions = [alone, safe, expected].flatMap(({ points, ...line }) => {
     const end = points.at(-1);
     return end === undefined ? [] : [{ ...line, y: end.y, x: right }];

@@ -124,8 +124,8 @@ export function databaseHeadline(
   const described = advice === undefined || topology === undefined ? [] : explainExisting(advice, sweep.cluster.store);
   const setting = topology?.present;
   if (setting === undefined) return headlineFrom([...risks, ...conclusion, ...described]);
-  // Commits can hang for two reasons. If too few replicas can acknowledge them, the advice predicts it, and `described` says so already.
-  // But a replica can also be connected and still acknowledge nothing, which only the measured commits show.
+  // If the advice predicts that commits hang, `described` says so already. The measured commits can also show a hang that it has not
+  // predicted.
   const isHangDescribed = advice?.present?.commits_hang === true;
   const presentLevel = levels.find(({ level }) => level === measuredLevelOf(setting));
   const haveAllCommitsFailed = presentLevel?.successes === 0 && presentLevel.requests > 0;

@@ -139,7 +139,7 @@ function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
   if (trend === 'rising') return changeMs < 0;
   if (trend === 'falling') return changeMs > 0;
   if (trend !== 'flat') return false;
-  // A flat trend claims that nothing changes. A step contradicts that only if it exceeds the noise, and the means are not nearly equal.
+  // A flat trend claims that the latency hardly changes. A step contradicts that only if it exceeds the noise, and the means are not nearly equal.
   return Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);
 }
 

@@ -126,8 +126,8 @@ function numberRepetitions(values: readonly string[]): string[] {
 export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
   if (isSplit) return false;
   // A single quorum still belongs to a sweep if its step sweeps other parameters, whose values are in `fixed`.
-  const isSingleLoad = parameter === 'quorum' && values.length <= 1 && fixed === undefined;
-  return !isSingleLoad;
+  const isLoneQuorum = parameter === 'quorum' && values.length <= 1 && fixed === undefined;
+  return !isLoneQuorum;
 }
 
 /** Returns true if the quorum alone identifies a row of these sweeps. */

@@ -201,7 +201,7 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
 
   const isExpectOfStep = isStep(path) && key === 'expect';
   if (!isExpectOfStep) return mistake(fields);
-  // `expect` is valid in two other places: within a request, for its response, and at the top level, for thresholds.
+  // The hint names the likely place of `expect`: within a request, for its response, or at the top level, for thresholds.
   const request = ['get', 'put', 'del'].find((kind) => allowed.includes(kind));
   if (request !== undefined) return mistake(`it belongs within \`${request}\`, beside \`key\`${exampleAt([...path, request, key])}`);
   return mistake(`${fields}. Thresholds are at the top level${exampleAt([key])}`);

@@ -4,7 +4,7 @@
  *
  * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
  *
- * `ReportedMetric` inherits the fields for thresholds from row-metric.ts. Three of them do not explain themselves:
+ * `ReportedMetric` inherits the fields for thresholds from metric.ts and row-metric.ts. Three of them do not explain themselves:
  * - `covers`: the problem that no longer fails the run if a threshold on the metric is met.
  * - `needsOnly`: the metric also applies to a row of an existing database that has only the clients' records of their requests.
  * - `ideal`: the value on a machine that takes no time, by which kvctl tells whether a slow machine explains a missed threshold.
@@ -81,6 +81,7 @@ const ENTRIES = {
     needs:
       "a leader at the end of the load, no fault in a later step, and after a fault kvctl's own store. `all: [lost_total==0]` covers all steps on every store",
     value: ({ row }) => row.lost ?? null,
+    // `row.lost` is only a number. Any loss in it is a lower bound, because a later write of a key may have hidden further losses.
     bound: ({ row }) => (row.lost ? LOST_LOWER_BOUND : null),
     whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
     unit: 'count',
@@ -90,6 +91,7 @@ const ENTRIES = {
     axis: 'lost writes',
     observedAs: 'lost',
     isClientFailure: true,
+    // A report uses the ledger's own count where the run has one, and that count says whether it is exact.
     read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
     // Each lost write is proven, so any difference counts.
     isBeyondNoise: () => true,
@@ -201,6 +203,7 @@ const ENTRIES = {
     ...LATENCY,
     value: ({ row }) => row.avg_latency_ms,
     ideal: ({ row }) => row.floor_ms,
+    // `kvctl compare` lists the mean under the name `mean`, and needs 20 successful writes for its confidence interval.
     comparedLatencies: [{ figure: 'mean', statistic: 'mean', minWrites: 20 }],
     unit: 'ms',
     noun: 'latency',

@@ -164,7 +164,9 @@ export const runSchema = z.object({
 });
 
 export type RunResult = Document<z.infer<typeof runSchema>>;
+/** One sweep of a run, with its rows. */
 export type BenchResult = RunResult['sweeps'][number];
+/** The setting that a sweep varies. */
 export type Parameter = BenchResult['sweep']['parameter'];
 export type Row = BenchResult['results'][number];
 /** A row as a testbed measures it. The recorder adds its place in the run. */
@@ -174,25 +176,35 @@ export type ReadResult = NonNullable<Row['reads']>;
 export type Workload = BenchResult['workload'];
 export type BenchCluster = BenchResult['cluster'];
 export type QuorumTradeoffs = Document<z.infer<typeof tradeoffsSchema>>;
+/** What other quorums would have cost the writes of one row, computed from the leader's trace of these writes. */
 export type Counterfactual = BenchResult['counterfactual'][number];
+/** The rounds of a warm-up that repeated a short load until its rate was steady. */
 export type RehearsalResult = NonNullable<RunResult['rehearsals']>[number];
 export type Timeline = NonNullable<RunResult['timelines']>[number];
 export type Phase = Timeline['phases'][number];
 export type Outage = Timeline['outages'][number];
 export type StaleReads = RunResult['stale_reads'][number];
+/** The reads of a `stale-reads` step at one time after the acknowledgement. */
 export type StalePoint = StaleReads['points'][number];
 export type StepResult = RunResult['steps'][number];
+/** Why the value that a `get` step has read differs from the last acknowledged write of its key. */
 export type Contradiction = NonNullable<StepResult['contradiction']>;
+/** The lost writes of all steps of a scenario. */
 export type LossTotal = NonNullable<RunResult['lost_writes']>;
+/** The lost writes that belong to one load, by when they were written and lost. */
 export type LoadLosses = NonNullable<Row['lost_writes']>;
 export type LossCount = LoadLosses['own'];
+/** An event on the timeline of the run: an action or a failover. */
 export type Mark = RunResult['marks'][number];
+/** One comparison of the replicas, which is one column of the parity table. */
 export type ParityColumn = RunResult['parity'][number];
 export type ExpectationResult = RunResult['expectations'][number];
 export type DurabilityResult = NonNullable<RunResult['durability']>;
 export type DatabaseResult = NonNullable<RunResult['database']>;
+/** The result of a benchmark of the user's own program. */
 export type LabResult = NonNullable<RunResult['lab']>;
 export type DurabilityRow = DurabilityResult['results'][number];
+/** How many trials of `durability` lost their write, for one quorum and one kind of promotion. */
 export type LossRow = DurabilityRow['alone'];
 export type ChaosResult = NonNullable<RunResult['chaos']>;
 export type ChaosFault = ChaosResult['faults'][number];

@@ -48,7 +48,7 @@ export function explainObstacle({ obstacle, replicas }: Topology): readonly stri
 /** Describes the present setting of an existing database, and what is unusual about its replicas. */
 export function explainExisting({ present, topology, candidates }: Advice, store: MeasuredStore): readonly string[] {
   // A database like Redis has no present setting: the client chooses the quorum of each write. `candidates` are the possible settings.
-  // `copies` includes the primary, so a setting waits for a replica only if it has more than 1.
+  // `copies` includes the primary, so more than 1 means that a replica has the write.
   const canWaitPerWrite = present === null && candidates.some(({ copies }) => copies > 1);
   const sentences: string[] = [];
   if (present !== null) sentences.push(...presentTexts(store, present, topology));

@@ -187,7 +187,7 @@ function describeScope(values: readonly MeasuredValue[], experiment: LoadExperim
   const counted = `in ${number} ${noun}`;
   // Single loads get here only if they are too many to list.
   if (areSingleLoads) return counted;
-  // If the run has other experiments, the steps say which one is meant. A single step is already named by the first sentence.
+  // If the run has other experiments and the values come from several steps, these steps say which experiment is meant.
   const mustNameSteps = experiment.isOneOfSeveral && steps.length > 1;
   return mustNameSteps ? `${counted} of ${list(steps)}` : counted;
 }
@@ -217,7 +217,7 @@ function describeCommonPlace(values: readonly MeasuredValue[], experiment: LoadE
   // A `stale-reads` step reads each key `afterMs` after its write was acknowledged. In all other steps, `afterMs` is null.
   const hasOneTime = first.afterMs !== null && others.every(({ afterMs }) => afterMs === first.afterMs);
   if (hasOneTime) return `after ${first.afterMs} ms`;
-  // If the run has other experiments, the sentence says which steps the total covers.
+  // If the run has other experiments and this one has several steps, the sentence says what the total covers.
   const mustNameSteps = experiment.isOneOfSeveral && stepNames(experiment).length > 1;
   return mustNameSteps ? describeScope(values, experiment) : '';
 }

@@ -76,7 +76,8 @@ function measureLoads(loads: LabelledLoads, marks: readonly Mark[]): PlacedMeasu
     const { load } = measurement;
     // The place says where in the run a measurement was made. Only a phase has `events`, and only a `stale-reads` step has `afterMs`.
     const place = { step: load.sweep.step, swept: load.swept, events: null, afterMs: null };
-    // Two single loads may differ only by an event between them. The loads of a sweep differ in the swept value, so they get no event.
+    // A single load gets the event before it, if nothing else distinguishes it from the previous load.
+    // The loads of a sweep differ in the swept value, so they get no event.
     const previous = loads[loads.indexOf(load) - 1];
     if (previous === undefined || !isSingleLoad(load)) return { ...measurement, place };
     return { ...measurement, place, event: findOnlyEvent(previous, load, marks) };

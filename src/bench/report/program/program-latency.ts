@@ -59,7 +59,10 @@ export function latencySentence(rows: readonly Row[], curve: LabCurve): string {
   return `A write takes ${takes}${leader === null ? '' : `: this fits ${leader}`}.`;
 }
 
-/** Returns what the single writes showed. Advice follows if a way of sending fits, and otherwise the possible causes. */
+/**
+ * Returns what the single writes showed, and then any advice on the way of sending that fits them. If no way fits, it gives the possible
+ * causes, or says that the way is unknown.
+ */
 export function explainProgramLatency(curve: LabCurve): string[] {
   const { fanOut } = curve;
   return [

@@ -38,7 +38,8 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   const isByQuorum = isOneQuorumSweep(sweeps) && entries.length === rows.length;
   const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  // The table of a series takes only the failed writes, the reads and the lag from the common columns. The other flags affect none.
+  // The table of a series takes only the failed writes, the reads and the lag from the common columns. Of the flags, only
+  // `showsReads` affects these.
   const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
   const chosenColumns = chooseColumns('series', facts);
   const countColumns = chosenColumns.flatMap((column) =>

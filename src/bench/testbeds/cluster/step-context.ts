@@ -63,8 +63,8 @@ export async function runActStep(context: StepContext, { step, action, expected 
 }
 
 /**
- * Carries out an action, and records its mark if it took effect. A refused promotion is repeated for `retryMs`, because a node that has
- * just come back may be refused at first.
+ * Carries out an action and records its mark, unless it returns the refusal of a promotion.
+ * A refused promotion is repeated for `retryMs`, because a node that has just come back may be refused at first.
  */
 async function attempt(context: StepContext, planned: Action, retryMs: Ms, beganMs: Ms): Promise<ActionAttempt> {
   const { cluster, control, recorder, signal, nowMs } = context;

@@ -47,7 +47,7 @@ export class ClusterTestbed implements Testbed {
   #run: PlanRun | null = null;
   /** The settings, the leader and the faults with which the last row began. An `undo` step restores them. */
   #rowStart: ClusterCondition | null = null;
-  /** The delays before each change since the last row. If one was lowered, the next row waits for the messages that still have it. */
+  /** The delays that a sweep has replaced since its last row. If one was lowered, the next row waits for the messages that still have it. */
   readonly #earlierDelays: Delays[] = [];
   /** The messages about replaced clusters that could not be removed completely. */
   readonly #failures: string[] = [];
@@ -200,8 +200,9 @@ export class ClusterTestbed implements Testbed {
   }
 
   /**
-   * Runs `prepare`, and repeats it if the leader has changed meanwhile, as after a failover on a busy machine. A temporary cluster first
-   * promotes n1 again, as the plan expects. On a cluster that was already running, the run continues with the new leader.
+   * Runs `prepare`, and repeats it if it fails because the node no longer leads, as after a failover on a busy machine.
+   * A temporary cluster first promotes n1 again, as the plan expects. On a cluster that was already running, the run continues with the new
+   * leader.
    */
   #retryIfLeaderChanges(cluster: ExperimentCluster, signal: AbortSignal, prepare: () => Promise<void>): Promise<void> {
     if (!cluster.mayChangeLeader) return prepare();

@@ -26,8 +26,8 @@ const ROUNDS = [
 /** V8 optimises a function after a number of calls, and a node handles all writes of a batch in one call. So few in flight are better. */
 const CONNECTIONS = 10;
 /**
- * With the delays of the cluster each write takes longer, so more writes are kept in flight. A warm-up uses at least this many connections,
- * and the refill of the keys before a row at most this many.
+ * A warm-up that keeps the delays of the cluster uses at least this many connections, and the refill of the keys before a row at most this
+ * many.
  */
 export const CONNECTIONS_WITH_DELAYS = 32;
 

@@ -51,7 +51,7 @@ interface DatabaseObservations extends EstimateInput {
   readonly rows: ReadonlyMap<number, SettingLatency>;
   /** The ids of the replicas that stored the last write for which kvctl waited at all replicas. Null if it waited for none, as on etcd. */
   readonly storing: readonly string[] | null;
-  /** The replicas that were disconnected (`stopped`), or no longer stored or applied writes, when the run ended. */
+  /** What no longer replicated when the run ended (`stopped`), and the replicas that no longer stored or applied writes. */
   readonly review: Review;
 }
 

@@ -64,7 +64,7 @@ function untimedParity({ replicas }: FoundDatabase, lastWrite: ObservedWrite | u
   const allLags = [...(lags?.values() ?? []), ...(applyLags?.values() ?? [])];
   // The wait until all lags of the last write were known is the longest of these lags. A lag is null after a timeout, and is left out.
   const waitedMs = Math.max(0, ...allLags.map((ms) => ms ?? 0));
-  // The write waited for no replica, so the server has not counted its `acks`.
+  // The server has not counted the `acks` of this write.
   return parityAfterLoad(replicas, { quorum: reachedQuorum, acks: null, lags, applyLags, waitedMs });
 }
 
