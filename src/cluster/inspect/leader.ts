@@ -160,7 +160,7 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSea
   const running = cluster.target === 'remote' ? null : (await runningNodes(cluster)).map(({ id }) => id);
   const mayFailOver = hasFailover && explainMissingFailover(answers, running) === null;
   if (during === 'failover' || running === null) return mayFailOver;
-  // A node that runs but has not responded is still starting, and may become the leader or vote for one.
+  // A node that runs but has not responded may still be starting, and may become the leader or vote for one.
   const isStarting = answers.length < running.length;
   if (isStarting) return true;
   const isOpening = leader !== null && whyStuck(leader, answers) === null;

@@ -486,7 +486,7 @@ function plansForNewLeader(cluster: SeenCluster): Plans {
   const lastLeaderPlans = canLastLeaderReturn ? [bringBack([last, ...others].slice(0, Math.max(1, neededNodes)))] : [];
   if (step?.kind === 'promote') return plansWithPromotion(cluster, step, lastLeaderPlans);
 
-  // No node can be promoted now. The alternative to the last leader's return brings back other nodes, and then makes the dry run, if any.
+  // No node is known to be promotable. The alternative to the last leader's return brings back other nodes, and then makes the dry run, if any.
   const byOtherNodes = [...bringBack(others.slice(0, neededNodes)), ...promotionSteps];
   const plans = canLastLeaderReturn && step === undefined ? lastLeaderPlans : [...lastLeaderPlans, byOtherNodes];
   if (plans.flat().length > 0) return plans;

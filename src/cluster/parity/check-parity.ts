@@ -267,7 +267,7 @@ class ParityCheck {
     return { reached: new Set(acknowledging.map(({ node }) => node)), logs: null };
   }
 
-  /** Returns how long to wait until the replicas of a database have applied its log. `LOG_GRACE_MS` suffices for a healthy replica. */
+  /** Returns how long to wait until the replicas of a database have applied its log. `LOG_GRACE_MS` exceeds the default delays. */
   #logTimeoutMs({ replicas }: NodeStatus, { waitMs, hasSuspects }: CheckpointWait): Ms {
     // The result of `kvctl parity` depends on the log, so the command waits for it even if it has no time left.
     if (this.#query.waitsForAll) return Math.max(waitMs, LOG_GRACE_MS);

@@ -107,8 +107,8 @@ export class Takeover {
   #transferOf({ source, observations }: Assessment): Transfer {
     const { servers, replicas } = this.#context;
     const { candidate, gather } = this.#order;
-    // With `gather: 'all'`, each complete node that may follow the old primary is a receiver. The source then has the longest log, unless
-    // it is a diverged candidate, which leads with its own data, and only by force.
+    // With `gather: 'all'`, each complete node that may follow the old primary is a receiver. The source is then the open primary, or else
+    // has the longest log of the replicas that have not diverged. Only a diverged candidate, promoted by force, leads with its own data.
     // With `gather: 'none'`, the candidate is the source whatever it has, so any other node may have more, and must not connect.
     const mayReceive = (node: number): boolean => gather === 'all' && observations[node]?.isComplete === true && replicas.mayFollow(node);
     const receivers = servers.except(source).filter((node) => node === candidate || mayReceive(node));
