@@ -35,8 +35,8 @@ export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
-    // If the last reading of the leader was not final, a lost write may not have that fate yet. So the proof of that reading is asked,
-    // too, but it can judge only the writes that were acknowledged before it.
+    // The ledger gives a write the fate `lost` only by a final reading: one of a leader that accepts writes. The last reading may not have
+    // been final, so its proof is asked, too. It can judge only the writes that were acknowledged before it.
     const isLost = entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry));
     const isUncheckedSinceSuccession = lastSuccessionMs > Math.max(readMs, entry.sentMs);
     const write = toAcknowledgedWrite(ledger, entry, beganMs);
@@ -75,22 +75,32 @@ export function readableWrites(ledger: WriteLedger, { beganMs, earlier, own, pro
     const threat = threatTo(entry, changes);
     if (threat === undefined) return undefined;
     const threatMs = beginningOf(threat.mark);
-    const stored = proof.rows?.get(entry.key)?.version;
-    // The time of a loss is certain only if no other succession followed. For a write from before the load, the leader must also lack its
-    // key: only the newest earlier write of a key is listed here, and an older one may have survived.
-    const isCertain = threatMs === changesMs.at(-1) && !(isEarlier && stored !== undefined);
-    if (proof.isLost(entry)) return { fromMs: threatMs - beganMs, isCertain };
-    // The write is not proven lost here. So if the leader was read and lacks the key, the key may have been deleted, and the write counts
-    // as having survived.
-    const hasSurvived = stored === undefined ? proof.rows !== null : compareDumpedVersions(stored, entry.version) === 0;
-    if (hasSurvived || (!isPromiseBroken && history.isProtected(entry, beganMs))) return undefined;
-    return { fromMs: threatMs - beganMs, isCertain: false };
+    const fromMs = threatMs - beganMs;
+    if (proof.isLost(entry)) {
+      // After two successions, it is unknown which of them has lost the write.
+      const isTimeKnown = threatMs === changesMs.at(-1);
+      // Of the writes before the load, only the newest of each key is listed. If the leader has the key, an older one may have survived.
+      const mayOlderWriteRemain = isEarlier && proof.rows?.get(entry.key) !== undefined;
+      return { fromMs, isCertain: isTimeKnown && !mayOlderWriteRemain };
+    }
+    if (hasSurvived(entry, proof)) return undefined;
+    if (!isPromiseBroken && history.isProtected(entry, beganMs)) return undefined;
+    return { fromMs, isCertain: false };
   };
   const judged = entries.map((entry, index) => ({
     ...toAcknowledgedWrite(ledger, entry, beganMs),
     loss: lossOf(entry, index < earlier.present.length),
   }));
   return [...earlier.doubtful, ...judged];
+}
+
+/** Returns true if the leader's data show that a write has survived. Call it only for a write that the proof does not show to be lost. */
+function hasSurvived(entry: LedgerEntry, { rows }: LossProof): boolean {
+  if (rows === null) return false;
+  const stored = rows.get(entry.key);
+  // A missing key would have proven the loss, unless the key may have been deleted. The write then counts as having survived.
+  if (stored === undefined) return true;
+  return compareDumpedVersions(stored.version, entry.version) === 0;
 }
 
 function toAcknowledgedWrite(ledger: WriteLedger, entry: LedgerEntry, beganMs: Ms): AcknowledgedWrite {

@@ -61,7 +61,10 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
   });
 }
 
-/** Returns one measurement, unless the load is split and its timeline is missing. */
+/**
+ * Returns one measurement for each stored row of the load, without its phases. It is used for a load that has no timeline, and for the
+ * loads of a long sweep. These have one row each, because the loads of a sweep are never split.
+ */
 function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);
   return load.rows.map((row) => ({
