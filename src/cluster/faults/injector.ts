@@ -236,6 +236,7 @@ export class FaultInjector {
   }
 
   async #restart(ids: readonly string[]): Promise<void> {
+    // `entry` is the program that the nodes run instead of kvctl's own node, if any. The servers of a database do not use it.
     const { name, store, entry, waitTimeoutMs } = this.#cluster;
     for (const id of ids) this.#unresponsive.set(id, 'killed');
     try {

@@ -57,8 +57,9 @@ export async function dataLossRisk(
   }
   const { keepingData, silent } = await inspectOtherNodes(state, ids, leader, timeoutMs);
   const majority = majorityOf(state.nodes.length);
-  // With a single follower there is never a majority, and no other way to fill it.
-  if (keepingData.length < majority && state.nodes.length > 2) {
+  // Of two nodes, the leader alone is no majority. Its only follower may be emptied all the same, because nothing else could refill it.
+  const hasOnlyOneFollower = state.nodes.length <= 2;
+  if (keepingData.length < majority && !hasOnlyOneFollower) {
     return risk(
       `${majority} of ${state.nodes.length} nodes to keep their data, but only ${keepingData.join(', ')} would: ` +
         'name fewer, or let the others be filled first',

@@ -139,18 +139,23 @@ export function waitForLeader(cluster: Cluster, wait: LeaderWait): Promise<Leade
   const keepsWaiting = async (found: LeaderSearch): Promise<boolean> => {
     firstFailedAttemptAt ??= awakeNow();
     const reported = current.target === 'remote' ? reportedLeaderOf(found.answers) : null;
-    if (reported !== null) {
-      // A follower reports a leader that kvctl cannot reach, and that may have just ended. If the leader has contacted the follower after
-      // kvctl first missed it, it still runs, and no failover will come.
-      const lastContactAt = attemptBeganAt - reported.silentMs;
-      return lastContactAt <= firstFailedAttemptAt;
-    }
+    if (reported !== null) return mayHaveEnded(reported, { askedAt: attemptBeganAt, missedSince: firstFailedAttemptAt });
     if (!(await isLeaderExpected(current, found, wait.during))) return false;
     onWait?.();
     onWait = undefined;
     return true;
   };
   return waitForOpenLeader(find, wait, keepsWaiting);
+}
+
+/**
+ * A follower reports a leader that kvctl cannot reach. Returns true if that leader may have ended, so that a failover may come: it has not
+ * contacted the follower since kvctl first missed it. Otherwise the leader still runs, and is only unreachable from here.
+ * @param silentMs how long the follower had heard nothing from the leader when kvctl asked it
+ */
+function mayHaveEnded({ silentMs }: { readonly silentMs: Ms }, times: { readonly askedAt: Ms; readonly missedSince: Ms }): boolean {
+  const lastContactAt = times.askedAt - silentMs;
+  return lastContactAt <= times.missedSince;
 }
 
 async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSearch, during: LeaderWait['during']): Promise<boolean> {
@@ -172,15 +177,16 @@ async function isLeaderExpected(cluster: Cluster, { leader, answers }: LeaderSea
 /** Returns why a candidate cannot become the leader without an operator. Returns null if it can, or if another node may take over. */
 export function whyStuck(candidate: NodeStatus, answers: readonly NodeStatus[]): string | null {
   const { node, phase, members, failover } = candidate;
-  // `failover` is set only with automatic failover, in which another node may take over from this candidate.
-  if (!failover && findsOtherData(candidate, answers))
+  // With automatic failover, another node may take over, so a defect of this candidate alone does not need an operator.
+  const mayAnotherTakeOver = Boolean(failover);
+  if (!mayAnotherTakeOver && findsOtherData(candidate, answers))
     return candidate.lineage === null ? `${node} lost its data` : 'the nodes have data of different clusters';
   // A blank candidate may be new: in a first start, all nodes are blank although none has lost anything.
   if (phase !== 'looking' || candidate.is_blank) return null;
-  // Blank and outdated nodes do not count for a majority.
+  // Blank and outdated nodes do not count for a majority. Without a majority of the others, no node can lead, even by a failover.
   const lost = answers.filter((answer) => answer.is_blank || answer.is_outdated).map((answer) => answer.node);
   if (members.length - lost.length < majorityOf(members.length)) return `${lost.sort().join(', ')} lost stored writes`;
-  return candidate.is_outdated && !failover ? `${node} lost stored writes` : null;
+  return candidate.is_outdated && !mayAnotherTakeOver ? `${node} lost stored writes` : null;
 }
 
 /**
