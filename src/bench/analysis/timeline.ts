@@ -2,8 +2,8 @@
  * Divides a load into *phases* at its events, such as a kill or a failover, and computes the values of each phase. The result stores the
  * events as *marks*. With a kill at 2 s and a restart at 5 s, a load has three phases.
  *
- * An event has one time, at which it began, and a request has one time, at which it was due. Both count from the beginning of the load.
- * `cutLoad` compares the two, for the phases and for the segments of a split load.
+ * A mark has the time at which its event began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
+ * event begins, and a request belongs to the phase in which it was due. `cutLoad` applies this rule, also to the segments of a split load.
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
  *
@@ -136,14 +136,15 @@ function leaderAfter(pastMarks: readonly Mark[], { firstLeader }: Load): string 
 /** Returns the nodes that were down once the events `pastMarks` of a load had taken effect. The load began at `originMs`. */
 function downAfter(pastMarks: readonly Mark[], marks: readonly Mark[], originMs: Ms): string[] {
   const beforeLoad = marks.filter((mark) => beginningOf(mark) < originMs);
-  // A fault is over if an event of `pastMarks` has undone it. Its `until_ms` then equals the `at_ms` of that event. Comparing the times
-  // with `<` would be wrong: a slow restart of this phase can finish after a later `resume`, but the paused node is down in this phase.
-  const pastEventsMs = new Set(pastMarks.map((mark) => mark.at_ms));
+  // The mark of a fault does not name the event that has undone it. But its `until_ms` is the `at_ms` of that event, which identifies it.
+  const endsOfPastEventsMs = new Set(pastMarks.map((mark) => mark.at_ms));
   const isInForce = ({ until_ms: untilMs }: Mark): boolean => {
     // A mark without a duration is not a fault.
     if (untilMs === null) return false;
     const lastedIntoLoad = untilMs > originMs;
-    return lastedIntoLoad && !pastEventsMs.has(untilMs);
+    // The order of the times cannot decide this: a later phase may undo the fault before a slow event of this phase has taken effect.
+    const wasUndone = endsOfPastEventsMs.has(untilMs);
+    return lastedIntoLoad && !wasUndone;
   };
   return downNodes([...beforeLoad, ...pastMarks].filter(isInForce));
 }

@@ -69,8 +69,8 @@ export function farFromModel(curve: LabCurve, side: 'above' | 'below'): Row[] {
 }
 
 function sideOfCurve(row: Row, curveMs: number, evidence: FanOutEvidence): 'above' | 'below' | 'near' {
-  // A row with correlated latencies, as from a growing queue, has no `ci95_ms`, and so could never be far from a curve. The narrower
-  // interval of its batches is used instead.
+  // If slow writes follow each other, as in a growing queue, the row's confidence interval is too narrow, and is not shown in `ci95_ms`.
+  // It is used here all the same, because without an interval such a row could never be far from a curve.
   const interval = withBatchInterval(row).ci95_ms;
   if (interval === null) return 'near';
   const farMs = FAR_FRACTION * Math.max(curveMs, meanDelayOf(evidence));

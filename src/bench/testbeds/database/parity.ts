@@ -35,7 +35,8 @@ export function parityOfLastWrite(replicas: readonly ExistingReplica[], writes: 
     if (ackMs === null || lagMs === null) return positionRow(replica, 'unknown');
     return positionRow(replica, lagMs <= ackMs ? 'match' : 'lag');
   });
-  // A replica is in sync in the end if it has the last write of the primary, whether or not that write reached the quorum.
+  // A replica is in sync in the end if it has the last write of the primary, which may be later than the last acknowledged one. The time
+  // until then counts from the last acknowledgement. So if no write reached the quorum, the row has no such result, and shows `unknown`.
   const { lags, levelLags, applyLags } = writes.findLast(({ sample }) => sample.ok) ?? {};
   const settled = replicas.map((replica) => settledRow(replica, ackMs !== null && isKnownToHaveStored(replica, lags), applyLags));
   // A replica that did not apply the write in time counts with the timeout.
