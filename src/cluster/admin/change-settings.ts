@@ -57,8 +57,8 @@ interface ConfirmedQuorum {
  * Returns the state after a leader has confirmed a quorum.
  *
  * A forced change does not wait until a majority has stored it. If quorum 3 is forced down to 1 on n1, the other nodes may still assume
- * 3, and call a promotion safe that loses writes of quorum 1. So the field `forced` records the lowest such quorum, for the warning of
- * promotion-checks.ts.
+ * 3, and call a promotion safe that loses writes of quorum 1. So the field `forced` records the leader and the lowest quorum that was
+ * forced on it, for the warning of promotion-checks.ts.
  */
 export function stateAfterQuorumChange(state: ClusterState, leader: string, { quorum, previous, isForced }: ConfirmedQuorum): ClusterState {
   const { forced: earlier, ...otherFields } = state;
@@ -68,6 +68,7 @@ export function stateAfterQuorumChange(state: ClusterState, leader: string, { qu
 
   // A forced change that does not lower the quorum adds no risk, but it does not end an earlier one either.
   if (quorum >= previous) return earlier === undefined ? changed : { ...changed, forced: earlier };
+  // The record has room for one leader. The writes of an earlier leader were already kept or lost when the present one took over.
   const lowest = earlier?.leader === leader ? Math.min(earlier.quorum, quorum) : quorum;
   return { ...changed, forced: { leader, quorum: lowest } };
 }
@@ -138,8 +139,8 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   });
   // Only a leader that accepts writes has the phase `open`.
   const wasLeader = before.phase === 'open';
-  // The verdict is the field `forced` of the response, which says whether the promotion may lose writes. If the candidate is
-  // one of kvctl's own nodes and runs an older version, it calls every forced dry run safe.
+  // A response says whether the promotion may lose writes. kvctl's own node of an older version wrongly denies that in every dry run with
+  // --force, so its verdict is computed again.
   const isVerdictReliable = wasLeader || isDatabase(before.store);
   const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 

@@ -18,7 +18,7 @@ export interface LaunchOptions extends LifecycleOptions, Pick<NodeStartOptions, 
   readonly owner?: ClusterState['owner'];
   /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
   readonly isQuorumExplicit?: boolean | undefined;
-  /** Called with a warning about data that may be lost, before that happens. */
+  /** Called with each warning about the nodes' data. A warning that data may be lost comes before that happens. */
   readonly onLoss?: (warning: string) => void;
 }
 

@@ -36,7 +36,7 @@ export interface ReadinessOptions extends DriverOptions {
    * Set if the caller does not hold the cluster's lock, so that other commands may change the cluster meanwhile. `current` reads the
    * state file again; `waitForOtherCommands` waits until no other command holds the lock.
    */
-  readonly shared?: { readonly current: () => ClusterState; readonly waitForOtherCommands: () => Promise<void> } | undefined;
+  readonly withoutLock?: { readonly current: () => ClusterState; readonly waitForOtherCommands: () => Promise<void> } | undefined;
   readonly wanted: readonly string[];
   /** The nodes that this process has started. If one of them ends, waiting is over. */
   readonly started: readonly StartedNode[];
@@ -229,7 +229,7 @@ async function haveAllResponded(cluster: ClusterState, statuses: readonly NodeSt
 }
 
 function withCurrentState(options: ReadinessOptions): ReadinessOptions {
-  return options.shared === undefined ? options : { ...options, state: options.shared.current() };
+  return options.withoutLock === undefined ? options : { ...options, state: options.withoutLock.current() };
 }
 
 /** Throws if a started node has exited, unless another command has restarted it meanwhile. The new process is then awaited. */
@@ -237,7 +237,7 @@ async function throwIfEnded(options: ReadinessOptions, startedPids: ReadonlyMap<
   for (const { id, exit } of options.started) {
     const end = await exit();
     if (end === null) continue;
-    await options.shared?.waitForOtherCommands();
+    await options.withoutLock?.waitForOtherCommands();
     const pid = withCurrentState(options).state.nodes.find((node) => node.id === id)?.pid ?? null;
     if (pid !== null && pid !== startedPids.get(id)) continue;
     throw await notReadyError(options, id, `node ${id} ${endText(end)} before it was ready`, end.exitCode);
@@ -257,7 +257,7 @@ async function throwIfStillLeaderless(
   startedPids: ReadonlyMap<string, number | null>,
 ): Promise<void> {
   await throwIfEnded(options, startedPids);
-  await options.shared?.waitForOtherCommands();
+  await options.withoutLock?.waitForOtherCommands();
   const now = withCurrentState(options);
   const statuses = await fetchStatuses(client, now.state.nodes);
   if (await isLeaderless(now, statuses)) throw await leaderlessError(now, startedPids, statuses);

@@ -74,14 +74,14 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   };
 
   // The lock is released, so other commands may start further nodes while this one waits.
-  const shared = {
+  const withoutLock = {
     current: currentState,
     // Takes the lock and releases it at once, which waits for the command that holds it.
     waitForOtherCommands: () => whileLocked(async () => undefined),
   };
   let leader: string;
   try {
-    leader = await untilReady(started, options, shared);
+    leader = await untilReady(started, options, withoutLock);
   } catch (error) {
     if (isNotReady(error)) {
       await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);

@@ -66,12 +66,15 @@ export async function startGateway(
   return { ...started, wanted: idsIn(observed, 'running') };
 }
 
-/** Waits until the started nodes are ready, and returns the id of the leader. */
-export function untilReady(started: Started, options: LaunchOptions, shared?: ReadinessOptions['shared']): Promise<string> {
+/**
+ * Waits until the started nodes are ready, and returns the id of the leader.
+ * @param withoutLock given by a caller that has released the cluster's lock, so that the wait notices what other commands change meanwhile
+ */
+export function untilReady(started: Started, options: LaunchOptions, withoutLock?: ReadinessOptions['withoutLock']): Promise<string> {
   const { waitTimeoutMs, signal, onStep } = options;
   // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
-  return waitUntilReady({ ...started, shared, ...timeout, signal, onStep });
+  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep });
 }
 
 /** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */
@@ -118,7 +121,7 @@ export function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): 
 
 /**
  * Moves the copies of old data, which nodes have made in their Docker volumes while they started, to the cluster's directory. A failure is
- * only a warning, because the copies are safe in the volumes.
+ * only a warning, because the copies are safe in the volumes. It goes to `onLoss`, which receives all warnings about the nodes' data.
  */
 export async function exportNewCopies(state: ClusterState, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
   const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
