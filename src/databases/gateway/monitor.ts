@@ -180,7 +180,8 @@ export class Monitor {
   /** Returns true if the node has settled. */
   async #poll(node: number): Promise<boolean> {
     const { leadership, reconciler, engine } = this.#context;
-    // The primary tries to open. A replica that may have diverged is checked for a purge, because an empty replica can follow again.
+    // The primary tries to open. A replica that may have diverged can follow again once the user has deleted its data, as with
+    // `kvctl restart --purge`, so each poll checks for that.
     if (node === leadership.roles.primary) await this.#opening.advance();
     else await this.#opening.detectPurge(node);
     await reconciler.maintain(node);
@@ -199,7 +200,8 @@ export class Monitor {
       return isSettled;
     }
     await recordQuorumInForce(this.#context);
-    // The primary has settled when no lower quorum of the past is left, whose writes some node may still lack.
+    // After the quorum was raised, as from 1 to 3, the earlier writes may be on only one replica. The primary has settled once all nodes
+    // have these writes, and the earlier quorum is forgotten.
     return forgetReplicatedQuorums(this.#context);
   }
 
