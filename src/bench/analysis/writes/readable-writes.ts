@@ -35,8 +35,8 @@ export function earlierWrites(ledger: WriteLedger, beganMs: Ms): EarlierWrites {
   const present: LedgerEntry[] = [];
   const doubtful: AcknowledgedWrite[] = [];
   for (const entry of ledger.newest.values()) {
-    // The ledger gives a write the fate `lost` only by a final reading: one of a leader that accepts writes. The last reading may not have
-    // been final, so its proof is asked, too. It can judge only the writes that were acknowledged before it.
+    // The fates of all writes are settled only by a final reading: one of a leader that accepts writes. After another reading, a lost write
+    // may not have that fate yet, so the proof of the last reading is asked, too. It can judge only the writes acknowledged before it.
     const isLost = entry.fate === 'lost' || (entry.acknowledgedMs < readMs && proof?.isLost(entry));
     const isUncheckedSinceSuccession = lastSuccessionMs > Math.max(readMs, entry.sentMs);
     const write = toAcknowledgedWrite(ledger, entry, beganMs);

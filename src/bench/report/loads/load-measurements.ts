@@ -63,7 +63,7 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
 
 /**
  * Returns one measurement for each stored row of the load, without its phases. It is used for a load that has no timeline, and for the
- * loads of a long sweep. These have one row each, because the loads of a sweep are never split.
+ * loads of a long sweep. Only a split load without a timeline has several rows here, because the loads of a sweep are never split.
  */
 function wholeLoadMeasurements(load: LabelledLoad): LoadMeasurement[] {
   const timedOut = load.timeline === undefined ? 0 : timeoutsIn(load.timeline);

@@ -310,7 +310,8 @@ function needsLossTotal({ plan, cluster }: AuditedRun): boolean {
 function hasLostMetric({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
   const mayHaveLostWrites = step.during.length > 0 || hasNewLeader;
   // A load may overwrite the key of a lost write. The versions of kvctl's own nodes still show that loss. On a database, only the snapshot
-  // of a promotion shows it, and a restart has none. So a database gets only the total, which can be a lower bound.
+  // of a promotion shows it, and a restart has none. So such a load on a database does not get `lost`. Its losses are still counted in
+  // `lost_writes` and in the total, which can be lower bounds.
   if (mayHaveLostWrites) return !traitsOf(cluster.store).hasGateway;
   // An undisturbed load gets the metric only for a threshold, such as `lost==0`. It does not get the metric if a later step can lose
   // writes: the threshold would seem to cover that step, but the count covers only this load.
