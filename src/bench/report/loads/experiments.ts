@@ -1,6 +1,7 @@
 /**
- * Divides the measurements of a run into experiments. An experiment is a sweep, a load with phases, single loads that follow each other,
- * or a `stale-reads` step. The headline compares only within one experiment, because two of them may differ in everything.
+ * Divides the measurements of a run into experiments. An experiment is a sweep, or several steady sweeps of the same parameter; a load with
+ * phases; single loads that follow each other; or a `stale-reads` step. The headline compares only within one experiment, because two of
+ * them may differ in everything.
  *
  * Events such as `kill n2` divide a load into *phases*, which are stored in its `timeline`. A load without events is *steady*. A *single*
  * load is a steady one that belongs to no sweep. The *conditions* of a load are the settings and faults under which it ran. `load.sweep`
@@ -22,7 +23,10 @@ type LabelledLoads = readonly LabelledLoad[];
 export interface LoadExperiment {
   /** None for a `stale-reads` step. */
   readonly loads: LabelledLoads;
-  /** Its rows or phases, as the table of the run has them, in their order. A long sweep has none for its phases. */
+  /**
+   * Its rows or phases, as the table of the run has them, in their order. A sweep with many phases has only its rows, because the phases
+   * would hide how the rows differ.
+   */
   readonly measurements: readonly PlacedMeasurement[];
   /** True if other steps measure too, so that a sentence must say which step it is about. */
   readonly isOneOfSeveral: boolean;
