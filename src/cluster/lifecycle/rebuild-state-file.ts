@@ -47,6 +47,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
     if (!isStateLost(paths) && !isSpareOutdated(paths)) return false;
     const members = await storedMembers(paths);
     const first = members.find(({ id }) => id === 'n1');
+    // The spec gets the default quorum. The quorum that the nodes have stored takes precedence when they start, and `up` then records it.
     const spec = parseSpec({ name, followers: members.length - 1 });
     const token = randomBytes(24).toString('hex');
     // Without n1, the port is 0, and the check below fails.
@@ -70,6 +71,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
       data_root: plan.data_root,
       nodes: stoppedNodes(plan),
       created_at: now,
+      // The true time at which the cluster was first ready is lost. Null would make the next start count as a first start.
       born_at: now,
     });
     return true;
