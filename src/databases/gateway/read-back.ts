@@ -29,9 +29,9 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
     if (known.some((drift) => drift.name === name && drift.value === value)) continue;
     log.warn({ setting: name, found: value, expected }, `a setting of ${servers.idOf(node)} was changed outside kvctl`);
   }
-  // `quorums` records the lowest quorums with which writes may have been acknowledged, because they decide whether a promotion is safe.
-  // `recent` is the lowest one since kvctl last raised the quorum, and `willUse` lowers it. A drift can lower the server's quorum, and
-  // the gateway cannot tell when it began. So the lower quorum is recorded for all writes since that raise.
+  // A drift can lower the server's quorum, as from 3 to 1. The gateway cannot tell when it began, so any write since kvctl last raised the
+  // quorum may have had the lower one, which decides whether a promotion is safe. `quorums.recent` is the lowest quorum of these writes.
+  // `willUse` lowers it, and so applies to these past writes as well as to future ones.
   const effective = readings.effectiveQuorum(leadership.quorum);
   if (effective < quorums.recent) quorums.willUse(effective);
   return true;

@@ -4,6 +4,11 @@
  *
  * Such a step backwards is a *rewind*. An *incarnation* identifies one start of a server, or one of its logs. A primary *opens* when it
  * begins to take writes.
+ *
+ * A rewind passes through three states:
+ * 1. `sawPrimary` detects it. It is now *unrecorded*: the gateway's comparisons of the replicas are still those with the earlier log.
+ * 2. opening.ts discards these comparisons, and calls `markRecorded`. From then on, the new log can be watched.
+ * 3. The primary opens with the new log (`primaryOpened`), and the rewind is forgotten.
  */
 import { UNKNOWN_POSITION } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
