@@ -30,6 +30,7 @@ import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts'
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
+import { unreachableFollowers } from './unreachable-followers.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -202,7 +203,7 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
     leader: leader.id,
     delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
     settings: settingsOf(status, network),
-    unreachable: replicas.filter(({ is_up: isUp }) => !isUp).map(({ node }) => node),
+    unreachable: unreachableFollowers(replicas, status.nodes),
     ...(recovery !== '' && { recovery }),
   };
 }

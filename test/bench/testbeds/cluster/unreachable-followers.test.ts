@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { unreachableFollowers } from '../../../../src/bench/testbeds/cluster/unreachable-followers.ts';
+
+test('a follower is unreachable if the leader says so, or if its process has ended before the leader has noticed', () => {
+  const replicas = [
+    { node: 'n2', is_up: true },
+    { node: 'n3', is_up: true },
+    { node: 'n4', is_up: false },
+  ];
+  const nodes = [
+    { node: 'n2', state: 'running' },
+    { node: 'n3', state: 'stopped' },
+    { node: 'n4', state: 'running' },
+  ] as const;
+  expect(unreachableFollowers(replicas, nodes)).toEqual(['n3', 'n4']);
+});
