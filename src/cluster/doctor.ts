@@ -27,7 +27,8 @@ import { dockerVersion, findCompose, requireCompatibleCompose } from './drivers/
 import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
-import { diagnoseNodes } from './inspect/advice.ts';
+import { diagnoseStatus, isStopped } from './inspect/advice.ts';
+import { clusterStatus } from './inspect/status.ts';
 import { findOrphans } from './lifecycle/orphans.ts';
 import { nameOption } from './spec/names.ts';
 import { DEFAULT_BASE_PORT, DEFAULT_FOLLOWERS } from './spec/spec.ts';
@@ -276,7 +277,9 @@ function reportUninspectable(error: unknown): DoctorCheck {
 /** Finds clusters that run and can take no write. */
 async function checkClusters(home: string): Promise<DoctorCheck[]> {
   const checkCluster = async (state: ClusterState): Promise<DoctorCheck[]> => {
-    const diagnosis = await diagnoseNodes(state).catch(() => null);
+    const diagnosis = await clusterStatus(state)
+      .then((status) => (isStopped(status) ? null : diagnoseStatus(state, status)))
+      .catch(() => null);
     return diagnosis === null ? [] : [check('clusters', 'warn', `cluster "${state.name}": ${diagnosis.finding}`, diagnosis.advice)];
   };
   return (await Promise.all(readableStates(home).map(checkCluster))).flat();

@@ -78,6 +78,8 @@ function goalOf(step: NextStep): string {
       return 'check whether a node can be promoted';
     case 'wait':
       return 'its nodes are about to replace the leader by themselves: ask again in a moment';
+    case 'up':
+      return 'start the cluster again';
     case 'renew':
       return 'start it again';
     case 'status':
@@ -110,12 +112,12 @@ function terminalMeans(
   { option, hasProcesses, compose, removedNodes = [], misconfiguredNodes = [] }: CommandsFor,
 ): string | null {
   const ids = idsOfStep(step);
-  if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'renew'].includes(step.kind)) {
+  if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'up', 'renew'].includes(step.kind)) {
     const commands = commandsOf(step).map((words) => suggest(words, option));
     return `with ${commands.join(' and ')}`;
   }
   if (step.kind === 'accept') return null;
-  if (step.kind === 'reseed' || step.kind === 'purge' || step.kind === 'renew') return 'where it runs';
+  if (step.kind === 'reseed' || step.kind === 'purge' || step.kind === 'up' || step.kind === 'renew') return 'where it runs';
   if (ids.some((id) => removedNodes.includes(id))) return `by restoring the ${compose === undefined ? 'configuration' : 'Compose file'}`;
   const misconfigured = ids.filter((id) => misconfiguredNodes.includes(id));
   // `restart` would keep the refused variables. Without names, `up` would also replace the containers that run.
@@ -153,8 +155,9 @@ export function commandsOf(step: NextStep): string[] {
       return [`promote ${nodes} --dry-run`];
     case 'renew':
       return ['down', 'up'];
+    case 'up':
     case 'status':
-      return ['status'];
+      return [step.kind];
     case 'wait':
       return [];
   }

@@ -33,8 +33,11 @@ export type NextStep =
   | { readonly kind: 'accept'; readonly nodes: Ids }
   /** A dry run of a promotion, which shows why the node cannot lead. */
   | { readonly kind: 'ask'; readonly nodes: Ids }
-  /** `wait`: the nodes elect a leader by themselves. `renew`: recreate a cluster in which no node has data. */
-  | { readonly kind: 'wait' | 'renew' | 'status' };
+  /**
+   * `wait`: the nodes elect a leader by themselves. `up`: start a cluster whose nodes are all down. `renew`: recreate a cluster in which
+   * no node has data.
+   */
+  | { readonly kind: 'wait' | 'up' | 'renew' | 'status' };
 
 export type Promotion = Extract<NextStep, { kind: 'promote' }>;
 
@@ -92,7 +95,7 @@ export function decodePlans(plans: readonly (readonly EncodedStep[])[]): Plans {
 }
 
 function decodeStep({ action: kind, nodes, quorum, force: isForced = false, gather }: EncodedStep): NextStep | null {
-  if (kind === 'wait' || kind === 'renew' || kind === 'status') return { kind };
+  if (kind === 'wait' || kind === 'up' || kind === 'renew' || kind === 'status') return { kind };
   if (kind === 'quorum') return quorum === undefined ? null : { kind, quorum, isForced };
   if (kind === 'heal') return { kind, nodes };
   if (nodes.length === 0) return null;

@@ -77,7 +77,7 @@ describe('an error', () => {
     expect(stderr).toMatch(/^usage: npx kvctl quorum .*\nhelp: {2}npx kvctl quorum --help$/m);
     writeClusterState(home.path, 'two', ['n1', 'n2']);
     const { stdout } = await runHere(home, ['status', '-n', 'two'], { env });
-    expect(stdout).toMatch(/^stopped: `npx kvctl up -n two` starts it again$/m);
+    expect(stdout).toMatch(/^start the cluster again with `npx kvctl up -n two`$/m);
   });
 
   test('has its stack only with KVCTL_DEBUG', async () => {

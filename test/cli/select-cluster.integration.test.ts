@@ -154,7 +154,7 @@ test.each(STATES)('with $title, every command selects its cluster, and names the
     const succeeds = isOnStopped ? SUCCEED_ON_STOPPED.includes(name) : selected !== 'advice' && selected !== 'unknown';
     expect(ran.exitCode, said).toBe(succeeds ? 0 : 1);
     if (isOnStopped && !['logs', 'token', 'restart'].includes(name))
-      expect(ran.marked, said).toMatch(/stopped: `[^`]*kvctl up` starts it again/);
+      expect(ran.marked, said).toMatch(/stopped: `[^`]*kvctl up` starts it again|start the cluster again with `[^`]*kvctl up`/);
     if (isOnStopped) expect(ran.marked, said).not.toMatch(/kvctl restart|healed/);
 
     const isQuick = state.default === 'running' && (name === 'put' || name === 'get');

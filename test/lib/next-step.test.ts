@@ -13,7 +13,7 @@ import { parse } from '../cli/parse.ts';
 const STEPS: readonly NextStep[] = [
   ...(['restart', 'resume', 'reseed', 'accept'] as const).map((kind) => ({ kind, nodes: ['n2', 'n3'] })),
   ...(['refill', 'ask'] as const).map((kind) => ({ kind, nodes: ['n2'] })),
-  ...(['wait', 'renew', 'status'] as const).map((kind) => ({ kind })),
+  ...(['wait', 'up', 'renew', 'status'] as const).map((kind) => ({ kind })),
   ...[false, true].flatMap((isForced): NextStep[] => [
     { kind: 'quorum', quorum: 1, isForced },
     { kind: 'promote', nodes: ['n2'], isForced, isAlone: false },
@@ -30,7 +30,7 @@ const shownAt = (place: Place, pattern = /`([^`]+)`/g): string[] =>
 const received = (body: object): KvctlError => errorOf({ method: 'PUT', url: 'http://n1', path: '/kv/a' }, 503, JSON.stringify(body));
 
 test.each([
-  { option: ' -n two', hasProcesses: true, commands: 18 },
+  { option: ' -n two', hasProcesses: true, commands: 19 },
   { option: ' --leader http://127.0.0.1:8000', hasProcesses: false, commands: 10 },
 ])('the commands for the cluster of$option select it, and work on it', async ({ commands, ...place }) => {
   expect(shownAt(place)).toHaveLength(commands);

@@ -317,7 +317,6 @@ function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: S
     if (isOnOtherEngine) return [`elsewhere: the cluster ${ON_OTHER_ENGINE}`];
     return [`elsewhere: ${elsewhere} started on ${host}: run kvctl there; if they have ended, ${suggest('restart')} goes on here`];
   }
-  if (nodes.every(({ state }) => state === 'stopped')) return [...waiting, `stopped: ${suggest('up')} starts it again`];
   if (hasRemedy(diagnosis)) return waiting;
   return [...waiting, ...localRepairs(nodes, view)];
 }

@@ -72,9 +72,18 @@ export async function diagnoseNodes(cluster: Cluster, requestedQuorum?: number):
 
 /** Like `diagnoseNodes`, with a status that the caller has just fetched. */
 export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, requestedQuorum?: number): Promise<DiagnosisText | null> {
-  // A cluster whose nodes are all stopped gets no diagnosis, because the only next step is `kvctl up`.
-  if (status.nodes.every(({ state }) => state === 'stopped')) return null;
+  if (isStopped(status)) return diagnoseStopped(cluster, status);
   return diagnoseFromFacts(cluster, status, () => inspectCluster(cluster, status), { requestedQuorum });
+}
+
+export function isStopped({ nodes }: ClusterStatus): boolean {
+  return nodes.every(({ state }) => state === 'stopped');
+}
+
+function diagnoseStopped(cluster: Cluster, status: ClusterStatus): DiagnosisText {
+  // `kvctl up` starts only the clusters that kvctl has created.
+  const next: Plans = [cluster.target === 'remote' ? recoveryOf(cluster, status) : [{ kind: 'up' }]];
+  return { finding: 'every write fails: all nodes are down', next, advice: formatPlans(next, commandsFor(cluster)) };
 }
 
 /** What a command has done to the writes. At most one field is set. */

@@ -51,11 +51,8 @@ async function readAdvice(): Promise<Advice> {
   const { exitCode, stdout, stderr } = await runHere(home, ['status', '-o', 'json']);
   // A cluster in memory is gone if it was stopped and its next start failed.
   if (exitCode !== 0) return { finding: 'there is no cluster', advice: stderr };
-  const { trouble, nodes } = JSON.parse(stdout) as { trouble: Advice | null; nodes: { state: string }[] };
-  if (trouble !== null) return trouble;
-  const areStopped = nodes.every(({ state }) => state === 'stopped');
-  const said = (await runHere(home, ['status'])).stdout;
-  return areStopped ? { finding: 'the cluster is stopped', advice: said } : { finding: '', advice: said };
+  const { trouble } = JSON.parse(stdout) as { trouble: Advice | null };
+  return trouble ?? { finding: '', advice: (await runHere(home, ['status'])).stdout };
 }
 
 /** Returns the commands of the first way that the advice names. */
