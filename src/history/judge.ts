@@ -118,6 +118,7 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
     time_unit: history.hasTimes ? 'ns' : 'position',
     assumptions: history.assumptions,
     ignored_fields: history.ignoredFields,
+    acknowledged_writes: operations.filter(({ f, outcome }) => f !== 'read' && outcome === 'ok').length,
   };
 }
 

@@ -37,6 +37,8 @@ export interface Judgement {
   /** What the reader assumed, and the fields that no check uses. Runs of earlier versions lack both. */
   readonly assumptions?: readonly string[];
   readonly ignored_fields?: readonly string[];
+  /** The number of writes, deletes and compare-and-sets that succeeded. Runs of earlier versions lack it. */
+  readonly acknowledged_writes?: number;
 }
 
 export interface JudgeRow {

@@ -24,6 +24,20 @@ describe('check-history', () => {
     expect(readFileSync(page, 'utf8')).toBe(old);
   });
 
+  test.each(['ok', 'fail', 'info'])('warns unless a write was acknowledged, if the only write ends with %s', async (type) => {
+    const read = { process: 1, f: 'read', key: 'a', value: null };
+    const write = { process: 0, f: 'write', key: 'a', value: 1 };
+    const events = [
+      { ...read, type: 'invoke' },
+      { ...read, type: 'ok' },
+      { ...write, type: 'invoke' },
+      { ...write, type },
+    ];
+    writeFileSync(there('writes.json'), JSON.stringify(events));
+    const { exitCode, stderr } = await runHere(home, ['check-history', there('writes.json')]);
+    expect([exitCode, stderr.includes('warning: no write was acknowledged')]).toEqual([0, type !== 'ok']);
+  });
+
   test('reads a JSON array as it reads a line for each event', async () => {
     writeFileSync(there('list.json'), ` [${readFileSync(testdata('late-write-bad'), 'utf8').trim().replaceAll('\n', ',\n')}]`);
     const { stdout } = await runHere(home, ['check-history', testdata('late-write-bad')]);

@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { judgeInThread } from '../../bench/checker/judge-thread.ts';
 import { historyHtml } from '../../bench/report/history/html.ts';
-import { ignoredFieldsText } from '../../bench/report/history/text.ts';
+import { historyWarnings } from '../../bench/report/history/text.ts';
 import { requireWritablePageFile, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import { type HistoryVerdict, JUDGES, type JudgeName } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
@@ -65,8 +65,7 @@ export async function run(context: Context, options: CheckHistoryOptions, file: 
   if (answer.kind === 'refused') throw usage(`${name}: ${answer.message}`);
   const { judgement } = answer;
   for (const assumption of judgement.assumptions ?? []) out.note(assumption);
-  const ignored = ignoredFieldsText(judgement);
-  if (ignored !== null) out.warn(ignored);
+  for (const warning of historyWarnings(judgement)) out.warn(warning);
   if (html !== undefined) await writePage('--html', html, historyHtml(judgement, name), context.signal);
   out.result(showJudgement(out, judgement));
   return EXIT_OF[judgement.verdict];

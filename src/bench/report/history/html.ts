@@ -18,7 +18,7 @@ import { findingText, wrongRead } from './finding.ts';
 import {
   conclusionText,
   faultText,
-  ignoredFieldsText,
+  historyWarnings,
   judgesTable,
   missingOrders,
   momentText,
@@ -46,7 +46,7 @@ export function historyHtml(judgement: Judgement, name: string): string {
     `<h1>${escapeHtml(capitalised(findingText(judgement)))}.</h1>`,
     judgement.violations.length === 0 ? '' : paragraph(capitalised(conclusionText(judgement)), 'finding'),
     '</header><main>',
-    ...sentences([...(judgement.assumptions ?? []), ignoredFieldsText(judgement)], 'small'),
+    ...sentences([...(judgement.assumptions ?? []), ...historyWarnings(judgement)], 'small'),
     judgementDetails(judgement),
     section('Judges', table(judgesTable(judgement), 'One row per judge')),
     '</main>',
