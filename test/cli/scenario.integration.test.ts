@@ -122,3 +122,13 @@ test('a paused and a partitioned follower are no spares, and do not come back; a
   expect.soft(stdout).toContain('`all: [lost_total==0]` covers all steps');
   expect(exitCode).toBe(99);
 });
+
+test('a parity step in a cluster without followers says that nothing was compared', async () => {
+  const home = homeOfTest();
+  const file = join(home.path, 'alone.yaml');
+  writeFileSync(file, 'name: alone\ncluster: { followers: 0, quorum: 0, store: memory }\nsteps:\n  - parity: { within: 2s }\n');
+  const ran = await runHere(home, ['run', file, '--out', join(home.path, 'run'), '--no-report', '-o', 'json']);
+  const { verdict, reason, steps } = JSON.parse(ran.stdout) as RunResult;
+  expect([verdict, steps[0]?.detail]).toEqual(['ok', 'nothing was compared: the cluster has no followers']);
+  expect(reason).not.toContain('sync');
+});

@@ -27,6 +27,15 @@ function verdictText(run: RunResult, { ending = COMPLETED, accepted = ACCEPTS_NO
   return `${verdict}: ${reason}`;
 }
 
+test('a quorum that could not be set is remarked, and fails the run only if no quorum could', () => {
+  const concluded = (quorums: number[]) => {
+    const { result } = makeBenchRun({ quorums, override: ({ quorum }) => (quorum === 2 ? { not_set: 'it does not start' } : {}) });
+    return conclude(result, COMPLETED, ACCEPTS_NOTHING);
+  };
+  expect(concluded([1, 2])).toMatchObject({ verdict: 'ok', findings: [{ kind: 'unchecked', row: 'quorum=2' }] });
+  expect(concluded([2])).toMatchObject({ verdict: 'failed', findings: [{ kind: 'broken_cluster' }] });
+});
+
 const MISSED_LIMIT = { step: 'lab quorum=3', threshold: 'p(95)<900', got: 1010.23456789, is_met: false };
 const TWO_MISMATCHES = lookOf('parity', 'looked', 1, ['match', 'mismatch', 'mismatch']);
 const HEALTHY_RUN = makeBenchRun({ quorums: [3] }).result;

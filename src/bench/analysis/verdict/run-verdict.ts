@@ -133,12 +133,12 @@ function uncomparedFindings(run: UnconcludedRun, ofThresholds: readonly Finding[
   });
 }
 
-/** Returns a finding if the user's own program could not be started with any quorum. `not_set` of a row says why its start failed. */
+/** The user's own program may refuse a quorum, which is only remarked, unless it refuses all. `not_set` of a row says why. */
 function programFindings({ loads }: UnconcludedRun): Finding[] {
-  const startFailures = loads.map(({ lastRow }) => lastRow.not_set);
-  const hasEverStarted = startFailures.includes(undefined);
-  const [first] = startFailures;
-  return hasEverStarted || first === undefined ? [] : [runFinding('broken_cluster', first)];
+  const unmeasured = loads.filter(({ lastRow }) => lastRow.not_set !== undefined);
+  const firstReason = unmeasured[0]?.lastRow.not_set;
+  if (firstReason !== undefined && unmeasured.length === loads.length) return [runFinding('broken_cluster', firstReason)];
+  return unmeasured.map(({ name }) => findingAt(wholeStep(name), 'unchecked', 'nothing was measured, because the quorum could not be set'));
 }
 
 function thresholdFindings(expectation: ExpectationResult, run: UnconcludedRun): Finding[] {
@@ -230,7 +230,8 @@ const STEPS_THAT_KEEP_SYNC = ['get', 'wait', 'parity', 'quorum', 'network', 'hea
 /** Returns true if a `parity` step has waited until the replicas were in sync, and no later step can have changed that. */
 function endsInSync(run: UnconcludedRun): boolean {
   const lastCheck = run.expectations.findLast((each) => checkingStepOf(each, run) === 'parity');
-  if (lastCheck === undefined) return false;
+  const hasComparedFollowers = run.parity.some(({ step, rows }) => step === lastCheck?.step && rows.length > 0);
+  if (lastCheck === undefined || !hasComparedFollowers) return false;
   const laterSteps = run.steps.slice(run.steps.findIndex(({ step }) => step === lastCheck.step) + 1);
   return laterSteps.every(({ kind }) => STEPS_THAT_KEEP_SYNC.includes(kind));
 }

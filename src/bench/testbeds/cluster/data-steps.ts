@@ -164,5 +164,6 @@ export async function runParityStep(context: StepContext, { step, withinMs }: Pa
   recorder.recordParity(step, context.nowMs(), rows);
   const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
   if (withinMs !== null) recorder.recordExpectation(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);
-  return { isMet: withinMs === null || unequal.length === 0, detail: unequal.join(', ') || 'all replicas match' };
+  const ofEqual = rows.length === 0 ? 'nothing was compared: the cluster has no followers' : 'all replicas match';
+  return { isMet: withinMs === null || unequal.length === 0, detail: unequal.join(', ') || ofEqual };
 }
