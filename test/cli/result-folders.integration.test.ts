@@ -265,12 +265,40 @@ test('bench warns before it adds a series to a run or a run to a series, and the
   expect(await runsIn(ofSeries)).toBe(1);
 });
 
-test('a series that was interrupted before its first row does not hide the run of its folder', async () => {
+test('a series that could not start hides the run of its folder from compare, but not from report', async () => {
   using home = new Home();
   const dir = join(home.path, NAME);
   mixed(dir, 'series');
-  for (const run of ['1', '2']) rmSync(join(dir, run, 'samples.ndjson'));
-  expect(JSON.parse(await succeed(home, 'compare', dir, dir, '--json')).a.runs).toBe(1);
+  for (const run of ['1', '2']) for (const file of ['summary.json', 'samples.ndjson']) rmSync(join(dir, run, file));
+  const report = await runHere(home, ['report', dir, '--json']);
+  expect(report).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('has no results, so this is the earlier run') });
+  const compare = await runHere(home, ['compare', dir, dir]);
+  expect(compare).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('ended before anything was measured') });
+});
+
+test('a quorum that could not be set breaks a limit in run b, and is left out in run a', async () => {
+  using home = new Home();
+  const [whole, partial] = [join(home.path, 'whole'), join(home.path, 'partial')];
+  const unmeasured = { not_set: 'the command failed', requests: 0, successes: 0, avg_latency_ms: null };
+  await writeRunFolder(whole, makeBenchRun({ quorums: [1, 2] }));
+  const made = makeBenchRun({ quorums: [1, 2], override: ({ quorum }) => (quorum === 2 ? unmeasured : {}) });
+  await writeRunFolder(partial, { ...made, samples: made.samples.filter(({ quorum }) => quorum === 1) });
+  const compare = (a: string, b: string, ...limit: string[]) => runHere(home, ['compare', a, b, ...limit]);
+  const stderr = expect.stringContaining('no latency to compare, because the quorum could not be set: quorum=2');
+  expect(await compare(whole, partial, '--fail-on', 'mean>10%')).toMatchObject({ exitCode: 99, stderr });
+  expect(await compare(whole, partial, '--expect', 'failed<1%')).toMatchObject({ exitCode: 99, stderr });
+  expect(await compare(whole, partial, '--expect', 'mean{quorum=1}<10%')).toMatchObject({ exitCode: 0, stderr });
+  expect(await compare(partial, whole, '--expect', 'mean<10%')).toMatchObject({ exitCode: 0, stderr });
+});
+
+test('compare warns of a run whose verdict is violation, and keeps its exit code', async () => {
+  using home = new Home();
+  const [good, bad] = [join(home.path, 'good'), join(home.path, 'bad')];
+  const made = makeBenchRun({ quorums: [1] });
+  await writeRunFolder(good, made);
+  await writeRunFolder(bad, { ...made, result: { ...made.result, verdict: 'violation', reason: 'n2 had other data than the leader' } });
+  const stderr = expect.stringContaining('b: its verdict is violation, which limits do not cover: n2 had other data');
+  expect(await runHere(home, ['compare', good, bad, '--expect', 'mean<10%'])).toMatchObject({ exitCode: 0, stderr });
 });
 
 test('a run that has failed before its first result hides the series from compare, but not from report', async () => {

@@ -40,7 +40,22 @@ const COMPARISON_COLUMNS: readonly ColumnDefinition<MetricComparison>[] = [
 export function comparisonTable(changes: readonly MetricComparison[], differences: readonly string[]): Table {
   const paired = [...new Set(changes.filter((change) => change.is_paired).map(({ row }) => row))];
   const note = `Both runs used the same seed at ${list(paired)}, so each write is compared with the same write of the other run.`;
-  return tableOf(COMPARISON_COLUMNS, changes, [...differences, ...(paired.length === 0 ? [] : [note])]);
+  const timeoutNotes = changes.some(restsOnTimeouts) ? [TIMEOUT_NOTE] : [];
+  return tableOf(COMPARISON_COLUMNS, changes, [...differences, ...(paired.length === 0 ? [] : [note]), ...timeoutNotes]);
+}
+
+const TIMEOUT_NOTE = '"at least" counts the time that failed writes waited. The other columns have only the successful writes.';
+
+/** Returns true if timeouts show that a latency grew, and by more than the interval of the successful writes does. */
+function restsOnTimeouts({ unit, change, at_least: atLeast, ci95_low: low }: MetricComparison): boolean {
+  if (unit !== 'ms' || change === null || atLeast === null || atLeast <= 0) return false;
+  return low === null || atLeast > low;
+}
+
+/** Words the size of some changes. The change of the successful writes alone can even have the other sign than one with timeouts. */
+function sizeText(some: readonly MetricComparison[]): string {
+  if (some.some(restsOnTimeouts)) return `at least ${msRange(some.map(({ at_least: atLeast }) => atLeast ?? 0))}`;
+  return msRange(some.map(({ change }) => Math.abs(change ?? 0)));
 }
 
 /** Formats a value with as many decimals as the larger of the two values needs, so that both can be compared by eye. */
@@ -50,8 +65,10 @@ function comparedValueText({ unit, a, b }: MetricComparison, value: number | nul
   return value === 0 ? '0' : (value * scale).toFixed(decimalsFor(Math.max(a ?? 0, b ?? 0) * scale));
 }
 
-function intervalText({ unit, change, ci95_low: low, ci95_high: high }: MetricComparison): string | null {
+function intervalText(comparison: MetricComparison): string | null {
+  const { unit, change, ci95_low: low, ci95_high: high } = comparison;
   if (change === null) return null;
+  if (restsOnTimeouts(comparison)) return `at least ${signed(comparison.at_least ?? 0)}`;
   const scale = unit === 'share' ? 100 : 1;
   return low === null || high === null ? 'too little data' : `${signed(low * scale)} to ${signed(high * scale)}`;
 }
@@ -82,10 +99,9 @@ export function comparisonSentence(changes: readonly MetricComparison[]): string
 /** Says in which rows the mean latency is worse, better or the same. */
 function judgedMeanClauses(means: readonly MetricComparison[]): string[] {
   const { worse, better, same } = Object.groupBy(means, ({ verdict }) => verdict);
-  const changeRange = (some: readonly MetricComparison[]): string => msRange(some.map(({ change }) => Math.abs(change ?? 0)));
   const clauses: string[] = [];
-  if (worse) clauses.push(`run b is slower by ${changeRange(worse)} on average at ${rowsText(worse, means)}`);
-  if (better) clauses.push(`run b is faster by ${changeRange(better)} on average at ${rowsText(better, means)}`);
+  if (worse) clauses.push(`run b is slower by ${sizeText(worse)} on average at ${rowsText(worse, means)}`);
+  if (better) clauses.push(`run b is faster by ${sizeText(better)} on average at ${rowsText(better, means)}`);
   if (same) clauses.push(`the mean latency is the same at ${rowsText(same, means)}`);
   return clauses;
 }
@@ -111,7 +127,7 @@ function worsePercentiles(changes: readonly MetricComparison[], means: readonly 
   const rows = means.filter(({ verdict }) => verdict !== 'worse').map(({ row }) => row);
   const worse = changes.filter(({ row, unit, verdict }) => unit === 'ms' && verdict === 'worse' && rows.includes(row));
   const parts = [...Map.groupBy(worse, ({ figure: metric }) => metric)].map(
-    ([metric, some]) => `${metric} is higher by ${msRange(some.map(({ change }) => change ?? 0))} at ${rowsText(some, means)}`,
+    ([metric, some]) => `${metric} is higher by ${sizeText(some)} at ${rowsText(some, means)}`,
   );
   return parts.length === 0 ? [] : [`in run b, ${list(parts)}`];
 }
@@ -120,8 +136,14 @@ function worsePercentiles(changes: readonly MetricComparison[], means: readonly 
 export function limitWarning({ limit, change, verdict }: LimitResult): string {
   const start = `limit ${verdict}: ${limit} in ${change.row}`;
   if (verdict !== 'undecided') return start;
-  const why = whyNotJudged(change) ?? `the change may be anything from ${intervalText(change)} ${change.unit === 'ms' ? 'ms' : 'points'}`;
-  return `${start} could not be checked, because ${why}`;
+  return `${start} could not be checked, because ${whyNotJudged(change) ?? whyTooWide(change)}`;
+}
+
+function whyTooWide(change: MetricComparison): string {
+  const { unit, at_most: atMost, ci95_high: high } = change;
+  const isRaisedByTimeouts = unit === 'ms' && (restsOnTimeouts(change) || (atMost ?? -Infinity) > (high ?? Infinity));
+  if (isRaisedByTimeouts) return 'writes failed, and the time that they waited counts, too';
+  return `the change may be anything from ${intervalText(change)} ${unit === 'ms' ? 'ms' : 'points'}`;
 }
 
 /** Returns why a change has no verdict; null if only the width of its interval is the reason. */

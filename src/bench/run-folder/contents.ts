@@ -6,7 +6,7 @@
  * stands for the newer one.
  */
 
-import { existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
@@ -62,12 +62,7 @@ export function currentSeries({ run, series }: FolderContents): FoundSeries | nu
   // put there.
   const isNewer = ({ outcome }: FoundRun): boolean =>
     outcome?.runs !== undefined && runStartedAt !== undefined && outcome.started_at > runStartedAt;
-  return [...series.runs.values()].filter(hasMeasured).some(isNewer) ? series : null;
-}
-
-/** Returns true if the run has stored a request. A series that was interrupted before its first request must not hide an earlier run. */
-function hasMeasured({ dir }: FoundRun): boolean {
-  return (statSync(join(dir, RUN_FILES.samples), { throwIfNoEntry: false })?.size ?? 0) > 0;
+  return series.runs.values().some(isNewer) ? series : null;
 }
 
 /** Returns the folder that stands for the series of this run: the one around it, or one beside it. Null if there is none. */

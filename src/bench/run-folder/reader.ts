@@ -57,8 +57,7 @@ export async function findRun(text: string | undefined): Promise<string> {
     if (found !== null)
       throw unreadableRunError(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
   }
-  const meansLastRun = candidates.some((candidate) => resolve(candidate) === resolve(LATEST));
-  const newest = meansLastRun ? await newestRun() : null;
+  const newest = (await meansLatest(text)) ? await newestRun() : null;
   if (newest !== null) return realpath(newest);
   if (text === undefined) {
     throw unreadableRunError(
@@ -70,6 +69,12 @@ export async function findRun(text: string | undefined): Promise<string> {
     text,
     `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
   );
+}
+
+/** Returns true if `findRun` takes this name for `runs/latest`. A directory `latest` beside `runs/` goes first. */
+export async function meansLatest(text: string | undefined): Promise<boolean> {
+  if (text === undefined || resolve(text) === resolve(LATEST)) return true;
+  return resolve(RUNS, text) === resolve(LATEST) && (await stat(text).catch(() => null)) === null;
 }
 
 /**
@@ -88,11 +93,14 @@ async function newestRun(): Promise<string | null> {
     const outcome = await readJson(dir, RUN_FILES.outcome).catch(() => null);
     if (outcome !== null && 'ended_at' in outcome) ended.push({ dir, at: `${outcome.ended_at}` });
   }
-  for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) {
-    const result = await readDocument(dir, RUN_FILES.summary, storedRunSchema).catch(() => null);
-    if (result !== null && hasMeasurements(upgradeRun(result))) return dir;
-  }
+  for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) if (await hasMeasured(dir)) return dir;
   return null;
+}
+
+/** Returns true if the folder has a readable summary with measurements. */
+export async function hasMeasured(dir: string): Promise<boolean> {
+  const result = await readDocument(dir, RUN_FILES.summary, storedRunSchema).catch(() => null);
+  return result !== null && hasMeasurements(upgradeRun(result));
 }
 
 /** Reads the whole run into memory. A million requests take some hundred MB. */

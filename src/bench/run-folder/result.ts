@@ -5,14 +5,15 @@
  * counts.
  */
 
-import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { existsSync, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
 import { list } from '../../lib/text.ts';
 import { differencesWithin } from '../analysis/compare/conditions.ts';
 import { contentsOf, currentSeries, type FoundRun, type FoundSeries, seriesFolderOf } from './contents.ts';
 import { RUN_FILES } from './layout.ts';
+import { listResults } from './listing.ts';
 import { hasSeriesReport } from './overwrite-guard.ts';
-import { readRun, type SavedRun, unreadableRunError } from './reader.ts';
+import { findRun, hasMeasured, meansLatest, RUNS, readRun, type SavedRun, unreadableRunError } from './reader.ts';
 
 export interface SavedResult {
   readonly dir: string;
@@ -37,19 +38,40 @@ export async function readResult(dir: string): Promise<SavedResult> {
   const result = series === null ? await readSingleRun(dir) : await readSeries(dir, series);
   if (contents.run === null || contents.series === null) return result;
   const ignored = series === null ? 'numbered runs, which are' : 'an earlier single run, which is';
-  return { ...result, remarks: [`${dir} also has ${ignored} left out`, ...result.remarks] };
+  return withRemark(result, `${dir} also has ${ignored} left out`);
 }
 
 /**
- * Like `readResult`, but if a later run in the folder of a series has ended before its first result, it reads the series. Use it only to
- * show a result: a comparison with the earlier series would pass although the last measurement has failed.
+ * Like `readResult`, but if the folder has both a run and a series, and the newer one has measured nothing, it reads the earlier one. Use it
+ * only to show a result: a comparison with the earlier one would pass although the last measurement has failed.
  */
 export async function readLastMeasured(dir: string): Promise<SavedResult> {
   const contents = await contentsOf(dir);
   const { run, series } = contents;
-  if (run === null || series === null || hasResults(run) || currentSeries(contents) !== null) return readResult(dir);
-  const result = await readSeries(dir, series);
-  return { ...result, remarks: [`the last run in ${dir} has no results, so this is the earlier series`, ...result.remarks] };
+  if (run === null || series === null) return readResult(dir);
+  if (currentSeries(contents) === null) {
+    if (hasResults(run)) return readResult(dir);
+    return withRemark(await readSeries(dir, series), `the last run in ${dir} has no results, so this is the earlier series`);
+  }
+  if (series.runs.values().some(hasRequests)) return readResult(dir);
+  return withRemark(await readSingleRun(dir), `the series in ${dir} has no results, so this is the earlier run`);
+}
+
+/** Reads the folder that the user has named (`findRun`). `latest` skips runs that have measured nothing, so a remark names such a run. */
+export async function readNamed(name: string | undefined, read: (dir: string) => Promise<SavedResult>): Promise<SavedResult> {
+  const result = await read(await findRun(name));
+  if (!(await meansLatest(name))) return result;
+  const [{ startedAt }] = result.runs;
+  const { runs } = await listResults(resolve(RUNS));
+  for (const { run } of runs.filter(({ started_at: at }) => at !== null && at > startedAt)) {
+    if (!(await hasMeasured(join(RUNS, run))))
+      return withRemark(result, `the newer run ${run} has measured nothing, so \`latest\` is the earlier run ${basename(result.dir)}`);
+  }
+  return result;
+}
+
+function withRemark(result: SavedResult, remark: string): SavedResult {
+  return { ...result, remarks: [remark, ...result.remarks] };
 }
 
 export function isComplete({ runs, plannedRuns, missingNumber }: SavedResult): boolean {
@@ -83,6 +105,10 @@ async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult
 
 function hasResults({ dir }: FoundRun): boolean {
   return existsSync(join(dir, RUN_FILES.summary));
+}
+
+function hasRequests({ dir }: FoundRun): boolean {
+  return (statSync(join(dir, RUN_FILES.samples), { throwIfNoEntry: false })?.size ?? 0) > 0;
 }
 
 function conditionRemarks(runs: readonly SavedRun[]): string[] {

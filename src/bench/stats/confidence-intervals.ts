@@ -41,8 +41,11 @@ export function newcombe(a: Trials, b: Trials, z: number = Z95): Interval {
   return [change - Math.hypot(proportionB - lowB, highA - proportionA), change + Math.hypot(highB - proportionB, proportionA - lowA)];
 }
 
-/** Returns Welch's interval of the mean of `b` minus the mean of `a`, for independent values; null unless both have two. */
-export function welch(a: readonly number[], b: readonly number[]): Interval | null {
+/**
+ * Returns Welch's interval of the mean of `b` minus the mean of `a`, for independent values; null unless both have two.
+ * @param freedom fixed degrees of freedom, instead of Welch's estimate
+ */
+export function welch(a: readonly number[], b: readonly number[], freedom?: number): Interval | null {
   if (a.length < 2 || b.length < 2) return null;
   const change = mean(b) - mean(a);
   const varianceA = standardDeviation(a) ** 2 / a.length;
@@ -50,7 +53,7 @@ export function welch(a: readonly number[], b: readonly number[]): Interval | nu
   const variance = varianceA + varianceB;
   if (variance === 0) return [change, change];
   const df = variance ** 2 / (varianceA ** 2 / (a.length - 1) + varianceB ** 2 / (b.length - 1));
-  const half = student95(Math.round(df)) * Math.sqrt(variance);
+  const half = student95(freedom ?? Math.round(df)) * Math.sqrt(variance);
   return [change - half, change + half];
 }
 
@@ -64,6 +67,8 @@ export interface BootstrapOptions {
   readonly percentiles: readonly number[];
   /** True if a[i] and b[i] belong together: both sets have the same length. The order is that of the measurement in any case. */
   readonly isPaired: boolean;
+  /** False for the middle 95 % of the resamples as they are. */
+  readonly isWidened?: boolean;
   readonly prng: Prng;
 }
 
@@ -79,7 +84,8 @@ const MAX_DRAWS = 1e8;
  * batches, with repetition. Paired sets get the same batches, so that what they have in common cancels out. The interval holds the middle
  * 95 % of the differences between the resamples. It is then widened, because a few batches underestimate the variation.
  */
-export function bootstrap(a: readonly number[], b: readonly number[], { percentiles, isPaired, prng }: BootstrapOptions): Interval[] {
+export function bootstrap(a: readonly number[], b: readonly number[], options: BootstrapOptions): Interval[] {
+  const { percentiles, isPaired, isWidened = true, prng } = options;
   const [statisticsOfA, statisticsOfB] = [resampler(a, percentiles), resampler(b, percentiles)];
   const resamples = Math.max(MIN_RESAMPLES, Math.min(MAX_RESAMPLES, Math.floor(MAX_DRAWS / (a.length + b.length))));
   // `changes[statistic][i]` is the difference in resample i. Statistic 0 is the mean, and the percentiles follow.
@@ -96,7 +102,7 @@ export function bootstrap(a: readonly number[], b: readonly number[], { percenti
   const observedB = statisticsOfB(eachBatchOnce(b.length));
   const batches = Math.min(countBatches(a.length), countBatches(b.length));
   // With 10 batches, this widens the interval by a factor of 1.22: Student's t instead of z, and n - 1 instead of n.
-  const widening = (student95(batches - 1) / Z95) * Math.sqrt(batches / (batches - 1));
+  const widening = isWidened ? (student95(batches - 1) / Z95) * Math.sqrt(batches / (batches - 1)) : 1;
   return changes.map((change, statistic) => {
     change.sort();
     const centre = (observedB[statistic] as number) - (observedA[statistic] as number);

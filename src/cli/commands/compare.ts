@@ -14,6 +14,7 @@ import {
   ROW_FRACTIONS,
   rowsOfSamples,
   rowsOfTrials,
+  unmeasuredRows,
 } from '../../bench/analysis/compare/runs.ts';
 import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
@@ -31,8 +32,8 @@ import {
 } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program/program.ts';
-import { findRun, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { isComplete, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
+import type { SavedRun } from '../../bench/run-folder/reader.ts';
+import { isComplete, readNamed, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { driveCacheCaveat } from '../../databases/traits.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -52,7 +53,7 @@ interface Options {
 export function describe(command: Command): void {
   command
     .argument('<a>', 'the run to compare with: a directory, or the name of one below runs/; or a program, see below')
-    .argument('<b>', 'the run to judge; `latest` is the newest')
+    .argument('<b>', 'the run to judge; `latest` is the newest with results')
     .addOption(new Option('--min-change <percent>', 'smallest relevant change').argParser(parsedBy(parsePercent)).default(0.01, '1%'))
     .addOption(
       repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95) > 10%" (repeatable)', parsedBy(parseLimit)),
@@ -80,8 +81,8 @@ ${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limi
 export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
   const { out } = context;
   const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const seriesA = withoutFragments(await readResult(await findRun(runA)));
-  const seriesB = withoutFragments(await readResult(await findRun(runB)));
+  const seriesA = withoutFragments(await readNamed(runA, readResult));
+  const seriesB = withoutFragments(await readNamed(runB, readResult));
   requireSameUnit(seriesA, seriesB);
   // The runs of a series share their kind, and the command of the first one begins the series.
   const [a] = seriesA.runs;
@@ -89,7 +90,8 @@ export async function run(context: Context, { minChange, failOn }: Options, name
   if (a.result.kind !== b.result.kind) throw usage(`expected two runs of the same kind, got ${describeKind(a)} and ${describeKind(b)}`);
   // A row is one measured configuration, such as `quorum=3`. Rows with the same name are compared.
   const runsA = seriesA.runs.map(rowsOf);
-  const runsB = seriesB.runs.map(rowsOf);
+  // A row that b could not measure breaks a limit. One that a could not measure is no baseline, and is left out.
+  const runsB = seriesB.runs.map((saved) => [...rowsOf(saved), ...unmeasuredRows(saved.loads)]);
   const rowsA = runsA.flat();
   const rowsB = runsB.flat();
   const changes = compareRuns(runsA, runsB, minChange);
@@ -239,6 +241,7 @@ function listRowNames(rows: readonly { readonly row: string }[]): string {
 const ROW_REMARKS: readonly (readonly [remark: string, applies: (row: Row) => boolean])[] = [
   ['not compared, because not timed', isUntimed],
   ['no latency to compare, because no write succeeded', hasOnlyFailures],
+  ['no latency to compare, because the quorum could not be set', ({ not_set: why }) => why !== undefined],
   ['slow writes followed each other, so intervals between single runs are too narrow', (row) => row.batch_ci95_ms !== undefined],
   ['writes that were never sent count as failed', ({ dropped }) => dropped > 0],
   [
@@ -264,7 +267,10 @@ function comparabilityWarnings(
   const ofRows = ROW_REMARKS.flatMap(([remark, applies]) =>
     rows.some(applies) ? [`${remark}: ${listRowNames(rows.filter(applies))}`] : [],
   );
-  return [...series.remarks, ...early, ...missing, ...ofRows].map((remark) => `${name}: ${remark}`);
+  const violations = resultsOf(series).flatMap(({ verdict, reason }) =>
+    verdict === 'violation' ? `its verdict is violation, which limits do not cover: ${reason}` : [],
+  );
+  return [...series.remarks, ...new Set(violations), ...early, ...missing, ...ofRows].map((remark) => `${name}: ${remark}`);
 }
 
 /** Returns the reasons for which rows of the runs are unreliable. One that both runs have in the same rows is given once. */

@@ -9,8 +9,8 @@ import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { listResults } from '../../bench/run-folder/listing.ts';
 import { requireNoUserFilesReplaced } from '../../bench/run-folder/overwrite-guard.ts';
-import { findRun, RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { readLastMeasured, type SavedResult } from '../../bench/run-folder/result.ts';
+import { RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
+import { readLastMeasured, readNamed, type SavedResult } from '../../bench/run-folder/result.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
@@ -50,10 +50,11 @@ export async function run(context: Context, options: ReportOptions, named: strin
   if (options.list) return printRuns(context, options, named);
   warnOfEmptyOut(out, options.out);
   if (options.out !== undefined) requireNoUserFilesReplaced(options.out);
-  const dir = await findRun(named);
-  const kept = await readLastMeasured(dir);
+  const kept = await readNamed(named, readLastMeasured);
   const target =
-    options.out === undefined ? new RunDirectory(dir, null) : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
+    options.out === undefined
+      ? new RunDirectory(kept.dir, null)
+      : await openRun({ root: '', out: options.out, name: '', now: new Date(0) });
   for (const remark of kept.remarks) out.warn(remark);
   const report = await (kept.kind === 'series' ? redrawSeries(context, kept, target) : redrawRun(context, kept.runs[0], target));
   const membership = membershipText(kept);

@@ -6,6 +6,7 @@ import { withHeadline } from '../../../src/bench/report/report.ts';
 import { RunDirectory } from '../../../src/bench/run-folder/layout.ts';
 import { listResults } from '../../../src/bench/run-folder/listing.ts';
 import { findRun, readRun } from '../../../src/bench/run-folder/reader.ts';
+import { readNamed, readResult } from '../../../src/bench/run-folder/result.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { failureOf } from '../../support/failure-of.ts';
@@ -141,6 +142,19 @@ describe('a run is found', () => {
     await writeRunFolder(dir, { ...bench(), outcome: { ended_at: '2026-01-01T00:00:00Z' } });
     await new RunDirectory(dir, join(root, 'runs')).finish();
     expect(await Promise.all(['runs/one', dir, 'one', 'latest', undefined].map(findRun))).toEqual(Array(5).fill(await findRun(dir)));
+  });
+
+  test('as `latest` with a remark, if a newer run has measured nothing', async () => {
+    await writeRunFolder(dir, bench());
+    await new RunDirectory(dir, join(root, 'runs')).finish();
+    const remarksOn = async (name: string | undefined) => (await readNamed(name, readResult)).remarks;
+    const newer = join(root, 'runs', 'two');
+    await writeRunFolder(newer, { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z', ending: 'failed' } });
+    expect(await remarksOn('latest')).toEqual([]);
+    await rm(join(newer, 'summary.json'));
+    for (const name of [undefined, 'latest', 'runs/latest'])
+      expect(await remarksOn(name)).toEqual(['the newer run two has measured nothing, so `latest` is the earlier run one']);
+    expect(await remarksOn('one')).toEqual([]);
   });
 
   test('as the last one that ended, if `latest` could not be made', async () => {

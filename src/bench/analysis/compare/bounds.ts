@@ -1,5 +1,5 @@
 /**
- * For `kvctl compare`: decides how far the latencies of a row may be from those of an undisturbed run.
+ * For `kvctl compare` and the limits of `bench`: decides how far the latencies of a row may be from those of an undisturbed run.
  *
  * A disturbance only adds time, and no write is faster than its simulated delay (its *floor*). So if a write with a floor of 100 ms took
  * 130 ms on a busy machine, it would have taken 100 to 130 ms on an idle one. The *caveats* of a row, which are the reasons why its mean
@@ -10,6 +10,7 @@
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
 import { BUSY_MACHINE_FRACTION, judgeRow } from '../rows/row-reliability.ts';
+import { hasOnlyFailures } from '../rows/row-values.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
 export interface LatencyDoubt {
@@ -17,6 +18,8 @@ export interface LatencyDoubt {
   readonly overheadFraction: number;
   /** True if the true latencies may be higher by any amount, for example because the slowest writes are missing. */
   readonly mayBeSlower: boolean;
+  /** Present if only timeouts are missing, so that the percentiles below them are known. */
+  readonly lacksOnlyTimeouts?: true;
   /** True if they may be lower by any amount, because the row was measured under other conditions. */
   readonly mayBeFaster: boolean;
   /** True if the run itself reported the mean of the row as unreliable. */
@@ -30,11 +33,13 @@ export const NO_DOUBT: LatencyDoubt = { overheadFraction: 0, mayBeSlower: false,
  * - `disturbed`: something outside of kvctl, such as another program, added time.
  * - `kvctl overhead`: kvctl's load generator or leader added a large part of the time.
  * - `writes missing`: some writes have no latency, and they may be the slowest.
- * - `other conditions`: the quorum, the network or the nodes were not the planned ones.
+ * - `other settings`: the quorum or the network was not the one that the row names, or may not have been.
+ * - `other nodes`: a follower left or returned, or the leader changed.
+ * - `other conditions`: something else was not as planned, or it is not known what.
  */
-type CaveatEffect = 'disturbed' | 'kvctl overhead' | 'writes missing' | 'other conditions';
+export type CaveatEffect = 'disturbed' | 'kvctl overhead' | 'writes missing' | 'other settings' | 'other nodes' | 'other conditions';
 
-const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
+export const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
   machine_busy: 'disturbed',
   generator_stalled: 'disturbed',
   throttled: 'disturbed',
@@ -47,22 +52,29 @@ const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
   failed_writes: 'writes missing',
   dropped_requests: 'writes missing',
   interrupted: 'writes missing',
-  quorum_unconfirmed: 'other conditions',
-  quorum_changed: 'other conditions',
-  network_changed: 'other conditions',
-  followers_returned: 'other conditions',
-  followers_left: 'other conditions',
-  leader_changed: 'other conditions',
+  quorum_unconfirmed: 'other settings',
+  quorum_changed: 'other settings',
+  network_changed: 'other settings',
+  followers_returned: 'other nodes',
+  followers_left: 'other nodes',
+  leader_changed: 'other nodes',
   late_fault: 'other conditions',
   recorded: 'other conditions',
 };
 
-export function latencyDoubtOf(row: Row): LatencyDoubt {
-  const effects = new Set(codedCaveats(row).map(({ code }) => EFFECTS[code]));
+/** `timeouts` is the number of the row's failed writes that are timeouts. */
+export function latencyDoubtOf(row: Row, timeouts = 0): LatencyDoubt {
+  const codes = codedCaveats(row).map(({ code }) => code);
+  const effects = new Set(codes.map((code) => EFFECTS[code]));
+  const hadOtherConditions = effects.has('other settings') || effects.has('other nodes') || effects.has('other conditions');
+  const lacksOnlyFailedWrites = codes.every((code) => code === 'failed_writes' || EFFECTS[code] !== 'writes missing');
+  const lacksOnlyTimeouts = timeouts > 0 && timeouts === row.fails && lacksOnlyFailedWrites && !hadOtherConditions;
   return {
     overheadFraction: overheadFractionInDoubt(row, effects),
-    mayBeSlower: effects.has('writes missing') || effects.has('other conditions'),
-    mayBeFaster: effects.has('other conditions'),
+    // A row in which every write failed has no caveat.
+    mayBeSlower: effects.has('writes missing') || hadOtherConditions || hasOnlyFailures(row),
+    ...(lacksOnlyTimeouts && { lacksOnlyTimeouts }),
+    mayBeFaster: hadOtherConditions,
     isMeanUnreliable: row.verdict === 'inconclusive',
   };
 }

@@ -2,7 +2,7 @@
  * Computes by how much the latencies of one row differ between two sides: the baseline a, and b. A side is a run, or a series of runs.
  *
  * Two things make a change uncertain. Chance gives it a 95 % interval. A disturbance widens that interval, because an undisturbed side
- * might have been faster (compare/bounds.ts).
+ * might have been faster (compare/bounds.ts). Writes that timed out can only raise the ends of the change (compare/timeouts.ts).
  */
 import { Prng } from '../../../lib/prng.ts';
 import { percentile } from '../../../lib/quantile.ts';
@@ -11,13 +11,22 @@ import { mean } from '../../stats/statistics.ts';
 import { ROW_METRICS } from '../metrics/row-metrics.ts';
 import type { LatencyDoubt } from './bounds.ts';
 import { haveSameRandomDelays } from './pairing.ts';
+import { lowerEndOfSeries } from './timeouts.ts';
 
 export const COMPARED_LATENCIES = ROW_METRICS.flatMap(({ comparedLatencies = [] }) => comparedLatencies);
 
+export interface TimedWrite {
+  /** Of a timeout, the time that it waited. */
+  readonly latencyMs: number;
+  /** The simulated delay that it had to wait for; null if that is not known. */
+  readonly delayMs: number | null;
+  readonly isTimeout?: true;
+}
+
 /** One row of one run. */
 export interface TimedRow {
-  /** The successful writes in the order in which the leader took them, with the simulated delay that each had to wait for. */
-  readonly writes: readonly { readonly latencyMs: number; readonly delayMs: number | null }[];
+  /** The successful writes and the timeouts, in the order in which the leader took them. */
+  readonly writes: readonly TimedWrite[];
   readonly doubt: LatencyDoubt;
 }
 
@@ -33,7 +42,7 @@ interface Uncertainty {
   readonly ci95: Interval | null;
   /**
    * The interval that decides the verdict, and whether a limit is broken. It equals `ci95`, except that an end is infinite if writes are
-   * missing or conditions changed.
+   * missing or conditions changed, and that timeouts can raise both ends.
    */
   readonly bounds: Interval;
   /**
@@ -59,7 +68,7 @@ export type SamplingUnit = 'write' | 'run';
 /** The latencies of each run. */
 type Latencies = readonly (readonly number[])[];
 
-interface SideLatencies extends Omit<LatencyDoubt, 'overheadFraction'> {
+interface SideLatencies extends Pick<LatencyDoubt, 'mayBeSlower' | 'mayBeFaster' | 'isMeanUnreliable'> {
   readonly measured: Latencies;
   /** The latencies without the overhead that is in doubt; null if none is. */
   readonly fastest: Latencies | null;
@@ -67,11 +76,75 @@ interface SideLatencies extends Omit<LatencyDoubt, 'overheadFraction'> {
 
 /** Each side gives the same row of each of its runs. */
 export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): MetricDifference[] {
+  const differences = compareSuccesses(runsA.map(withoutTimeouts), runsB.map(withoutTimeouts), unit);
+  if (![...runsA, ...runsB].some(hasTimeouts)) return differences;
+  const ends = endsWithTimeouts(runsA, runsB, unit);
+  return differences.map((difference, i) => {
+    const [low, high] = ends[i] ?? [-Infinity, -Infinity];
+    const { a, b, bounds, atMost } = difference;
+    // A side without a successful write has no latency whose change could be judged.
+    if (a === null || b === null) return difference;
+    return { ...difference, bounds: [Math.max(bounds[0], low), Math.max(bounds[1], high)], atMost: Math.max(atMost, high) };
+  });
+}
+
+function hasTimeouts({ writes }: TimedRow): boolean {
+  return writes.some(({ isTimeout }) => isTimeout);
+}
+
+function withoutTimeouts(run: TimedRow): TimedRow {
+  return { ...run, writes: run.writes.filter(({ isTimeout }) => !isTimeout) };
+}
+
+function arePaired(runsA: readonly TimedRow[], runsB: readonly TimedRow[]): boolean {
+  return runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
+}
+
+/**
+ * Returns, for each of COMPARED_LATENCIES, the values to which the timeouts raise the two ends of the change. An end is minus infinity if
+ * the timeouts say nothing about it.
+ */
+function endsWithTimeouts(allOfA: readonly TimedRow[], allOfB: readonly TimedRow[], unit: SamplingUnit): Interval[] {
+  const [runsA, runsB] = [allOfA, allOfB].map((runs) => runs.filter(({ writes }) => writes.length > 0)) as [TimedRow[], TimedRow[]];
+  if (runsA.length === 0 || runsB.length === 0) return [];
+  const isPaired = arePaired(runsA, runsB);
+  const lacksWritesOfA = runsA.length < allOfA.length || runsA.some(({ doubt }) => doubt.mayBeSlower && !doubt.lacksOnlyTimeouts);
+  const hasLowerEnd = !lacksWritesOfA && !runsB.some(({ doubt }) => doubt.mayBeFaster);
+  const lowerEnds = hasLowerEnd ? lowerEndsWithTimeouts(runsA, runsB, unit, isPaired) : [];
+  const intervalsOf = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
+  const asWaited = runsB.some(hasTimeouts) ? intervalsOf(runsA.map(latenciesOf), runsB.map(latenciesOf), isPaired) : [];
+  const fewestWrites = Math.min(...[...runsA, ...runsB].map(({ writes }) => writes.length));
+  return COMPARED_LATENCIES.map(({ minWrites }, i) => {
+    const low = lowerEnds[i] ?? -Infinity;
+    // The infinite latencies of side a give NaN where they decide a statistic.
+    return [fewestWrites < minWrites || Number.isNaN(low) ? -Infinity : low, asWaited[i]?.[1] ?? -Infinity];
+  });
+}
+
+function lowerEndsWithTimeouts(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit, isPaired: boolean): number[] {
+  const a = runsA.map(slowestLatencies);
+  const b = runsB.map(fastestLatencies);
+  if (unit === 'write') {
+    // The widening grows with the longest waits, so it is left out if they are timeouts. The resamples alone never fall with them.
+    const isWidened = !runsB.some(hasTimeouts);
+    return intervalsOfWrites(a, b, isPaired, isWidened).map((interval) => interval?.[0] ?? -Infinity);
+  }
+  const successes = runsB.map(withoutTimeouts).map(fastestLatencies);
+  return COMPARED_LATENCIES.map(({ statistic }) => {
+    const ranges = b.map((latencies, run) => {
+      const ofRun = successes[run] ?? [];
+      return { ofSuccesses: ofRun.length === 0 ? 0 : statisticOf(ofRun, statistic), withTimeouts: statisticOf(latencies, statistic) };
+    });
+    return lowerEndOfSeries(statisticPerRun(a, statistic), ranges, isPaired);
+  });
+}
+
+function compareSuccesses(runsA: readonly TimedRow[], runsB: readonly TimedRow[], unit: SamplingUnit): MetricDifference[] {
   const a = collectLatencies(runsA);
   const b = collectLatencies(runsB);
   const writeCounts = [...a.measured, ...b.measured].map(({ length }) => length);
   if (writeCounts.length === 0) return [];
-  const isPaired = runsA.length === runsB.length && runsA.every(({ writes }, i) => haveSameRandomDelays(writes, runsB[i]?.writes ?? []));
+  const isPaired = arePaired(runsA, runsB);
 
   // Each of these lists has an interval for each of COMPARED_LATENCIES.
   const intervalsOf = unit === 'run' ? intervalsOfRuns : intervalsOfWrites;
@@ -108,9 +181,8 @@ function averageOf({ measured }: SideLatencies, statistic: 'mean' | number): num
 
 function collectLatencies(runs: readonly TimedRow[]): SideLatencies {
   const timed = runs.filter(({ writes }) => writes.length > 0);
-  const measured = timed.map(({ writes }) => writes.map(({ latencyMs }) => latencyMs));
   return {
-    measured,
+    measured: timed.map(latenciesOf),
     fastest: timed.some(({ doubt }) => doubt.overheadFraction > 0) ? timed.map(fastestLatencies) : null,
     // A run without a successful write has no latencies, and they might have been higher than all others.
     mayBeSlower: timed.length < runs.length || runs.some(({ doubt }) => doubt.mayBeSlower),
@@ -119,25 +191,41 @@ function collectLatencies(runs: readonly TimedRow[]): SideLatencies {
   };
 }
 
+function latenciesOf({ writes }: TimedRow): number[] {
+  return writes.map(({ latencyMs }) => latencyMs);
+}
+
+/** A timeout may have taken any time. If a row has so few that its mean is reliable, they count with the time that they waited. */
+function slowestLatencies({ writes, doubt }: TimedRow): number[] {
+  return writes.map(({ latencyMs, isTimeout }) => (isTimeout && doubt.mayBeSlower ? Infinity : latencyMs));
+}
+
 /**
  * Returns the latencies that an undisturbed run might have had. The overhead of a write is its time above its simulated delay, and
- * `overheadFraction` of it is in doubt. With a latency of 120 ms, a delay of 100 ms and a fraction of 0.5, the result is 110 ms.
+ * `overheadFraction` of it is in doubt. With a latency of 120 ms, a delay of 100 ms and a fraction of 0.5, the result is 110 ms. A timeout keeps
+ * its whole time.
  */
 function fastestLatencies({ writes, doubt }: TimedRow): number[] {
-  return writes.map(({ latencyMs, delayMs }) => latencyMs - doubt.overheadFraction * Math.max(0, latencyMs - (delayMs ?? 0)));
+  return writes.map(({ latencyMs, delayMs, isTimeout }) =>
+    isTimeout ? latencyMs : latencyMs - doubt.overheadFraction * Math.max(0, latencyMs - (delayMs ?? 0)),
+  );
 }
 
 function statisticPerRun(runs: Latencies, statistic: 'mean' | number): number[] {
-  return runs.map((latencies) => (statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic)));
+  return runs.map((latencies) => statisticOf(latencies, statistic));
+}
+
+function statisticOf(latencies: readonly number[], statistic: 'mean' | number): number {
+  return statistic === 'mean' ? mean(latencies) : percentile(Float64Array.from(latencies).sort(), statistic);
 }
 
 /** Each side is a single run here. The result is empty if one of them has no successful write. */
-function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean): (Interval | undefined)[] {
+function intervalsOfWrites([a]: Latencies, [b]: Latencies, isPaired: boolean, isWidened = true): (Interval | undefined)[] {
   if (a === undefined || b === undefined) return [];
   const statistics = COMPARED_LATENCIES.map(({ statistic }) => statistic);
   const percentiles = statistics.filter((each) => each !== 'mean').sort((x, y) => x - y);
   // The seed is fixed, so that the same two runs always compare alike.
-  const [ofMean, ...ofPercentiles] = bootstrap(a, b, { percentiles, isPaired, prng: new Prng(1) });
+  const [ofMean, ...ofPercentiles] = bootstrap(a, b, { percentiles, isPaired, isWidened, prng: new Prng(1) });
   return statistics.map((each) => (each === 'mean' ? ofMean : ofPercentiles[percentiles.indexOf(each)]));
 }
 

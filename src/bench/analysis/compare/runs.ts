@@ -10,8 +10,9 @@ import type { DurabilityTrial } from '../durability.ts';
 import type { Load } from '../loads.ts';
 import { ROW_METRICS } from '../metrics/row-metrics.ts';
 import { termNamed } from '../metrics/threshold.ts';
+import { longFailures } from '../rows/long-failures.ts';
 import { latencyDoubtOf, NO_DOUBT } from './bounds.ts';
-import { compareLatencies, type MetricDifference, NO_INTERVAL, type SamplingUnit, type TimedRow } from './latencies.ts';
+import { compareLatencies, type MetricDifference, NO_INTERVAL, type SamplingUnit, type TimedRow, type TimedWrite } from './latencies.ts';
 
 /** The metrics of a row that are compared as a fraction of its requests, such as the failed writes. */
 export const ROW_FRACTIONS = ROW_METRICS.flatMap(({ names: [name], comparedShare }) =>
@@ -65,15 +66,36 @@ export function rowsOfSamples(samples: ReadonlyMap<string, readonly Sample[]>, l
   const results = loads.flatMap(({ rows }) => rows);
   return [...samples].map(([row, requests]) => {
     const result = results.find((each) => each.row === row);
-    const writes = measured(requests, 'put');
-    const successes = writes.filter((sample) => sample.ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
+    const writes = timedWrites(measured(requests, 'put'));
     return {
       row,
-      writes: successes.map((sample) => ({ latencyMs: latencyOf(sample), delayMs: sample.floorMs })),
+      writes,
       shares: Object.fromEntries(ROW_FRACTIONS.map(({ figure, count }) => [figure, count(requests, result)])),
-      doubt: result === undefined ? NO_DOUBT : latencyDoubtOf(result),
+      doubt: result === undefined ? NO_DOUBT : latencyDoubtOf(result, writes.filter(({ isTimeout }) => isTimeout).length),
     };
   });
+}
+
+/**
+ * Returns the successful writes in the order of their versions. A failed write has no version, so a timeout keeps the place at which it
+ * was sent. A write that timed out while kvctl was suspended says nothing about the cluster, and is left out.
+ */
+function timedWrites(writes: readonly Sample[]): TimedWrite[] {
+  const timeouts = new Set(longFailures(writes).filter(({ wasSuspended }) => !wasSuspended));
+  const successes = writes.filter(({ ok }) => ok).sort((x, y) => sequenceOf(x) - sequenceOf(y));
+  const asSent = [...successes, ...timeouts].sort((x, y) => x.index - y.index);
+  let nextSuccess = 0;
+  return asSent.map((sent) => {
+    if (timeouts.has(sent)) return { latencyMs: latencyOf(sent), delayMs: null, isTimeout: true };
+    const success = successes[nextSuccess++] as Sample;
+    return { latencyMs: latencyOf(success), delayMs: success.floorMs };
+  });
+}
+
+/** Returns the rows that have no requests because their quorum could not be set. */
+export function unmeasuredRows(loads: readonly Load[]): ComparedRowData[] {
+  const rows = loads.flatMap((load) => load.rows).filter(({ not_set: why }) => why !== undefined);
+  return rows.map(({ row }) => ({ row, writes: [], shares: {}, doubt: NO_DOUBT }));
 }
 
 /** Returns the rows of a run of `bench --durability`. A promotion that was refused lost nothing and proves nothing, so it is left out. */

@@ -72,7 +72,7 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   // All lost writes had quorum 0, or came before a forced promotion.
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
-  mean_not_needed: isMeanNotNeeded,
+  mean_not_needed: (finding, policy, all) => isMeanNotNeeded(finding, policy, all) && !voidsThresholds(finding, policy),
   // `during` is the field in which a scenario plans faults during a load.
   during: isExpectedUnderFaults,
   // A scenario tolerates failed requests up to a small fraction (`share`) of those of the row.
@@ -80,8 +80,19 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   accept_inconclusive: (_, { acceptsInconclusive }) => acceptsInconclusive,
   // `bench` with thresholds accepts an unreliable mean. A busy machine only makes writes slower, so a met threshold would also hold on
   // an idle one. A missed threshold gives a worse finding anyway.
-  limit: (_, { isScenario, thresholds }) => !isScenario && thresholds.length > 0,
+  limit: (finding, policy) => !policy.isScenario && policy.thresholds.length > 0 && !voidsThresholds(finding, policy),
 };
+
+/**
+ * Returns true if a met threshold says nothing about the row that it names. That holds for every threshold if the row had another quorum or
+ * network. Other nodes only change how fast writes are, so `bench --expect failed==0` still passes if a follower is killed.
+ */
+function voidsThresholds(finding: Finding, { isScenario, thresholds }: Policy): boolean {
+  if (finding.changed !== 'nodes') return finding.changed === 'settings';
+  const metrics = thresholds.filter((threshold) => overlaps(threshold, finding)).flatMap((threshold) => threshold.metrics);
+  // A slow machine lowers only the throughput.
+  return !isScenario && metrics.some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
+}
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
   const findings = found.toSorted(worstFirst).map((finding) => {

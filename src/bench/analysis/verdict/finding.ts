@@ -47,6 +47,8 @@ export const findingSchema = z.object({
   continues: z.string().optional(),
   /** For lost writes, how many of them had quorum 0 or came before a forced promotion. */
   unprotected: z.int().min(0).optional(),
+  /** For an unreliable mean, what was not as the row says: its `settings`, which are the quorum and the network, or only its `nodes`. */
+  changed: z.enum(['settings', 'nodes']).optional(),
   text: z.string(),
   code: z.enum(LOSS_DOUBT_CODES).optional(),
   /**
@@ -59,7 +61,7 @@ export const findingSchema = z.object({
    *   or, if reads failed, on the latency of reads
    * - `tolerance`: only a small fraction of the requests of a scenario's row failed
    * - `accept_inconclusive`: the user accepts inconclusive results
-   * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean
+   * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean, unless `changed` rules that out
    */
   accepted_by: z
     .enum(['threshold', 'unprotected', 'expected_failures', 'mean_not_needed', 'during', 'tolerance', 'accept_inconclusive', 'limit'])

@@ -6,6 +6,7 @@
  * and does not fail the run.
  */
 import { count } from '../../../lib/text.ts';
+import { EFFECTS } from '../compare/bounds.ts';
 import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
 import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
@@ -49,9 +50,15 @@ function unjudgedReads(row: Row): Finding[] {
   return bound === null ? [] : [findingAt(placeOfRow(row), 'unchecked', bound.doubt)];
 }
 
+/** A row has one such finding, which names its gravest caveat. */
 function unreliableMean(row: Row): Finding[] {
+  const place = placeOfRow(row);
+  for (const changed of ['settings', 'nodes'] as const) {
+    const [reason] = reasonsWhere(row, ({ code }) => EFFECTS[code] === `other ${changed}`);
+    if (reason !== undefined) return [{ ...findingAt(place, 'unreliable_mean', reason), changed }];
+  }
   const [reason] = reasonsWhere(row, ({ code }) => !CAVEATS_WITH_OWN_FINDING.includes(code));
-  return reason === undefined ? [] : [findingAt(placeOfRow(row), 'unreliable_mean', reason)];
+  return reason === undefined ? [] : [findingAt(place, 'unreliable_mean', reason)];
 }
 
 function placeOfRow({ load, row }: Row): FindingPlace {
