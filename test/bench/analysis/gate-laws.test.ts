@@ -35,7 +35,7 @@ function runOf(lab: Lab, { addedMs = 0, timeouts = 0, extraWaitMs = 0 }: Worseni
   const worsened = slower.map((each) => (slowest.includes(each) ? { ...each, ...failure, endMs: each.intendedMs + waitMs } : each));
   const loads = withLoads(result).loads.map((load) => {
     const counted = { ...load.lastRow, fails: slowest.length, successes: samples.length - slowest.length };
-    return { ...load, rows: [{ ...counted, ...judgeRow(counted) }] };
+    return { ...load, rows: [{ ...counted, ...judgeRow(counted) }] as const };
   });
   return rowsOfSamples(new Map([[ROW, worsened]]), loads);
 }
@@ -134,7 +134,7 @@ test('no limit accepts a row that was measured at another quorum or network', as
     .chain(([changed, others]) => fc.shuffledSubarray([changed, ...others], { minLength: others.length + 1 }));
   const limits = fc.subarray(['mean<900', 'p(95)<9000', 'rate>1', 'failed<50', 'ok>0', 'lost==0', 'n==20', 'parity==match']);
   const run = fc.record({ failShare: fc.constantFrom(0, 0.3), isScenario: fc.boolean() });
-  await fc.assert(fc.property(caveats, limits, run, (...given) => exitCodeWith(...given) !== 0));
+  await fc.assert(fc.property(caveats, limits, run, (changed, met, options) => exitCodeWith(changed, met, options) !== 0));
 });
 
 test.each<[string, number]>([
