@@ -5,7 +5,7 @@
  * the replication, or the mean and the median. Each of them makes a table here.
  */
 
-import { parse } from 'csv-parse/sync';
+import { CsvError, type Options, parse } from 'csv-parse/sync';
 import type { SourceFile } from '../../labs/submission/source-settings.ts';
 import { parseJson } from '../../lib/text.ts';
 
@@ -151,10 +151,22 @@ function gridInCsv(text: string): Grid {
   const headerAt = all.findIndex((line) => line.split(/[\t;,]/).filter((each) => each.trim() !== '').length > 1);
   const lines = all.slice(Math.max(0, headerAt));
   const delimiter = ['\t', ';', ','].find((each) => lines[0]?.includes(each)) ?? ',';
-  // Students' scripts write these files, so a malformed row is skipped, and the other rows still count.
-  const leniency = { relax_quotes: true, relax_column_count: true, skip_records_with_error: true };
-  const rows: string[][] = parse(lines.join('\n'), { delimiter, bom: true, ltrim: delimiter !== '\t', ...leniency });
-  return rows.map((row) => row.map((cell) => cell.trim()));
+  const options = { delimiter, bom: true, trim: delimiter !== '\t', relax_column_count: true };
+  return rowsInCsv(lines, options).map((row) => row.map((cell) => cell.trim()));
+}
+
+/** Students' scripts write these files. A quote that is not closed would swallow the later rows, so such a file is read line by line. */
+function rowsInCsv(lines: readonly string[], options: Options & { readonly delimiter: string }): string[][] {
+  const text = lines.join('\n');
+  try {
+    return parse(text, options);
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error;
+    // A quote within a cell, as in `5" disk`, is text.
+    if (error.code === 'INVALID_OPENING_QUOTE' && !options.relax_quotes) return rowsInCsv(lines, { ...options, relax_quotes: true });
+    if (lines.length > 1) return lines.flatMap((line) => rowsInCsv([line], options));
+    return [text.split(options.delimiter).map((cell) => cell.trim().replace(/^"|"$/g, ''))];
+  }
 }
 
 function gridsInMarkdown(text: string): Grid[] {

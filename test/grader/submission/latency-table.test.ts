@@ -17,6 +17,11 @@ test.each([
   // pandas writes its index as a first column without a heading.
   ['a.csv', ',quorum,mean_ms\n0,1,10\n1,2,20\n2,3,30\n', true],
   ['a.csv', 'quorum,note,mean_ms\n1,"slow,\nat first",10\n2,"a ""good"" run",20\n3,,30\n', true],
+  ['a.csv', '"quorum","mean_ms" \n"1","10" \n"2" ,"20"\n"3","30" \n', true],
+  ['a.csv', '"quorum"\t"mean_ms" \n"1"\t"10" \n"2"\t"20" \n"3"\t"30" \n', true],
+  ['a.csv', 'quorum,mean_ms,note\n1,10,"cut off\n2,20,\n3,30,fine\n', true],
+  ['a.csv', 'quorum,mean_ms,note\n1,10,"cut off\n2,20,"also cut\n3,30,"fine, really"\n', true],
+  ['a.csv', 'quorum,note,mean_ms\n1,5" disk,10\n2,"slow,\nat first",20\n3,,30\n', true],
   ['README.md', '# Results\n\n| W | min | avg |\n|---|:-:|--:|\n| 1 | 1 | **10 ms** |\n| 2 | 1 | 20 ms |\n| 3 | 1 | 30 ms |\n\nText', true],
   ['README.md', 'Quorum | 1 | 2 | 3\n--- | --- | --- | ---\nAverage (ms) | 10 | 20 | 30', true],
   ['a.json', JSON.stringify({ runs: 5, results: JSON_ROWS }), false],
