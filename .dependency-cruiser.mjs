@@ -70,7 +70,7 @@ const TABLE = {
   labs: ['cluster', 'store', 'io', 'lib'],
   bench: ['labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
   cli: ['bench', 'labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
-  'grader/inference': ['bench/stats', 'bench/analysis', 'lib'],
+  'grader/inference': ['bench/stats', 'bench/analysis', 'labs:types', 'lib'],
   grader: ['cli', 'bench', 'labs', 'cluster', 'store', 'io', 'lib'],
   'pages/browser': [
     'databases/traits.ts',
@@ -192,6 +192,7 @@ const INTERFACES = {
     'api/',
     'compose/services.ts',
     'compose/settings.ts',
+    'submission/confirm-settings.ts',
     'submission/discover-api.ts',
     'submission/draft.ts',
     'submission/file-settings.ts',

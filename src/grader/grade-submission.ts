@@ -13,12 +13,14 @@ import { resolve } from 'node:path';
 import { environmentOf } from '../io/installation.ts';
 import type { ProgressOutput, ProgressText } from '../io/progress.ts';
 import { repeatAfterSuspension } from '../io/suspension.ts';
+import { verifyLocalReads, type WithoutLeader } from '../labs/api/local-reads.ts';
 import { readMapping } from '../labs/api/mapping-file.ts';
 import { describeMapping } from '../labs/api/recognise-api.ts';
 import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from '../labs/api/resolve-mapping.ts';
 import { lackingIn } from '../labs/compose/services.ts';
 import { rewordForAuthor } from '../labs/grading-error.ts';
 import type { RunningServers } from '../labs/servers.ts';
+import { confirmSettings } from '../labs/submission/confirm-settings.ts';
 import { discoverApi } from '../labs/submission/discover-api.ts';
 import { remarksOn } from '../labs/submission/findings.ts';
 import { leaderSettings, type SubmittedSettings } from '../labs/submission/leader-settings.ts';
@@ -31,7 +33,6 @@ import { probeServers } from './harness/calibrate.ts';
 import { type Check, unknown } from './harness/check.ts';
 import type { GradedServers, HandedIn } from './harness/graded-servers.ts';
 import { SystemUnderTest } from './harness/system-under-test.ts';
-import { verifyLocalReads } from './harness/verify-local-reads.ts';
 import { nameOf } from './report/course-pages.ts';
 import { type GradeReport, inSeconds, type RunFacts, reportOf, settingsSentences } from './report/document.ts';
 import { startCommand } from './report/reproduce.ts';
@@ -66,13 +67,13 @@ export async function gradeSubmission(root: string, options: GradeOptions, run: 
   const report = await withSubmission(root, opening, out, async (submission) => {
     const { addresses, plan } = submission;
     const files = handedIn(resolve(root), submission);
-    const { settings, serversWith } = await discoverServers(submission, { root, files }, options, run);
+    const { settings, serversWith, choices } = await discoverServers(submission, { root, files }, options, run);
     const servers = serversWith(settings);
     const subject = new SystemUnderTest(servers, servers.control, signal);
     const first = await runChecks(subject, options.checks, out);
     const retried = await retryUnclearChecks(first, settings, serversWith, run);
     const limits = (await submission.limitsReached()).map((line) => `${line}.`);
-    const remarks = [...remarksOn(plan.findings), ...settingsSentences(subject), ...retried.remarks, ...limits];
+    const remarks = [...remarksOn(plan.findings), ...choices, ...settingsSentences(subject), ...retried.remarks, ...limits];
     const tables = files.tables.map((table) => table.name);
     const notGraded = forTeacher(submittedFiles(root), tables, submission, retried.results);
     const facts = {
@@ -92,28 +93,30 @@ export async function gradeSubmission(root: string, options: GradeOptions, run: 
 /** Returns the description of a submission's servers for the given quorum and delay settings of its leader. */
 type ServersFactory = (settings: SubmittedSettings) => GradedServers & Pick<ExaminedServers, 'control'>;
 
-/** Finds out how the servers of a submission are called, which ones follow, and how quorum and delays are set. */
+/** Finds out how the servers of a submission are called, which ones follow, and how quorum and delays are set. `choices` are remarks. */
 async function discoverServers(
   submission: Submission,
   { root, files }: { readonly root: string; readonly files: HandedIn },
   options: GradeOptions,
   run: GradingRun,
-): Promise<{ readonly settings: SubmittedSettings; readonly serversWith: ServersFactory }> {
+): Promise<{ readonly settings: SubmittedSettings; readonly serversWith: ServersFactory; readonly choices: readonly string[] }> {
   const { leader, unlisted, plan } = submission;
   const { out, signal } = run;
   const sourceFiles = textsIn(root);
   const api = await detectApi(out, () => discoverApi(submission, sourceFiles, options.timeout, signal));
-  const { mapping, followers } = api;
-  const settings = await out.step('finding out how quorum and delays are set', () =>
-    repeatAfterSuspension(() => leaderSettings(submission, followers, mapping, signal)),
+  const { followers } = api;
+  const servers = { ...api, leader, timeoutMs: options.timeout };
+  const { confirmed, settings } = await out.step('finding out how quorum and delays are set', () =>
+    repeatAfterSuspension(async () => {
+      const found = await confirmSettings({ submission, servers, signal });
+      return { confirmed: found, settings: await leaderSettings(submission, servers, signal, found.settings) };
+    }),
   );
   const known = {
-    ...api,
-    timeoutMs: options.timeout,
-    leader,
-    followers,
-    quorum: submission.settings.quorum?.value ?? null,
-    guessed: submission.settings.guessed,
+    ...servers,
+    quorum: confirmed.settings.quorum?.value ?? null,
+    guessed: confirmed.settings.guessed,
+    unconfirmed: confirmed.unconfirmed,
     hasComposeFile: true,
     // A candidate that got no write may be no follower, or a slow one. The number of other followers is then unknown.
     otherFollowerCount: followers.length < submission.followers.length + unlisted.length ? null : plan.nodes.otherFollowerCount,
@@ -128,7 +131,7 @@ async function discoverServers(
   });
   const searchedFiles = describesFollowers(plan.findings.mapping?.parts ?? {}) ? null : sourceFiles;
   const locallyReadable = await findLocallyReadableFollowers(withSettings(settings), searchedFiles, run);
-  return { settings, serversWith: (applied) => ({ ...withSettings(applied), ...locallyReadable }) };
+  return { settings, choices: confirmed.remarks, serversWith: (applied) => ({ ...withSettings(applied), ...locallyReadable }) };
 }
 
 async function detectApi(out: ProgressOutput, detect: () => Promise<KnownCalls>): Promise<KnownCalls> {
@@ -144,11 +147,17 @@ async function findLocallyReadableFollowers(
   { out, signal }: GradingRun,
 ): Promise<Pick<GradedServers, 'mapping' | 'followers' | 'asksLeader'>> {
   const subject = new SystemUnderTest(servers, control, signal);
-  const found = await out.step('comparing the followers with the leader', () =>
-    repeatAfterSuspension(() => verifyLocalReads(subject, sourceFiles)),
+  const withoutLeader: WithoutLeader = async (work) => {
+    try {
+      await subject.stop([subject.leader]);
+      return await work();
+    } finally {
+      await subject.revive([subject.leader]);
+    }
+  };
+  return out.step('comparing the followers with the leader', () =>
+    repeatAfterSuspension(() => verifyLocalReads(servers, control === null ? null : withoutLeader, sourceFiles, signal)),
   );
-  const followerRead = found.followers[0]?.read;
-  return { ...found, mapping: followerRead === undefined ? servers.mapping : { ...servers.mapping, followerRead } };
 }
 
 /**

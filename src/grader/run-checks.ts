@@ -94,6 +94,8 @@ export class Grader implements CheckContext {
     if (this.#ended !== null) return unknown(this.#ended);
     if (check.needs.includes('remove') && this.subject.api.mapping.remove === undefined)
       return doesNotApply('These servers have no call that deletes a key.');
+    if (this.probe.split !== undefined && check.allowsSplit !== true)
+      return unknown(`Not tested, because ${this.probe.split.node.name} gives different responses to the same read: see round-trip.`);
     const missing = check.needs.map((need) => missingFor(need, this)).find((why) => why !== null);
     if (missing !== undefined && missing !== null) return unknown(missing);
     const finding = await check.run(this).catch((error: unknown) => {

@@ -9,21 +9,25 @@ import { KvctlError } from '../lib/errors.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import type { Ms } from '../lib/units.ts';
 import { Api, NOT_READY, type Reply } from './api/client.ts';
+import { FORWARDS_READS, verifyLocalReads, type WithoutLeader } from './api/local-reads.ts';
 import { askFor } from './api/mapping-file.ts';
-import { type CallOptions, givenCalls, type KnownCalls, learnCalls, textsIn } from './api/resolve-mapping.ts';
-import { type DelaySettings, MS_OF, type Variables, withBounds } from './compose/settings.ts';
+import { type CallOptions, describesFollowers, givenCalls, type KnownCalls, learnCalls, textsIn } from './api/resolve-mapping.ts';
+import { describeSplit, findSplitNode, SPLIT_CAUSE } from './api/split-node.ts';
+import { convert, type DelaySettings, withBounds } from './compose/settings.ts';
 import { lastOutput, runCommand } from './control.ts';
 import { rewordForAuthor } from './grading-error.ts';
-import type { LabServers, RunningServers } from './servers.ts';
+import type { RunningServers, Servers } from './servers.ts';
+import { type Choice, chooseDelays, chooseQuorum } from './submission/confirm-settings.ts';
 import { discoverApi } from './submission/discover-api.ts';
 import type { DelayRange } from './submission/file-settings.ts';
 import { remarksOn } from './submission/findings.ts';
 import { LeaderStarter, START_KEY } from './submission/leader-starter.ts';
 import type { SubmissionOptions } from './submission/plan.ts';
+import type { SourceFile } from './submission/source-settings.ts';
 import { Submission } from './submission/submission.ts';
 
 export interface Lab {
-  readonly servers: Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'absent' | 'timeoutMs'>;
+  readonly servers: Servers;
   /** The simulated delay of each follower; null if it is not known. */
   readonly delay: DelayRange | null;
   /** An upper bound of the delays; 0 if there is none. */
@@ -32,6 +36,10 @@ export interface Lab {
   readonly setWith: { readonly quorum: string | null; readonly delays: readonly string[] };
   /** True if the quorum's variable is an assumption, which the measurement has to confirm. */
   readonly isQuorumAssumed: boolean;
+  /** Why the data of the followers cannot be read, as a clause; null if they can. */
+  readonly whyUnreadable: string | null;
+  /** True if a node gives different responses to the same read (api/split-node.ts), so that its differences have no other cause. */
+  readonly hasSplitNode: boolean;
   /** What a reader has to know about the settings, in sentences. */
   readonly remarks: readonly string[];
   /** Sets the write quorum. Fails with the reason if the program does not take it. */
@@ -80,21 +88,33 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
   const { signal, onStep, timeout: timeoutMs } = options;
   const { leader, plan, settings } = submission;
   onStep('detecting its HTTP API');
-  const calls = await discoverApi(submission, textsIn(root), timeoutMs, signal);
-  const servers = { ...calls, leader, timeoutMs };
-  const starter = new LeaderStarter(submission, servers, settings.quorum?.name ?? null, signal);
+  const texts = textsIn(root);
+  const found = { ...(await discoverApi(submission, texts, timeoutMs, signal)), leader, timeoutMs };
+  const trial = { submission, servers: found, signal };
   const file = submission.fileSettings;
   if (!options.keepsSettings) onStep('setting its delays');
+  // The rows of a benchmark show whether its variable sets the quorum, so only a choice among several needs a trial.
+  const quorums = settings.choices?.quorum ?? [];
+  const quorum = await chooseQuorum(trial, !options.keepsSettings && quorums.length > 1);
+  const quorumName = (quorum.setting ?? settings.quorum)?.name ?? null;
+  const starter = new LeaderStarter(submission, found, quorumName, signal);
   const { delay, variables, remarks } = options.keepsSettings
     ? { delay: file.delay, variables: [], remarks: [] }
-    : await setDelays(starter, settings.delay, options.delay);
+    : await setDelays(starter, await chooseDelays(trial, true), options.delay);
+  onStep('comparing its followers with the leader');
+  const withoutLeader: WithoutLeader = async (work) => {
+    await submission.control.stop([leader]);
+    return work().finally(() => starter.startAgain());
+  };
+  const searched = describesFollowers(plan.findings.mapping?.parts ?? {}) ? null : texts;
+  const reads = await examineReads(found, withoutLeader, searched, signal);
   return {
-    servers,
+    ...reads,
     delay,
     longestDelayMs: delay === null ? file.longestDelayMs : quantileOf(delay, 1),
-    setWith: { quorum: settings.quorum?.name ?? null, delays: variables },
-    isQuorumAssumed: settings.isQuorumAssumed === true,
-    remarks: [...remarksOn(plan.findings), ...remarks],
+    setWith: { quorum: quorumName, delays: variables },
+    isQuorumAssumed: quorums.length > 0,
+    remarks: [...remarksOn(plan.findings), ...quorum.remarks, ...remarks, ...reads.remarks],
     leaderLog: () => lastOutput(submission.control, leader),
     // Without a variable, the user has said which quorum is fixed in the source.
     setQuorum: async (quorum) => (settings.quorum === null ? ok(null) : starter.startWith(quorum)),
@@ -111,31 +131,47 @@ interface SetDelays {
 }
 
 /** Sets the delays. If the program does not take them, it keeps those of its own file. */
-async function setDelays(starter: LeaderStarter, settings: DelaySettings | null, wanted: DelayRange | null): Promise<SetDelays> {
+async function setDelays(starter: LeaderStarter, choice: Choice<DelaySettings>, wanted: DelayRange | null): Promise<SetDelays> {
+  const { setting: settings, remarks } = choice;
+  if (choice.whyUnknown !== null) return { delay: null, variables: [], remarks };
   if (settings === null)
     return { delay: wanted, variables: [], remarks: [`kvctl found no environment variables for the delays. ${askFor('delay')}`] };
   const unit = settings.unit ?? (await starter.measureUnit(settings));
   if (unit === null) {
     // Measuring the unit has left other delays.
     await starter.firstAccepted([{}]);
-    return { delay: wanted, variables: [], remarks: ['The unit of its delays is unknown, so they are those of its Compose file.'] };
+    return { delay: null, variables: [], remarks: ['The unit of its delays is unknown, so they are those of its Compose file.'] };
   }
   const [min, max] = settings.range ?? [];
-  const own = min === undefined || max === undefined ? null : uniform(MS_OF[unit] * min, MS_OF[unit] * max);
+  const own = min === undefined || max === undefined ? null : uniform(convert(min, unit, 'ms'), convert(max, unit, 'ms'));
   const delay = wanted ?? ASSIGNED_DELAY;
-  const variables = variablesFor(settings, delay, MS_OF[unit]);
+  const [leastMs, mostMs] = delay.kind === 'uniform' ? [delay.min, delay.max] : [delay.value, delay.value];
+  const variables = withBounds(settings, convert(leastMs, 'ms', unit), convert(mostMs, 'ms', unit));
   const accepted = await starter.firstAccepted([variables, {}]);
-  if (accepted === 0) return { delay, variables: Object.keys(variables), remarks: [] };
-  return { delay: own, variables: [], remarks: [...starter.refusals] };
+  if (accepted === 0) return { delay, variables: Object.keys(variables), remarks };
+  return { delay: own, variables: [], remarks: [...remarks, ...starter.refusals] };
 }
 
 function uniform(min: Ms, max: Ms): DelayRange {
   return { kind: 'uniform', min, max };
 }
 
-function variablesFor(settings: DelaySettings, delay: DelayRange, unitMs: number): Variables {
-  const [least, most] = delay.kind === 'uniform' ? [delay.min, delay.max] : [delay.value, delay.value];
-  return withBounds(settings, least / unitMs, most / unitMs);
+/** Finds the reads that show what each node stores. The arguments are those of `verifyLocalReads`. */
+async function examineReads(
+  found: Lab['servers'],
+  withoutLeader: WithoutLeader | null,
+  texts: readonly SourceFile[] | null,
+  signal: AbortSignal,
+): Promise<Pick<Lab, 'servers' | 'whyUnreadable' | 'hasSplitNode' | 'remarks'>> {
+  const { asksLeader, ...local } = await verifyLocalReads(found, withoutLeader, texts, signal);
+  const servers = { ...found, ...local };
+  const split = await findSplitNode(servers, signal);
+  return {
+    servers,
+    whyUnreadable: asksLeader ? FORWARDS_READS : null,
+    hasSplitNode: split !== null,
+    remarks: split === null ? [] : [describeSplit(split), SPLIT_CAUSE],
+  };
 }
 
 /** How the quorum of servers that already run is known or set. */
@@ -156,14 +192,15 @@ export async function openLab(running: RunningServers, { quorum, command }: Quor
   options.onStep('detecting their HTTP API');
   const given = await givenCalls(options, options.signal);
   const calls: KnownCalls = await learnCalls({ leader, followers }, given, [], options.signal);
-  const servers = { ...calls, leader, timeoutMs: options.timeout };
+  const reads = await examineReads({ ...calls, leader, timeoutMs: options.timeout }, null, null, options.signal);
+  const { servers } = reads;
   return {
-    servers,
+    ...reads,
     delay: options.delay,
     longestDelayMs: options.delay === null ? 0 : quantileOf(options.delay, 1),
     setWith: { quorum: command === null ? null : '--quorum-cmd', delays: [] },
     isQuorumAssumed: false,
-    remarks: given.remarks,
+    remarks: [...given.remarks, ...reads.remarks],
     leaderLog: async () => '',
     setQuorum: async (wanted) => {
       if (command !== null) return setByCommand(command.replaceAll('{quorum}', `${wanted}`), servers, options.signal);

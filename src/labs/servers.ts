@@ -38,6 +38,8 @@ export interface LabServers {
   readonly raisedMinimum?: { readonly minMs: Ms; readonly maxMs: Ms; readonly values: Readonly<Record<string, string>> };
   /** Those of `variables` that the program only seems to read, so that no submission is accused for not obeying them. */
   readonly guessed?: readonly string[];
+  /** For each setting whose variable is unknown although there are candidates: which these are, and how to name the right one. */
+  readonly unconfirmed?: { readonly quorum: string | null; readonly delay: string | null };
   /** True if quorum and delays are told by a Compose file, and not by options. */
   readonly hasComposeFile?: boolean;
   /** How many followers the leader has besides `followers`; null if it is not known. Any of them may make a quorum full, unseen. */
@@ -53,6 +55,9 @@ export interface LabServers {
   /** After this time a request counts as unanswered. */
   readonly timeoutMs: Ms;
 }
+
+/** What is needed to call them. */
+export type Servers = Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'absent' | 'timeoutMs'>;
 
 export interface ProgramRun {
   /** null if the program did not end in time. */

@@ -2,7 +2,8 @@
  * Simulates a leader, its followers and the observer that polls them, and returns timed writes as `kvctl check` would measure them,
  * thousands per second. One mistake can be switched on, and processes stall as they do on a busy machine.
  */
-import type { ArrivalWindow, TimedWrite } from '../../src/grader/inference/timed-write.ts';
+import type { TimedWrite } from '../../src/grader/inference/timed-write.ts';
+import type { ArrivalWindow } from '../../src/labs/api/watch-arrivals.ts';
 import { type Distribution, quantileOf } from '../../src/lib/distribution.ts';
 import type { Prng } from '../../src/lib/prng.ts';
 
@@ -11,6 +12,7 @@ export type Mistake =
   | 'waits for all'
   | 'waits for one more'
   | 'waits in list order'
+  | 'waits for random followers'
   | 'counts itself'
   | 'one by one'
   | 'one by one, early return'
@@ -82,7 +84,9 @@ export function timedWrite(server: SimulatedServer, quorum: number, prng: Prng):
     free = leader.wait(acked + message());
     acks.push(free);
   }
-  const inOrder = acks.slice(0, mistake === 'waits in list order' ? quorum : followers).sort((a, b) => a - b);
+  const from = mistake === 'waits for random followers' ? Math.floor(prng.next() * followers) : 0;
+  const awaited = mistake === 'waits in list order' || mistake === 'waits for random followers' ? quorum : followers;
+  const inOrder = [...acks, ...acks].slice(from, from + awaited).sort((a, b) => a - b);
   const need = mistake === 'ignores the switch' ? Math.min(STUCK_QUORUM, followers) : quorum;
   const counted = {
     'waits for all': followers,

@@ -6,9 +6,20 @@ import { describe, expect, test } from 'vitest';
 import { judgeDelays, judgeSending } from '../../src/grader/inference/arrival-order.ts';
 import { judgeRange } from '../../src/grader/inference/delay-range.ts';
 import { diagnoseTiming } from '../../src/grader/inference/quorum-timing.ts';
+import type { TimedWrite } from '../../src/grader/inference/timed-write.ts';
 import type { Distribution } from '../../src/lib/distribution.ts';
 import { Prng } from '../../src/lib/prng.ts';
-import { BUSY, type Machine, type Mistake, measured, QUIET, SLOW, SLOW_READS, timedWrite } from './simulated-server.ts';
+import {
+  BUSY,
+  type Machine,
+  type Mistake,
+  measured,
+  QUIET,
+  type SimulatedServer,
+  SLOW,
+  SLOW_READS,
+  timedWrite,
+} from './simulated-server.ts';
 
 /** About how long a read takes on each of these machines, in ms. */
 const READ_MS = 2;
@@ -113,5 +124,63 @@ describe('with a quorum that cannot be set', () => {
   test('if all are watched, that is seen, also of a leader that counts itself', () => {
     for (const mistake of ['none', 'counts itself'] as const)
       for (const quorum of [1, 3, 5]) expect(known(mistake, QUIET, quorum, 5)).toBe(30);
+  });
+});
+
+const MACHINES: readonly Machine[] = [
+  QUIET,
+  BUSY,
+  SLOW,
+  SLOW_READS,
+  { pollMs: 25, messageMs: 12, stallShare: 0.4, stallMs: 40, isShared: true },
+];
+
+/** Returns 20 measurements at a quorum that cannot be set. */
+function runsAt(quorum: number, server: SimulatedServer): TimedWrite[][] {
+  return Array.from({ length: 20 }, (_, seed) => {
+    const prng = new Prng(seed).fork(server.mistake);
+    return Array.from({ length: 60 }, () => timedWrite(server, quorum, prng));
+  });
+}
+
+describe('with constant delays', () => {
+  test.for([30, 150])('of %i ms, a leader that sends one by one never passes', (value) => {
+    for (const machine of MACHINES) {
+      const runs = runsAt(3, { mistake: 'one by one', followers: 3, delay: { kind: 'constant', value }, machine });
+      const kinds = new Set(runs.map((writes) => judgeSending(writes).kind));
+      expect(kinds, JSON.stringify(machine)).not.toContain('together');
+      if (machine === QUIET) expect([...kinds]).toEqual(['same-order']);
+    }
+  });
+
+  test.for([100, 600])('up to %i ms, a leader that sends to all at once never fails', (max) => {
+    for (const machine of MACHINES)
+      for (const writes of runsAt(1, { mistake: 'fixed delays', followers: 3, delay: uniform(max), machine })) {
+        expect(judgeSending(writes).kind).not.toBe('one-by-one');
+        expect(['at-quorum', 'unclear']).toContain(diagnoseTiming(writes, 2 * machine.messageMs).kind);
+      }
+  });
+
+  test('kvctl does not say for how many followers a leader with an unknown quorum waits', () => {
+    for (const writes of runsAt(4, { mistake: 'one by one', followers: 4, delay: { kind: 'constant', value: 300 }, machine: BUSY })) {
+      const unknown = writes.map((write) => ({ ...write, quorum: null }));
+      expect(diagnoseTiming(unknown, READ_MS)).toMatchObject({ kind: 'no-quorum', answersAt: null });
+    }
+  });
+});
+
+describe('lateness without a rule', () => {
+  test('a leader that waits for random followers is late, and no number of followers is blamed', () => {
+    const server = { mistake: 'waits for random followers', followers: 5, delay: uniform(600), machine: BUSY } as const;
+    const atAll = Array.from({ length: 20 }, (_, seed) => measured(server, new Prng(seed), 40));
+    for (const writes of [...runsAt(1, server), ...atAll])
+      expect(diagnoseTiming(writes, READ_MS)).toMatchObject({ kind: 'late', waitsFor: 'unknown' });
+  });
+
+  test('a correct leader is never late, however busy the machine is', () => {
+    for (const machine of MACHINES)
+      for (const max of [5, 20, 150, 600])
+        for (const writes of runsAt(1, { mistake: 'none', followers: 5, delay: uniform(max), machine }))
+          expect(diagnoseTiming(writes, 2 * machine.messageMs).kind).not.toBe('late');
   });
 });

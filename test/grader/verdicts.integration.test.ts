@@ -168,6 +168,12 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'waits for one more': { mistake: 'waits for one more' },
   'waits in the order of its list': { mistake: 'waits in list order' },
   'waits in the order of its list, at a quorum of 2 that cannot be set': { mistake: 'waits in list order', fixedAt: 2 },
+  'waits for followers that it draws at random': {
+    mistake: 'waits for random followers',
+    max: 600,
+    fixedAt: 1,
+    target: { delay: uniform(600) },
+  },
   'counts itself': { mistake: 'counts itself' },
   'sends to one follower after the other': { mistake: 'one by one' },
   'sends to one after the other, and answers at the quorum': { mistake: 'one by one, early return' },
@@ -178,6 +184,10 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'ignores the variable of the quorum': { mistake: 'ignores the switch' },
   'answers 100 ms late': { mistake: 'answers late' },
   'stops sending at the quorum': { mistake: 'cancelled at the quorum', lost: lacking('k0', 'f4', 'f5') },
+  'never sends to more followers than its quorum of 2': {
+    fixedAt: 2,
+    lost: Array.from({ length: 60 }, (_, index) => lacking(`k${index}`, 'f3', 'f4', 'f5')).flat(),
+  },
   'never sends to f5': { lost: Array.from({ length: 136 }, (_, index) => lacking(`k${index}`, 'f5')).flat() },
   'has delays to 50 ms instead of 100': { max: 50 },
   'has delays to 120 ms instead of 100': { max: 120 },
@@ -231,6 +241,9 @@ const SERVERS: Readonly<Record<string, Servers>> = {
   'does not send the deletes that a follower missed': { outage: { recovery: { ...BACK, undeleted: lacking('gone', 'f1') } } },
   'deletes nothing while a follower is down': { outage: { recovery: { ...BACK, counts: { missed: 12, deleted: 0 } } } },
   'needs every follower for its quorum': { outage: { withQuorum: null, recovery: null } },
+  'has an unknown quorum, and refuses writes without followers': {
+    outage: { withQuorum: null, recovery: null, withoutQuorum: { quorum: null, alive: 0, replies: refused } },
+  },
   'has a quorum of 0': { outage: { withoutQuorum: null, indeterminate: [] } },
   'does not start again': { outage: { errorMessage: 'f1 did not start', recovery: null } },
   'does not start again after all was seen': { outage: { errorMessage: 'f1 did not start' } },
@@ -424,4 +437,13 @@ test('the commands for a mistake that needs overlapping writes send them at the 
   const out = new Output({ format: 'table', color: 'never', isQuiet: false }, process);
   for (const text of [gradePage(enforced), showReport(out, enforced).table()])
     expect(text).toMatch(/"alone".*'\n[^&]*"a".* &\n.*"b".* &\n *wait\n/);
+});
+
+test.for<readonly [lacks: readonly string[], cause: Cause]>([
+  [['f5'], 'too early'],
+  [['f3', 'f4', 'f5'], 'shared counter'],
+])('overlapping writes that are acknowledged without %j have the cause "%s"', async ([lacks, cause]) => {
+  const early = [{ reply: replyTo('a'), lacking: lacks.map((name) => reading(name, 'a')) }];
+  const timing = async () => ({ ...timingOf({}), earlyWhileOverlapping: { quorum: 5, writes: 40, early } });
+  expect(await AT_QUORUM.run({ ...contextOf({}), timing })).toMatchObject({ verdict: 'fail', cause: CAUSES[cause] });
 });

@@ -140,7 +140,7 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
   // It loads the benchmark, the reports and the sandbox.
   const { compareProgram } = await import('../experiment/parity-program.ts');
-  const { rows, run: runFields, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
+  const { rows, whyNotChecked, run: runFields, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
   const { out } = context;
   // The table of reasons would show versions that kvctl has assigned and the program does not know. `explanation` replaces it.
   const withoutReasons = rows.map((row) => ({ ...row, reasons: [] }));
@@ -149,7 +149,9 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
     json: { parity: rows, ...runFields },
     rows,
   });
-  return exitCodeOf(rows, true);
+  if (whyNotChecked === null) return exitCodeOf(rows, true);
+  out.warn(`parity was not checked: ${whyNotChecked}`);
+  return EXIT.ok;
 }
 
 async function findCauses(target: TargetNode, rows: readonly ParityRow[]): Promise<Map<string, Cause>> {

@@ -36,6 +36,8 @@ interface ParityRun {
 
 export interface ProgramParity {
   readonly rows: readonly ParityRow[];
+  /** Why the followers were not compared, as a clause; null if they were. */
+  readonly whyNotChecked: string | null;
   readonly run: ParityRun;
   /** The quorum, the delays and the writes, one line each. */
   readonly settings: string;
@@ -76,6 +78,7 @@ export async function compareProgram(
     const run = { quorum, delay: lab.delay === null ? null : formatDistribution(lab.delay), writes: WRITES, acknowledged, experiment };
     return {
       rows,
+      whyNotChecked: lab.whyUnreadable,
       run,
       settings: [...settingLines(file), ...writeLines(run), ...lab.remarks, ...failedWriteLines(failed)].join('\n'),
       explanation: shown === null ? [] : [causes.join(' '), shown.sentence, out.reportTable(shown.table)],

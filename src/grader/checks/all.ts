@@ -19,7 +19,7 @@ import { ODD_BODIES_CHECK, ODD_KEYS_CHECK } from './unusual-input.ts';
  * Raise this number with each change after which a submission can get another verdict, or evidence that a student needs. Stored results of
  * other versions are graded again.
  */
-export const CHECKS_VERSION = 6;
+export const CHECKS_VERSION = 7;
 
 export const CHECKS: readonly Check[] = [
   LEADER_ONLY,

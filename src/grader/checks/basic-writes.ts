@@ -2,6 +2,7 @@
 
 import { isRouteMissing, type Reply, shows } from '../../labs/api/client.ts';
 import { wordsOf } from '../../labs/api/exchange.ts';
+import { describeSplit } from '../../labs/api/split-node.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { quantileOf } from '../../lib/distribution.ts';
 import { type ProbeResult, writesMissing } from '../harness/calibrate.ts';
@@ -18,8 +19,11 @@ export const ROUND_TRIP: Check = {
   title: 'Reads return the written values',
   about: 'A value is returned as it was written, a second value replaces it, and a key that was never written has no value.',
   needs: [],
+  allowsSplit: true,
   run: async ({ subject, probe }) => {
     if (probe.refused !== null) return judgeRefused(subject, probe, probe.refused);
+    if (probe.split !== undefined)
+      return failed('several processes', describeSplit(probe.split), [probe.split.reply, ...probe.split.reads]);
     const { api, leader, followers, pace } = subject;
     const never = await api.read(leader, subject.newKey('never'));
     if (never.outcome === 'failed')
@@ -46,6 +50,8 @@ export const ROUND_TRIP: Check = {
             [reply],
           );
         const reading = await api.read(leader, key);
+        if (reading.outcome === 'absent')
+          return failed('late store', `The leader took ${JSON.stringify(value)} and then had no value for the key.`, [reply, reading]);
         if (!shows(reading, value))
           return failed('changed value', `The leader took ${JSON.stringify(value)} and then showed something else.`, [reply, reading]);
         expected.set(key, value);
@@ -104,6 +110,7 @@ export const LEADER_ONLY: Check = {
   title: 'Only the leader accepts writes',
   about: 'If two nodes accept writes, their data differ, and nothing makes them equal again.',
   needs: ['writes', 'followers'],
+  allowsSplit: true,
   run: async ({ subject, probe }) => {
     const { api, leader, followers } = subject;
     const attempts = await Promise.all(

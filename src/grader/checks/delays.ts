@@ -37,6 +37,13 @@ export const CONCURRENT_REPLICATION: Check = {
           arrivalRequests(writes),
           figures,
         );
+      case 'same-order': {
+        const order = sending.order.map((index) => subject.followers[index]?.name).join(', ');
+        const why =
+          `Not decided: the followers always get a write in the order ${order}, and at nearly the same times. ` +
+          'With constant delays, a leader that sends one by one looks like one that sends at the same time. Use random delays to see it.';
+        return { ...unknown(why, figures), isUnclear: true };
+      }
       case 'unclear':
         return unclear(`Not tested: ${sending.why}.`, subject, figures);
     }
@@ -117,6 +124,9 @@ export const DELAY_RANGE: Check = {
     const { subject } = context;
     const { delay } = subject.target;
     if (delay === null) {
+      const { unconfirmed } = subject.target;
+      const open = unconfirmed?.delay ?? unconfirmed?.quorum ?? null;
+      if (open !== null) return unknown(`Not tested: kvctl did not set the delays. ${open}`);
       if (subject.target.hasComposeFile === true && subject.target.variables?.length === 0)
         return unknown('Not tested: kvctl sets the delays together with the write quorum, which it could not set.');
       if (subject.target.hasComposeFile === true) return unknown(`Not tested: kvctl could not set the delays. ${askFor('delay')}`);

@@ -19,6 +19,7 @@ export const ANALYSIS: Check = {
     'The assignment asks for the mean latency at each write quorum. ' +
     'kvctl sets delays of its own, so it compares how the latency changes with the quorum, and not the values.',
   needs: ['writes', 'followers'],
+  allowsSplit: true,
   run: async (context) => {
     const { subject } = context;
     const { handedIn, ownDelay = null } = subject.target;

@@ -18,6 +18,7 @@ export const QUORUM_ENFORCED: Check = {
     'If the leader reports success before enough followers have the write, the write can be lost. ' +
     'If it needs every follower, the quorum is pointless.',
   needs: ['writes', 'followers', 'all followers', 'control'],
+  allowsSplit: true,
   run: async (context) => {
     const { subject } = context;
     const outage = await context.outage();
@@ -81,9 +82,14 @@ function judgeEnforced({ errorMessage, withQuorum, withoutQuorum }: Outage, subj
     );
   }
   const { replies, quorum, alive } = withoutQuorum;
-  const atQuorum = quorum === null ? '' : ` at quorum ${quorum}`;
+  if (quorum === null) {
+    return pass(
+      `${replies.length} writes with all followers down were refused. Nothing else was tried, because the write quorum is unknown. ` +
+        subject.quorumAdvice,
+    );
+  }
   const successes = withQuorum === null ? '' : `, and ${describeSuccesses(withQuorum)}`;
-  return pass(`${replies.length} writes${atQuorum} with ${count(alive, 'follower')} up were all refused${successes}.`);
+  return pass(`${replies.length} writes at quorum ${quorum} with ${count(alive, 'follower')} up were all refused${successes}.`);
 }
 
 /** Returns a failure if a write was acknowledged although too few followers were up; otherwise null. */
@@ -164,9 +170,12 @@ function judgeCatchUp({ errorMessage, withQuorum, withoutQuorum, recovery, stopp
   const names = stopped.map(({ name }) => name).join(', ');
   if (recovery === null) {
     if (errorMessage !== null) return unknown(`Not tested: ${errorMessage}.`);
-    const why =
-      withQuorum === null ? 'with this quorum no write succeeds while a follower is away' : 'no write succeeded while followers were away';
-    return unknown(`Not tested: ${why}, so they missed nothing.`);
+    if (withQuorum !== null) return unknown('Not tested: no write succeeded while followers were away, so they missed nothing.');
+    return unknown(
+      withoutQuorum?.quorum === null
+        ? 'Not tested: the write quorum is unknown, so kvctl cannot stop a follower and be sure that the quorum is still met.'
+        : 'Not tested: with this quorum, no follower can be stopped while the quorum is still met.',
+    );
   }
   const { missed, forgotten, counts, waitedMs } = recovery;
   // The evidence is the write and the reads of a single key, so that the student can reproduce the failure with these requests alone.

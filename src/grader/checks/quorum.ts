@@ -7,7 +7,7 @@ import { type Check, type CheckFinding, type Figures, failed, pass, unclear, unk
 import type { Cause } from '../harness/failure-hints.ts';
 import { diagnosedKind, type Timing } from '../harness/measure-timing.ts';
 import { type EarlyWhileOverlapping, OVERLAPPING_WRITES, SINGLE_WRITES } from '../harness/overlapping-writes.ts';
-import type { SystemUnderTest } from '../harness/system-under-test.ts';
+import type { Mismatch, SystemUnderTest } from '../harness/system-under-test.ts';
 import type { WatchedWrite } from '../harness/watch-write.ts';
 import { judgeDelays, judgeSending } from '../inference/arrival-order.ts';
 import { quorumRows, type Rule } from '../inference/quorum-timing.ts';
@@ -72,7 +72,8 @@ export function whyQuorumUntestable(
 }
 
 function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes, earlyWhileOverlapping }: Timing): CheckFinding {
-  if (earlyWhileOverlapping) return tooEarlyWhileOverlapping(earlyWhileOverlapping);
+  const countsItself = diagnosis.kind === 'early' && isOneFewer(diagnosis.rule);
+  if (earlyWhileOverlapping && !countsItself) return tooEarlyWhileOverlapping(earlyWhileOverlapping, subject.followers.length);
   const figures = tableOf(writes);
   const all = subject.followers.length;
   const [variable] = subject.target.variables ?? [];
@@ -130,6 +131,10 @@ function judgeAtQuorum(subject: SystemUnderTest, { diagnosis, writes, earlyWhile
             'Success then comes at that moment at every quorum.',
           figures,
         );
+      if (judgeSending(writes).kind === 'same-order') {
+        const why = 'Not decided: each follower always takes the same time, so the times do not show which of them success waits for.';
+        return { ...unknown(`${why} Use random delays to see it.`, figures), isUnclear: true };
+      }
       if (subject.hasLongDelays && writes.some((write) => isAnswered(write) && isComplete(write)))
         return unclear('Not tested: the times of the responses do not show which followers the leader waits for.', subject, figures);
       return unclear(
@@ -154,11 +159,13 @@ function tooEarly({ proofs, rule }: DiagnosisOf<'early'>, writes: readonly Watch
   );
 }
 
-function tooEarlyWhileOverlapping({ quorum, writes, early }: EarlyWhileOverlapping): CheckFinding {
+function tooEarlyWhileOverlapping({ quorum, writes, early }: EarlyWhileOverlapping, followers: number): CheckFinding {
+  // A shared counter would often be short of several followers. Without long delays, only a load shows that a leader counts itself.
+  const isAlwaysOneShort = quorum > 2 && early.every(({ lacking }) => followers - lacking.length === quorum - 1);
   const finding = failed(
-    'shared counter',
+    isAlwaysOneShort ? 'too early' : 'shared counter',
     `Success comes too early if ${OVERLAPPING_WRITES} writes are sent at the same time: ${earlyText(quorum, early.length, writes)}. ` +
-      `That did not happen with ${SINGLE_WRITES} writes that were sent one at a time.`,
+      `kvctl did not see that with ${SINGLE_WRITES} writes that were sent one at a time.`,
     early.slice(0, 2).flatMap(({ reply, lacking }) => [reply, ...lacking]),
   );
   return { ...finding, overlappingWrites: OVERLAPPING_WRITES };
@@ -170,8 +177,13 @@ function earlyText(quorum: number | null, early: number, writes: number): string
 }
 
 function tooLate(diagnosis: DiagnosisOf<'late'>, writes: readonly WatchedWrite[], followers: number): CheckFinding {
-  const { example, lateMs, quorum, waitsForAll } = diagnosis;
+  const { example, lateMs, quorum, waitsFor } = diagnosis;
   const figures = tableOf(writes);
+  if (waitsFor === 'unknown') {
+    const seen = `Success comes too late: at quorum ${quorum}, the leader responds about ${lateMs.toFixed(0)} ms after the quorum has the write.`;
+    return failed('chosen followers', `${seen} ${latencyByQuorumText(figures)}`.trim(), lateRequests(example), figures);
+  }
+  const waitsForAll = waitsFor === 'all';
   const whom = waitsForAll ? `all ${followers} followers` : 'more followers than the quorum asks for';
   const when = `at quorum ${quorum} it responds about ${lateMs.toFixed(0)} ms after the quorum is reached`;
   const finding = failed(
@@ -218,8 +230,12 @@ function earlyCauseOf(rule: Rule | null): Cause {
   return rule?.kind === 'fixed' && rule.rank === 0 ? 'no wait' : 'too early';
 }
 
+function isOneFewer(rule: Rule | null): boolean {
+  return rule?.kind === 'quorum' && rule.offset === -1;
+}
+
 function tooFewHint(rule: Rule | null): string {
-  if (rule?.kind === 'quorum' && rule.offset === -1) return ' It is always one follower fewer: does the leader count itself?';
+  if (isOneFewer(rule)) return ' It is always one follower fewer: does the leader count itself?';
   return rule?.kind === 'fixed' && rule.rank === 0 ? ' It waits for no follower at all.' : '';
 }
 
@@ -246,6 +262,29 @@ function round(value: number): number {
 /** The least number of writes that must have been answered while a follower still lacked them. */
 const MIN_PARTLY_REPLICATED = 10;
 
+/** Returns the usual cause of lost writes, and a sentence for the student. `neverReached` are the followers that got no write. */
+function causeOfLosses(
+  acknowledged: readonly WatchedWrite[],
+  lost: readonly Mismatch[],
+  neverReached: readonly string[],
+  followers: number,
+): readonly [Cause | null, string] {
+  const reached = ({ key }: WatchedWrite): number => followers - lost.filter((item) => item.key === key).length;
+  if (neverReached.length === 0) {
+    return acknowledged.every((write) => [0, followers].includes(reached(write)))
+      ? [null, 'They came to no follower at all: does the leader send them?']
+      : ['cancelled requests', 'Look at what becomes of the requests that are still under way when the leader answers.'];
+  }
+  // With a wrong address, all other followers get every write, whatever the quorum is.
+  const endsAtQuorum =
+    acknowledged.every((write) => write.quorum !== null && reached(write) <= write.quorum) &&
+    neverReached.length < followers &&
+    acknowledged.some((write) => reached(write) < followers - 1);
+  return endsAtQuorum
+    ? ['ends at quorum', 'No write reached more followers than the quorum asks for.']
+    : ['no address', `${neverReached.join(', ')} got none of them: does the leader know the address?`];
+}
+
 export const AFTER_QUORUM: Check = {
   id: 'after-quorum',
   part: 'task',
@@ -264,18 +303,14 @@ export const AFTER_QUORUM: Check = {
       const losslessQuorums = [...quorumsOf(false).difference(quorumsOf(true))];
       const keys = new Set(lost.map(({ key }) => key));
       const examples = acknowledged.filter(({ key }) => keys.has(key)).slice(0, 4);
-      const reachedNone = lost.length === keys.size * followers.length;
-      const otherCause = reachedNone ? null : 'cancelled requests';
-      const advice = reachedNone
-        ? 'They came to no follower at all: does the leader send them?'
-        : 'Look at what becomes of the requests that are still under way when the leader answers.';
       const neverReached = figures.filter((row) => row.lost_writes === acknowledged.length).map(({ follower }) => follower);
+      const [cause, advice] = causeOfLosses(acknowledged, lost, neverReached, followers.length);
       return failed(
-        neverReached.length > 0 ? 'no address' : otherCause,
+        cause,
         `${keys.size} of ${acknowledged.length} acknowledged writes ${keys.size === 1 ? 'was' : 'were'} still missing on a follower ` +
           `after ${(pace.settleMs / 1000).toFixed(0)} s. ` +
           `${losslessQuorums.length === 0 ? '' : `None was lost at quorum ${list(losslessQuorums.map(String))}. `}` +
-          (neverReached.length > 0 ? `${neverReached.join(', ')} got none of them: does the leader know the address?` : advice),
+          advice,
         examples.flatMap(({ reply, key }) => [reply, ...lost.filter((item) => item.key === key)]),
         figures,
       );

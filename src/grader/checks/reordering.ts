@@ -7,11 +7,12 @@
  * such as 'no lock', is a key of CAUSES (harness/failure-hints.ts), which gives the student the usual cause of that failure.
  */
 import { isRouteMissing, type Reply } from '../../labs/api/client.ts';
+import type { ArrivalWindow } from '../../labs/api/watch-arrivals.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Check, failed, pass, unclear, unknown, WRITES_GET_LOST } from '../harness/check.ts';
 import { losesSafeWrites, type Timing } from '../harness/measure-timing.ts';
 import { mapConcurrently, type SystemUnderTest } from '../harness/system-under-test.ts';
-import { type ArrivalWindow, middleOf } from '../inference/timed-write.ts';
+import { middleOf } from '../inference/timed-write.ts';
 
 /**
  * A check passes only if at least this many reorderings were to be expected. A follower that applies messages in the order of their arrival

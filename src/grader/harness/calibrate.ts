@@ -5,6 +5,7 @@
 
 import { isRouteMissing, type Reply } from '../../labs/api/client.ts';
 import type { LabExchange } from '../../labs/api/exchange.ts';
+import { findSplitNode, type SplitNode } from '../../labs/api/split-node.ts';
 import { choosePace } from '../../labs/polling-intervals.ts';
 import type { LabNode } from '../../labs/servers.ts';
 import { percentile } from '../../lib/quantile.ts';
@@ -19,6 +20,8 @@ export interface ProbeResult {
   readonly unreadable: readonly Unreadable[];
   /** The first writes, if none of them was answered with success; then nothing else is tried. */
   readonly refused: RefusedWrites | null;
+  /** A node that does not agree with itself; then nothing else is tried. */
+  readonly split?: SplitNode;
   /** What followers lacked, some time later, of a few plain writes that were answered with success. */
   readonly lost: readonly Mismatch[];
   /** The quorum at which plain writes reach every follower: 1, else that of all followers; null if writes get lost there, too. */
@@ -62,6 +65,9 @@ export async function probeServers(subject: SystemUnderTest): Promise<ProbeResul
   const refused = await tryPlainWrites(subject, answering);
   if (refused !== null) return { ...probe, refused, unreadable: suspects.filter(({ peer }) => !refused.arrivedAt.includes(peer)) };
   const unreadable = subject.target.asksLeader === true ? followers.map(askingLeader) : await confirmUnreadable(subject, suspects);
+  const readable = answering.filter((peer) => !unreadable.some((each) => each.peer === peer));
+  const split = await findSplitNode({ ...subject.target, followers: readable }, subject.signal);
+  if (split !== null) return { ...probe, unreadable, split };
   if (silent.length > 0 || unreadable.length > 0 || followers.length === 0) return { ...probe, unreadable };
 
   const writes = await measurePace(subject);

@@ -37,6 +37,8 @@ export interface Check {
   /** Why it matters. */
   readonly about: string;
   readonly needs: readonly Need[];
+  /** True if the check is also made if a node does not agree with itself (`ProbeResult.split`). */
+  readonly allowsSplit?: boolean;
   /** True if a failure depends on the timing of requests, so it cannot be reproduced by typing them. */
   readonly isTimed?: boolean;
   /** What the times of a correct leader look like; only with `isTimed`. */

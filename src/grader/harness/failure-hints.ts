@@ -2,12 +2,16 @@
  * The usual cause in the code of each failure, in one sentence for the student who has to find it. The reason of a verdict says what was
  * seen, and this is where to look.
  */
+import { SPLIT_CAUSE } from '../../labs/api/split-node.ts';
+
 export const CAUSES = {
   // Writes and reads.
   'missing key': 'The program reads a key without checking that it exists: in Python, `store[key]` raises `KeyError`.',
   'other key': 'The program returns the last value that it stored, and does not look for the key.',
   'refused write': 'An exception ends the request, or the leader rejects the write because a follower did not respond in time.',
   'changed value': 'The program stores the whole request, or converts the value to another type.',
+  'several processes': SPLIT_CAUSE,
+  'late store': 'The leader responds before it stores the value, or stores it under another key.',
   'wrong count':
     'The leader compares the number of responses with a wrong number, or expects another status than the one that its followers send.',
   'no address': 'The leader does not reach its followers: compare the addresses in its variables with the names and ports of the services.',
@@ -21,6 +25,8 @@ export const CAUSES = {
   // The quorum.
   'waits for all': 'In Python, the end of `with ThreadPoolExecutor()` waits for all tasks; in JavaScript, `Promise.all` does.',
   'waits for more': 'The leader compares the number of responses with `>` instead of `>=`, or with another number than the quorum.',
+  'chosen followers':
+    'The leader waits for followers that it has chosen in advance instead of the fastest ones, or something delays their responses.',
   'too early': 'The leader counts itself as a follower, or it does not wait for its requests, because an `await` or a `join` is missing.',
   'no wait':
     'The leader does not wait for its requests, because an `await` or a `join` is missing, or followers confirm before they store.',
@@ -32,6 +38,8 @@ export const CAUSES = {
   'constant quorum': 'The quorum is a constant in the program, or the program reads it from another variable.',
   'cancelled requests':
     'The remaining requests end when the leader responds: their tasks are cancelled, or their HTTP client or thread pool is closed.',
+  'ends at quorum':
+    'The leader stops sending when the quorum is reached: its loop over the followers ends, or it cancels the other requests.',
   'counted errors': 'The leader counts a failed message as a response, or responds without comparing their number with the quorum.',
   'shared state': 'All writes share one counter of confirmations, or the leader lowers its quorum after a follower has failed.',
   'first error': 'The first failed message ends the whole write: catch the error of each message, and count the successes.',

@@ -121,9 +121,9 @@ async function recordOutage(
   outage: Recording,
   first: readonly LabNode[],
   subject: SystemUnderTest,
-  { lost, unreadable }: ProbeResult,
+  { lost, unreadable, split }: ProbeResult,
 ): Promise<void> {
-  const isReadable = unreadable.length === 0;
+  const isReadable = unreadable.length === 0 && split === undefined;
   const { api, leader, followers, quorum } = subject;
   const kept = subject.newKeys('kept', KEPT_KEYS);
   const rewritten = subject.newKeys('rewritten', REWRITTEN_KEYS);

@@ -109,7 +109,7 @@ export class SystemUnderTest {
 
   /** A sentence for the user on how to specify the write quorum. */
   get quorumAdvice(): string {
-    return this.target.hasComposeFile === true ? askFor('quorum') : 'Say it with --quorum.';
+    return this.target.unconfirmed?.quorum ?? (this.target.hasComposeFile === true ? askFor('quorum') : 'Say it with --quorum.');
   }
 
   /** True if the delays that this run asked for may not be in force, because it guessed their variables. */

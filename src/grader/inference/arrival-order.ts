@@ -5,6 +5,7 @@
  * - If the leader sends to one follower after the other, the order of arrival is always the same, and each follower is late by as much as
  *   the one before it: between their times there is a slope of 1. If it sends to all at once, the order changes from write to write; or,
  *   if one follower is always slower, its time does not depend on the others' (a slope of 0).
+ *   Both slopes need delays that vary. With constant delays, the two leaders look the same from outside.
  * - If each follower has one delay for all writes, its arrivals hardly differ between writes, and much from those of others.
  * - If all followers share one delay, the arrivals differ much between writes and hardly between followers.
  *
@@ -22,6 +23,8 @@ import { isComplete, kthAfter, kthBy, MIN_COMPLETE, middleOf, type TimedWrite, t
 export type Sending =
   | { readonly kind: 'together'; readonly why: string }
   | { readonly kind: 'one-by-one'; readonly order: readonly number[]; readonly of: number }
+  /** The order never changes, and the times vary too little to show why. */
+  | { readonly kind: 'same-order'; readonly order: readonly number[] }
   | { readonly kind: 'unclear'; readonly why: string };
 
 export type Delays =
@@ -69,11 +72,18 @@ export function judgeSending(writes: readonly TimedWrite[]): Sending {
     return { kind: 'together', why: `all followers have a write within ${spread.toFixed(0)} ms of each other` };
   const fixed = neighbours.filter((pair) => pair.reversed === 0 && pair.ordered >= MIN_ORDERED);
   const slope = medianOf(fixed.map((pair) => pair.slope));
-  if (fixed.length === neighbours.length && slope >= MIN_SLOPE) return { kind: 'one-by-one', order, of: complete.length };
+  if (fixed.length === neighbours.length) {
+    const varying = fixed.filter(({ hasRandomGap }) => hasRandomGap);
+    if (varying.length <= fixed.length / 2) return { kind: 'same-order', order };
+    if (slope >= MIN_SLOPE) return { kind: 'one-by-one', order, of: complete.length };
+  }
   // Some followers always come in the same order, but the later one's time does not depend
   // on the earlier one's: they are just slow and fast.
-  if (neighbours.every((pair) => isChanging(pair) || (pair.ordered >= MIN_ORDERED && pair.slope <= MAX_SLOPE)))
+  const isIndependent = (pair: Pair) =>
+    pair.ordered >= MIN_ORDERED && pair.slope <= MAX_SLOPE && (pair.hasRandomStart || neighbours.some(isChanging));
+  if (neighbours.every((pair) => isChanging(pair) || isIndependent(pair)))
     return { kind: 'together', why: "no follower's time depends on another's" };
+  if (fixed.length === neighbours.length) return { kind: 'same-order', order };
   return { kind: 'unclear', why: 'the followers get the writes too close together to see an order' };
 }
 
@@ -133,11 +143,20 @@ interface Pair {
   readonly ordered: number;
   readonly reversed: number;
   readonly slope: number;
+  /** True if the time between the two arrivals varies by more than the observation explains. */
+  readonly hasRandomGap: boolean;
+  /** The same for the first arrival. Otherwise the slope is near 0 however the leader sends. */
+  readonly hasRandomStart: boolean;
 }
 
 function pairOf(complete: readonly TimedWrite[], earlier: number, later: number): Pair {
   const pairs = complete.map(({ arrivals }) => [arrivals[earlier]!, arrivals[later]!] as const);
+  const widths = pairs.flat().map(({ afterMs, byMs }) => byMs - afterMs);
+  const gaps = pairs.map(([a, b]) => middleOf(b) - middleOf(a));
+  const leastMs = medianOf(gaps) / FIXED_RATIO;
   return {
+    hasRandomGap: quartileRangeOf(gaps) >= Math.max(leastMs, medianOf(widths)),
+    hasRandomStart: quartileRangeOf(pairs.map(([a]) => middleOf(a))) >= Math.max(leastMs, 2 * mean(widths)),
     ordered: pairs.filter(([a, b]) => a.byMs <= b.afterMs).length,
     reversed: pairs.filter(([a, b]) => b.byMs <= a.afterMs).length,
     slope: slopeOf(pairs.map(([a, b]) => [middleOf(a), middleOf(b)])),

@@ -14,13 +14,14 @@
  * the correct rule must fit best, but that is not enough: slow reads are compatible with every rule, and a busy machine delays responses
  * and reads alike. So the data must also show that responses at random times would often have been too early, and that these were not.
  *
- * Reliability (test/grader/timing-odds.slow.test.ts): `late`, `same-followers` and `ignores-switch` need the correct rule to lose with
+ * Reliability (test/grader/timing-odds.slow.test.ts): `same-followers`, `ignores-switch`, and `late` with a rule, need the correct rule to lose with
  * p < 1e-6, and no noise of a correct leader makes a wrong rule fit better in more than half of the writes. `early` rests on the direct
- * proofs, and `slow-answer` and `slow-acks` on the thresholds below, so that p does not apply to them.
+ * proofs, and `slow-answer`, `slow-acks` and `late` without a rule on the thresholds below, so that p does not apply to them.
  *
  * Source of the sign test: J. Arbuthnot (1710); p is the upper tail of a binomial distribution with probability 1/2.
  */
 import { mean } from '../../bench/stats/statistics.ts';
+import { judgeDelays, judgeSending } from './arrival-order.ts';
 import { medianOf } from './robust-stats.ts';
 import { type AnsweredWrite, isAnswered, kthAfter, kthBy, ranksAtResponse, type TimedWrite } from './timed-write.ts';
 
@@ -37,8 +38,14 @@ export type TimingDiagnosis<W extends TimedWrite = TimedWrite> =
     | { readonly kind: 'at-quorum'; readonly answerMs: number }
     /** Reads that were sent after the success showed the value at fewer followers than the quorum. */
     | { readonly kind: 'early'; readonly proofs: readonly W[] }
-    /** The leader waits for more followers than the quorum. */
-    | { readonly kind: 'late'; readonly waitsForAll: boolean; readonly example: W; readonly quorum: number; readonly lateMs: number }
+    /** The leader waits for more followers than the quorum. For how many is `unknown` if no rule explains the responses. */
+    | {
+        readonly kind: 'late';
+        readonly waitsFor: 'all' | 'more' | 'unknown';
+        readonly example: W;
+        readonly quorum: number;
+        readonly lateMs: number;
+      }
     /** At `quorum`, the leader waits for the followers with the indexes `awaited`, even if others are faster. */
     | { readonly kind: 'same-followers'; readonly awaited: readonly number[]; readonly example: W; readonly quorum: number }
     /** The leader waits for the right follower, and then takes `lateMs` more to answer than the server needs for anything else. */
@@ -105,6 +112,8 @@ const MAX_EARLY_SHARE = 0.05;
 const READS_PER_RESPONSE = 8;
 /** The lower limit of that time. */
 const MIN_SLOW_MS = 30;
+/** The number of writes at one quorum from which `late` needs no rule. */
+const MIN_LATE_WRITES = 30;
 /** The number of writes that must have been seen at every follower for the diagnosis `slow-acks`. */
 const MIN_SLOW_WRITES = 15;
 /** For that diagnosis, this share of the response time must pass after the last follower has the write. */
@@ -136,7 +145,9 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
     // The quorum is unknown. Assume the largest one, only to find out for how many followers the best rule waits.
     const ranks = acknowledged.map((write) => ({ ...write, quorum: followers }));
     const rule = significantlyBest(fitRules(ranks, followers), P_TO_IDENTIFY)?.rule ?? null;
-    return { kind: 'no-quorum', answersAt: rule === null ? null : awaitedFollowers(rule, followers, followers), rule: null };
+    // With constant delays, every number fits with some overhead.
+    const isHidden = rule === null || judgeDelays(writes).kind === 'fixed' || (followers > 1 && judgeSending(writes).kind === 'same-order');
+    return { kind: 'no-quorum', answersAt: isHidden ? null : awaitedFollowers(rule, followers, followers), rule: null };
   }
   return diagnoseKnown(known, followers, slowMs);
 }
@@ -148,6 +159,8 @@ export function diagnoseTiming<W extends TimedWrite>(writes: readonly W[], readM
  * 3. `early`, because reads prove it, whichever rule fits.
  * 4. If the correct rule fits best: `slow-answer`, and only then `at-quorum`, whose test a slow leader also passes.
  * 5. `late`, if another rule refutes the correct one.
+ *
+ * If reads prove that responses are late, that replaces a pass and an unclear result.
  */
 function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], followers: number, slowMs: number): TimingDiagnosis<W> {
   const proofs = known.filter((write) => isEarly(write, write.quorum));
@@ -161,7 +174,8 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
   const sameFollowers = isProvenEarly ? null : detectSameFollowers(known, fits, followers);
   if (sameFollowers !== null) return sameFollowers;
   const best = significantlyBest(fits, P_TO_IDENTIFY);
-  if (best === null) return isProvenEarly ? { kind: 'early', proofs, rule: null, countsNoOthers: false } : tooClose(null);
+  const provenLate = detectLate(known, followers, slowMs);
+  if (best === null) return isProvenEarly ? { kind: 'early', proofs, rule: null, countsNoOthers: false } : (provenLate ?? tooClose(null));
 
   const { rule, overheadMs } = best;
   const correctFit = fits.find((fit) => isCorrectRule(fit.rule)) as Fit;
@@ -182,16 +196,42 @@ function diagnoseKnown<W extends TimedWrite>(known: readonly WithQuorum<W>[], fo
       return { kind: 'slow-answer', lateMs: overheadMs, example, rule, countsNoOthers };
     // The second test subtracts half of the server's constant overhead, which could otherwise hide that responses are early.
     if (provesWaiting(known, 0) || provesWaiting(known, overheadMs / 2))
-      return { kind: 'at-quorum', answerMs: overheadMs, rule, countsNoOthers };
+      return provenLate ?? { kind: 'at-quorum', answerMs: overheadMs, rule, countsNoOthers };
   }
   if (isCorrectRuleRefuted && medianAfterQuorumMs > 0) {
     const waitsForAll = known.every(({ quorum }) => awaitedFollowers(rule, quorum, followers) === followers);
     // The smallest quorum shows best what the waiting costs.
     const quorum = Math.min(...known.map((write) => write.quorum));
     const lateMs = medianOf(known.filter((write) => write.quorum === quorum).map(timeAfterQuorumMs));
-    return { kind: 'late', waitsForAll, example, quorum, lateMs, rule, countsNoOthers };
+    // The rule may only be the least wrong one: a leader that follows it never responds before that many followers have the write.
+    const belowFull = known.filter((write) => write.quorum < followers);
+    const beforeRule = belowFull.filter((write) => isEarly(write, awaitedFollowers(rule, write.quorum, followers)));
+    const ruled = waitsForAll ? 'all' : 'more';
+    const waitsFor = provesEarly(beforeRule.length, belowFull.length) ? 'unknown' : ruled;
+    return { kind: 'late', waitsFor, example, quorum, lateMs, rule, countsNoOthers };
   }
-  return tooClose(rule);
+  return provenLate ?? tooClose(rule);
+}
+
+/**
+ * Recognises a leader whose response, in most writes of one quorum, came long after the quorum had the write, and after a further follower.
+ * A busy machine delays responses, too. So "long" grows with the times of the reads, and with how late responses are at the quorum of all
+ * followers, where no further follower can be the reason.
+ */
+function detectLate<W extends TimedWrite>(known: readonly WithQuorum<W>[], followers: number, slowMs: number): TimingDiagnosis<W> | null {
+  const byQuorum = Map.groupBy(known, ({ quorum }) => quorum);
+  const atFull = (byQuorum.get(followers) ?? []).map(timeAfterQuorumMs);
+  const overheadMs = atFull.length === 0 ? 0 : Math.max(0, medianOf(atFull));
+  for (const [quorum, writes] of [...byQuorum].sort(([a], [b]) => a - b)) {
+    const widths = writes.flatMap(({ arrivals }) => arrivals.map(({ afterMs, byMs }) => byMs - afterMs)).filter(Number.isFinite);
+    if (writes.length < MIN_LATE_WRITES || widths.length === 0) continue;
+    const longMs = overheadMs + Math.max(slowMs, mean(widths));
+    const late = writes.filter((write) => timeAfterQuorumMs(write) > longMs && ranksAtResponse(write).least > quorum);
+    if (late.length <= writes.length / 2) continue;
+    const lateMs = medianOf(writes.map(timeAfterQuorumMs));
+    return { kind: 'late', waitsFor: 'unknown', example: lateExampleOf(writes), quorum, lateMs, rule: null };
+  }
+  return null;
 }
 
 /** Returns true if enough of the writes were seen to be acknowledged too early. */

@@ -6,21 +6,12 @@
  * processor make the result less certain but never wrong.
  */
 
-export interface ArrivalWindow {
-  /** When the last read that did not show the write was sent; 0 if the first read showed it. */
-  readonly afterMs: number;
-  /** When the first read that showed the write ended; Infinity if none did while it was observed. */
-  readonly byMs: number;
-}
+import type { ArrivalWindow, WatchedArrivals } from '../../labs/api/watch-arrivals.ts';
 
 /** All times are in ms since the write was sent. */
-export interface TimedWrite {
+export interface TimedWrite extends Pick<WatchedArrivals, 'answerMs' | 'arrivals'> {
   /** The write quorum in force; null if it is not known. */
   readonly quorum: number | null;
-  /** When the answer arrived; null if it was not a success. */
-  readonly answerMs: number | null;
-  /** One element per follower, always in the same order. */
-  readonly arrivals: readonly ArrivalWindow[];
 }
 
 export type AnsweredWrite = TimedWrite & { readonly answerMs: number };

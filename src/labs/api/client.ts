@@ -3,6 +3,7 @@
  * client, unless the body plainly says that the request failed, or is what this server says of keys without a value (verify-api.ts).
  */
 
+import { randomBytes } from 'node:crypto';
 import { type PollOptions, pollFor } from '../../io/wait.ts';
 import { parseJson } from '../../lib/text.ts';
 import { renderRequest } from '../../store/api/labs/call.ts';
@@ -76,6 +77,11 @@ export class Api {
   send(peer: LabNode, request: NodeRequest, timeoutMs = this.#timeoutMs): Promise<LabExchange> {
     return send(peer, request, timeoutMs, this.#signal);
   }
+}
+
+/** Returns a key or a value that was never used: letters and digits, because some stores accept no other keys. */
+export function freshText(label: string): string {
+  return `check${label}${randomBytes(6).toString('hex')}`;
 }
 
 export function replyOf(exchange: LabExchange): Reply {

@@ -28,7 +28,7 @@ export interface ComposeNames {
   /** Null if no variable sets the quorum. */
   readonly quorum?: string | null;
   /** `min` and `max` are the same variable if it holds a range, like `0-1000`. */
-  readonly delay?: { readonly min: string; readonly max: string; readonly unit?: 'ms' | 's' };
+  readonly delay?: { readonly min: string; readonly max: string; readonly unit?: 'ms' | 's' | 'us' | 'ns' };
 }
 
 export type MappingParts = ComposeNames & Partial<Mapping>;
@@ -65,7 +65,7 @@ const mapping = z
     leader: service,
     followers: z.array(service).min(1),
     quorum: variableName.nullable(),
-    delay: z.strictObject({ min: variableName, max: variableName, unit: z.enum(['ms', 's']).optional() }),
+    delay: z.strictObject({ min: variableName, max: variableName, unit: z.enum(['ms', 's', 'us', 'ns']).optional() }),
     write: call,
     read: call,
     followerRead: call,

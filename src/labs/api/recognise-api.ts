@@ -8,7 +8,6 @@
  * follower, the read has been seen to work there, too.
  */
 
-import { randomBytes } from 'node:crypto';
 import { awakeNow } from '../../io/suspension.ts';
 import { pollFor, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -16,10 +15,11 @@ import { callText, renderRequest } from '../../store/api/labs/call.ts';
 import type { DialectCall, Mapping, Template } from '../../store/api/labs/dialect.ts';
 import { advised } from '../grading-error.ts';
 import type { LabNode } from '../servers.ts';
-import { NO_ROUTE, NOT_READY, parsedOrText } from './client.ts';
+import { freshText, NO_ROUTE, NOT_READY, parsedOrText, replyOf } from './client.ts';
 import { send } from './connection.ts';
 import type { LabExchange } from './exchange.ts';
 import { withKey } from './source-paths.ts';
+import { READ_ROUNDS, READS_AT_ONCE } from './split-node.ts';
 
 /** Paths for writing, the most usual first. */
 const WRITE_PATHS = '/write /kv /set /put /store /data /keys /key /values /value /save /update /insert'.split(' ');
@@ -51,6 +51,9 @@ const SEARCH_MS = 2 * 60_000;
 /** How long a leader may say that it is not ready, in ms. */
 const READY_MS = 20_000;
 
+/** For so many accepted writes whose value was not found, the reads are repeated. */
+const REPEATED_WRITES = 2;
+
 /** Follows an error about the API of servers that already run. */
 export const DESCRIBE_API = '. Describe the API in a file for --mapping: `kvctl check --leader URL --print-mapping` prints a draft';
 
@@ -80,12 +83,18 @@ interface Written {
   readonly value: string;
 }
 
+type FindRead = (written: Written) => Promise<DialectCall | null>;
+
 class Search {
   readonly #leader: LabNode;
   readonly #followers: readonly LabNode[];
   readonly #signal: AbortSignal;
   /** Writes that reached a route but whose value was not found afterwards. They are shown if nothing fits. */
   readonly #attempts: LabExchange[] = [];
+  /** Writes that were answered with success. */
+  readonly #accepted: DialectCall[] = [];
+  /** True while each read at the leader is repeated, because only one of its processes may have the value (split-node.ts). */
+  #repeatsReads = false;
   #hasLeaderResponded = false;
   readonly #readyByMs = awakeNow() + READY_MS;
   readonly #deadlineMs: number;
@@ -104,17 +113,27 @@ class Search {
     const usualWrites = write === undefined ? writeCalls(USUAL_PATHS) : [[write]];
     const usual = await this.#findCalls(usualWrites, (written) => this.#findAnyRead(written));
     if (usual !== null) return usual;
+    const repeated = await this.#findByRepeatedReads();
+    if (repeated !== null) return repeated;
     const otherPaths = write === undefined ? paths.filter((path) => !USUAL_PATHS.includes(path)) : [];
     const fromSources = await this.#findCalls(writeCalls(otherPaths), (written) => this.#findReplicatedRead(written));
     if (fromSources !== null) return fromSources;
+    const repeatedFromSources = await this.#findByRepeatedReads((written) => this.#findReplicatedRead(written));
+    if (repeatedFromSources !== null) return repeatedFromSources;
     throw notRecognised(this.#leader, this.#attempts, write);
   }
 
+  /** Tries the first of the writes that were accepted since the last call again, and repeats each read. */
+  async #findByRepeatedReads(findRead: FindRead = (written) => this.#findAnyRead(written)): Promise<Mapping | null> {
+    this.#repeatsReads = true;
+    const found = await this.#findCalls([this.#accepted.slice(0, REPEATED_WRITES)], findRead);
+    this.#repeatsReads = false;
+    this.#accepted.length = 0;
+    return found;
+  }
+
   /** Returns the first write for which `findRead` has a read, with the other calls; null if there is none. */
-  async #findCalls(
-    writes: Iterable<readonly DialectCall[]>,
-    findRead: (written: Written) => Promise<DialectCall | null>,
-  ): Promise<Mapping | null> {
+  async #findCalls(writes: Iterable<readonly DialectCall[]>, findRead: FindRead): Promise<Mapping | null> {
     const missingRoutes = new Set<string>();
     for (const calls of writes) {
       for (const call of calls) {
@@ -132,6 +151,7 @@ class Search {
         }
         // Recorded before the reads, because the search may time out during them.
         this.#attempts.push(exchange);
+        if (replyOf(exchange).outcome === 'success') this.#accepted.push(call);
         const isRefused = exchange.status === null ? wasClosedByServer(exchange) : exchange.status >= 400 && exchange.status < 500;
         const read = isRefused ? null : await findRead({ call, key, value });
         if (read === null || !(await this.#keepsKeysApart(read, { call, key, value }))) continue;
@@ -214,7 +234,17 @@ class Search {
   }
 
   /** Returns the call, completed with the place of the value in its answer, or null if the answer does not contain the value. */
-  async #tryRead(peer: LabNode, call: DialectCall, { key, value }: Written): Promise<DialectCall | null> {
+  async #tryRead(peer: LabNode, call: DialectCall, written: Written): Promise<DialectCall | null> {
+    if (!this.#repeatsReads || peer !== this.#leader) return this.#readOnce(peer, call, written);
+    for (let round = 0; round < READ_ROUNDS; round++) {
+      const reads = await Promise.all(Array.from({ length: READS_AT_ONCE }, () => this.#readOnce(peer, call, written)));
+      const found = reads.find((read) => read !== null);
+      if (found !== undefined) return found;
+    }
+    return null;
+  }
+
+  async #readOnce(peer: LabNode, call: DialectCall, { key, value }: Written): Promise<DialectCall | null> {
     const exchange = await this.#send(peer, call, { key }, READ_TIMEOUT_MS);
     const { status, answer: responseBody } = exchange;
     if (status === null || status >= 400) return null;
@@ -375,11 +405,6 @@ function withoutValue(query: DialectCall['query'] = {}): Readonly<Record<string,
 
 function okStatusOf({ status }: LabExchange): number {
   return status !== null && status < 300 ? status : 200;
-}
-
-/** Letters and digits, because some stores accept no other keys. */
-export function freshText(label: string): string {
-  return `check${label}${randomBytes(6).toString('hex')}`;
 }
 
 function unreachable({ url, answer: responseBody }: LabExchange): KvctlError {

@@ -7,12 +7,10 @@
 import type { KvctlError } from '../../lib/errors.ts';
 import { callText } from '../../store/api/labs/call.ts';
 import { advised } from '../grading-error.ts';
-import type { LabNode, LabServers } from '../servers.ts';
-import { Api, type LabRead, type Reply, shows, withoutKey } from './client.ts';
+import type { LabNode, Servers } from '../servers.ts';
+import { Api, freshText, type LabRead, type Reply, shows, withoutKey } from './client.ts';
 import { wordsOf } from './exchange.ts';
-import { DESCRIBE_API, freshText } from './recognise-api.ts';
-
-export type Servers = Pick<LabServers, 'leader' | 'followers' | 'mapping' | 'timeoutMs'>;
+import { DESCRIBE_API } from './recognise-api.ts';
 
 /** How long a leader may say that it is not ready (RFC 9110: 503), in ms. */
 const READY_MS = 20_000;

@@ -3,28 +3,43 @@
 import type { ComposeNames } from '../api/mapping-file.ts';
 import type { SourceFile, SourceVariable } from '../submission/source-settings.ts';
 import { asMapping, type YamlMapping } from './sandbox.ts';
+import {
+  type DelayNames,
+  delayPairs,
+  isAboutWrites,
+  isAssigned,
+  isNamedQuorum,
+  isNamedQuorumLimit,
+  MS_OF,
+  mayCountFollowers,
+  type Unit,
+  unitInName,
+} from './variable-names.ts';
 
 export type Variables = Readonly<Record<string, string>>;
-
-export const MS_OF = { ms: 1, s: 1000 };
-export type Unit = keyof typeof MS_OF;
 
 /** The environment variables of the leader that the course's task asks for. */
 export interface ComposeSettings {
   /** null if neither the file nor the sources name such a variable. */
-  readonly quorum: { readonly name: string; readonly value: number | null } | null;
+  readonly quorum: QuorumSetting | null;
   /** null if the program has no such variables, or they have unusual names. */
   readonly delay: DelaySettings | null;
-  /** Those of these variables that the sources only seem to read (submission/source-settings.ts), or that are assumed. */
+  /** Those of these variables that the sources only seem to read (submission/source-settings.ts), or that are the first of `choices`. */
   readonly guessed: readonly string[];
-  /** True if the quorum's variable was taken only because no other one can be a quorum. */
-  readonly isQuorumAssumed?: boolean;
+  /**
+   * The variables that may be meant, the likeliest first, for each setting that names and values do not settle. Any of them may set
+   * something else, such as a timeout, so submission/confirm-settings.ts tries them.
+   */
+  readonly choices?: { readonly quorum?: readonly QuorumSetting[]; readonly delay?: readonly DelaySettings[] };
 }
 
-export interface DelaySettings {
-  readonly min: string;
-  /** The same as `min` if one variable holds a range. */
-  readonly max: string;
+export interface QuorumSetting {
+  readonly name: string;
+  /** null unless it is set to a whole number. */
+  readonly value: number | null;
+}
+
+export interface DelaySettings extends DelayNames {
   /** The text between the bounds of such a range in the file. */
   readonly separator?: string;
   /** What follows the number of the least and of the greatest delay in the file, such as `ms`. Absent if both are bare numbers. */
@@ -35,41 +50,69 @@ export interface DelaySettings {
   readonly range: readonly [min: number, max: number] | null;
 }
 
-/** A quorum of something else than writes, or something else about the quorum. */
-const OTHER_QUORUM = /(^|_)(R|READS?|TIMEOUT|WAIT|INTERVAL|DELAY|RETRY|RETRIES|MS|MILLIS\w*|SECS?|SECONDS|ENABLED?|STRICT|MODE|TYPE)(_|$)/i;
-const WRITES = /(^|_)(W|WRITES?)(_|$)/i;
-const DELAY = /(DELAY|LATENCY|(^|_)LAG)(_|$)/i;
-/** Delays of something else than replication. */
-const OTHER_DELAY = /BACKOFF|RETRY|RETRIES|TIMEOUT|CONNECT|ELECTION|HEARTBEAT|START|SHUTDOWN|READ|POLL/i;
 /** A greater number must be milliseconds, because replicas are not delayed by that many seconds. */
 const MAX_SECONDS = 20;
 /** Two bounds in one variable, like `0-1000`, `0.1,0.5` or `0ms-1s`. */
-export const RANGE = /^(\d+(?:\.\d+)?(?: ?m?s)?)( ?(?:[-,: ]|\.\.) ?)(\d+(?:\.\d+)?(?: ?m?s)?)$/;
-const SUFFIX = /(?<=\d) ?m?s$/;
+export const RANGE = /^(\d+(?:\.\d+)?(?: ?[mnuµ]?s)?)( ?(?:[-,: ]|\.\.) ?)(\d+(?:\.\d+)?(?: ?[mnuµ]?s)?)$/;
+const SUFFIX = /(?<=\d) ?[mnuµ]?s$/;
 
 /**
  * Returns the leader's settings. `service` is the leader's, and `sources` are the variables that the submission's sources
- * read, for those that the file leaves at their defaults.
+ * read, for those that the file leaves at their defaults. `nodes` is the number of nodes, with the leader.
  */
-export function settingsOf(service: unknown, sources: readonly SourceVariable[], named: ComposeNames = {}): ComposeSettings {
+export function settingsOf(
+  service: unknown,
+  sources: readonly SourceVariable[],
+  named: ComposeNames = {},
+  nodes = Infinity,
+): ComposeSettings {
   const own = variablesOf(asMapping(service));
   const given = new Map(sources.flatMap(({ name, value }) => (value === null ? [] : [[name, value] as const])));
   const environment = new Map([...given, ...own]);
   const certain = [...variablesIn(named), ...own.keys(), ...sources.filter(({ isCertain }) => isCertain).map(({ name }) => name)];
   const all = [...new Set([...certain, ...sources.map(({ name }) => name)])];
-  const isQuorum = (name: string) => /QUORUM/i.test(name) && !OTHER_QUORUM.test(name);
   // What is certain comes before what only may be read, however well its name fits.
-  const detected = [certain, all]
-    .map((names) => names.filter(isQuorum))
-    .flatMap((names) => names.find((name) => WRITES.test(name)) ?? names)[0];
-  const quorum = named.quorum === null ? undefined : (named.quorum ?? detected);
-  const value = Number(environment.get(quorum ?? '') || Number.NaN);
-  const pair = named.delay ?? [certain, all].flatMap(delayPairs)[0];
+  const isCertain = (name: string): boolean => certain.includes(name);
+  const isPlausible = (name: string): boolean => !isNamedQuorumLimit(name) && mayBeQuorum(environment.get(name) ?? '', nodes);
+  const quorumNames =
+    named.quorum === undefined ? preferred(all.filter(isNamedQuorum), isCertain, isAssigned, isPlausible) : [named.quorum ?? []].flat();
+  const quorums = quorumNames
+    .toSorted((a, b) => Number(isAboutWrites(b)) - Number(isAboutWrites(a)))
+    .map((name) => quorumSettingOf(name, environment.get(name)));
+  const pairs = preferred(
+    named.delay === undefined ? delayPairs(all) : [named.delay],
+    ({ min, max }) => isCertain(min) && isCertain(max),
+    ({ max }) => isAssigned(max),
+  );
+  const delays = pairs.map((pair) => delaySettingsOf(pair, environment));
+  const [quorum = null] = quorums;
+  const [delay = null] = delays;
+  const isQuorumOpen = quorums.length > 1 || quorumNames.some((name) => name !== named.quorum && !isAssigned(name) && !isPlausible(name));
+  const isDelayOpen = delays.length > 1;
   return {
-    quorum: quorum === undefined ? null : { name: quorum, value: Number.isInteger(value) ? value : null },
-    delay: pair === undefined ? null : delaySettingsOf(pair, environment),
-    guessed: [quorum, pair?.min, pair?.max].filter((name) => name !== undefined).filter((name) => !certain.includes(name)),
+    quorum,
+    delay,
+    guessed: [
+      ...(quorum === null ? [] : [quorum.name]).filter((name) => isQuorumOpen || !isCertain(name)),
+      ...(delay === null ? [] : [delay.min, delay.max]).filter((name) => isDelayOpen || !isCertain(name)),
+    ],
+    choices: { ...(isQuorumOpen && { quorum: quorums }), ...(isDelayOpen && { delay: delays }) },
   };
+}
+
+/** Keeps the items that meet the first preference, then those of them that meet the next. A preference that none meets is skipped. */
+function preferred<T>(items: readonly T[], ...preferences: readonly ((item: T) => boolean)[]): readonly T[] {
+  return preferences.reduce((left, isMet) => (left.some(isMet) ? left.filter(isMet) : left), items);
+}
+
+/** A leader that counts itself may have the number of all nodes. A variable without a value has a default in the program. */
+function mayBeQuorum(value: string, nodes: number): boolean {
+  return value === '' || (/^\d+$/.test(value) && Number(value) <= nodes);
+}
+
+function quorumSettingOf(name: string, text: string | undefined): QuorumSetting {
+  const value = Number(text || Number.NaN);
+  return { name, value: Number.isInteger(value) ? value : null };
 }
 
 /** Returns the variables that a mapping file names. */
@@ -84,7 +127,7 @@ function delaySettingsOf(names: NonNullable<ComposeNames['delay']>, environment:
   // Zero needs no unit, but the value that replaces it does. A range in one variable may have its unit only at the end.
   const suffixes = [suffixOf(Number(least) === 0 && min !== max ? most : least), suffixOf(most)] as const;
   const writtenUnit = unitOfSuffix(suffixes[1]) ?? unitOfSuffix(suffixes[0]);
-  const unit = writtenUnit ?? names.unit ?? unitOf(max, most);
+  const unit = writtenUnit ?? names.unit ?? unitInName(max) ?? (Number(most) > MAX_SECONDS ? 'ms' : null);
   const [low, high] = boundsIn(environment, { min, max, unit });
   return {
     min,
@@ -129,21 +172,21 @@ function suffixOf(bound: string): string {
 }
 
 function unitOfSuffix(suffix: string): Unit | null {
-  return suffix === '' ? null : (suffix.trim() as Unit);
+  return suffix === '' ? null : (suffix.trim().replace('µ', 'u') as Unit);
 }
 
 /** A program may accept only whole milliseconds, and 1.001 * 1000 is not exactly 1001. So the result is rounded. */
-function convert(value: number, from: Unit | null, to: Unit | null): number {
+export function convert(value: number, from: Unit | null, to: Unit | null): number {
   if (from === null || to === null || from === to) return value;
   return Number(((value * MS_OF[from]) / MS_OF[to]).toPrecision(12));
 }
 
-/** Returns the leader's variables with a whole number from 1 to the number of followers, except those that tell the nodes apart. */
+/** Returns the leader's variables with a whole number from 1 to the number of nodes, except those that tell the nodes apart. */
 export function quorumCandidates(leader: unknown, followers: readonly unknown[]): [name: string, value: string][] {
   const ofFollowers = followers.map((service) => variablesOf(asMapping(service)));
   return [...variablesOf(asMapping(leader))].filter(([name, value]) => {
     const differs = ofFollowers.some((variables) => (variables.get(name) ?? value) !== value);
-    return /^[1-9]\d*$/.test(value) && Number(value) <= followers.length && !differs;
+    return /^[1-9]\d*$/.test(value) && mayBeQuorum(value, followers.length + 1) && !differs;
   });
 }
 
@@ -153,16 +196,15 @@ export function withAssumedQuorum(
   candidates: readonly (readonly [name: string, value: string])[],
   sources: readonly SourceFile[],
 ): ComposeSettings {
-  const { quorum, delay, guessed } = settings;
+  const { quorum, delay, guessed, choices } = settings;
   const programs = sources.filter(({ name }) => !/dockerfile|\.env$/i.test(name));
   const isRead = (name: string) => programs.some(({ text }) => mentions(text.toUpperCase(), name.toUpperCase()));
-  const isDelay = (name: string) => DELAY.test(inWords(name)) || name === delay?.min || name === delay?.max;
-  // WAIT_FOR may count followers, unlike QUORUM_WAIT.
-  const isOther = (name: string) => OTHER_QUORUM.test(inWords(name).replace(/WAIT(?=_)/i, '')) || unitOf(name, undefined) !== null;
-  const [only, ...more] = candidates.filter(([name]) => isRead(name) && !isDelay(name) && !isOther(name));
+  const [only, ...more] = candidates.filter(
+    ([name]) => isRead(name) && mayCountFollowers(name) && name !== delay?.min && name !== delay?.max,
+  );
   if (quorum !== null || only === undefined || more.length > 0) return settings;
-  const [name, value] = only;
-  return { delay, quorum: { name, value: Number(value) }, guessed: [...guessed, name], isQuorumAssumed: true };
+  const assumed = quorumSettingOf(...only);
+  return { delay, quorum: assumed, guessed: [...guessed, assumed.name], choices: { ...choices, quorum: [assumed] } };
 }
 
 /** Returns true if the text has the name, or both its prefix and the rest, as in `env['KV_' + name]`. */
@@ -170,30 +212,6 @@ export function mentions(text: string, name: string): boolean {
   const has = (word: string) => new RegExp(`\\b${RegExp.escape(word)}\\b`).test(text);
   const end = name.indexOf('_') + 1;
   return has(name) || (end > 0 && has(name.slice(0, end)) && has(name.slice(end)));
-}
-
-/** Returns `Min_Delay_Ms` for `MinDelayMs`. */
-function inWords(name: string): string {
-  return name.replace(/(?<=[a-z])(?=[A-Z])/g, '_');
-}
-
-function delayPairs(names: readonly string[]): { readonly min: string; readonly max: string }[] {
-  const delays = names.filter((name) => DELAY.test(inWords(name)) && !OTHER_DELAY.test(name));
-  return delays.flatMap((min) => {
-    const max = delays.find((name) => name !== min && withoutBound(name) === withoutBound(min) && /MAX/i.test(name));
-    return /MIN/i.test(min) && max !== undefined ? [{ min, max }] : [];
-  });
-}
-
-/** Returns what the names of the least and the greatest of something have in common. */
-function withoutBound(name: string): string {
-  return name.replace(/MIN(IMUM)?|MAX(IMUM)?/i, '');
-}
-
-function unitOf(name: string, value: string | undefined): DelaySettings['unit'] {
-  if (/_(MS|MILLIS\w*)$/i.test(inWords(name))) return 'ms';
-  if (/_(S|SECS?|SECONDS)$/i.test(inWords(name))) return 's';
-  return Number(value) > MAX_SECONDS ? 'ms' : null;
 }
 
 /** Returns the variables of a service, whose file has them as a list or by name. */

@@ -1,7 +1,7 @@
 /** The write quorum and the delays with which a submission runs if kvctl changes nothing. Pure. */
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import { boundsIn, type ComposeSettings, type DelaySettings, MS_OF, type Variables } from '../compose/settings.ts';
+import { boundsIn, type ComposeSettings, convert, type DelaySettings, type Variables } from '../compose/settings.ts';
 
 /** The delays of a lab's program: each is between two bounds. */
 export type DelayRange = Extract<Distribution, { kind: 'uniform' | 'constant' }>;
@@ -27,8 +27,17 @@ interface Bounds {
 /** The variables of the leader in the Compose file. */
 type Environment = ReadonlyMap<string, string>;
 
-export function fileSettingsOf({ quorum, delay }: ComposeSettings, environment: Environment): FileSettings {
-  return { ...readQuorum(quorum, environment), ...readDelay(delay, environment) };
+/** A setting is unknown if several variables may be meant. */
+export function fileSettingsOf({ quorum, delay, choices = {} }: ComposeSettings, environment: Environment): FileSettings {
+  const quorums = (choices.quorum ?? [quorum]).map((each) => readQuorum(each, environment));
+  const delays = (choices.delay ?? [delay]).map((each) => readDelay(each, environment));
+  return {
+    quorum: quorums.length === 1 ? (quorums[0]?.quorum ?? null) : null,
+    quorumVariables: Object.assign({}, ...quorums.map(({ quorumVariables }) => quorumVariables)),
+    delay: delays.length === 1 ? (delays[0]?.delay ?? null) : null,
+    longestDelayMs: Math.max(...delays.map(({ longestDelayMs: ms }) => ms)),
+    delayVariables: Object.assign({}, ...delays.map(({ delayVariables }) => delayVariables)),
+  };
 }
 
 function readQuorum(setting: ComposeSettings['quorum'], environment: Environment): Pick<FileSettings, 'quorum' | 'quorumVariables'> {
@@ -60,13 +69,12 @@ function delayRange({ unit }: DelaySettings, { least, most }: Bounds): DelayRang
   if (unit === null || least === null || most === null) return null;
   const isValid = least >= 0 && most >= least && Number.isFinite(most);
   if (!isValid) return null;
-  const unitMs = MS_OF[unit];
-  if (least === most) return { kind: 'constant', value: least * unitMs };
-  return { kind: 'uniform', min: least * unitMs, max: most * unitMs };
+  const [min, max] = [convert(least, unit, 'ms'), convert(most, unit, 'ms')];
+  return min === max ? { kind: 'constant', value: min } : { kind: 'uniform', min, max };
 }
 
 function longestDelayMs({ unit, range }: DelaySettings, { most }: Bounds): Ms {
   const longest = most ?? range?.[1] ?? null;
   if (longest === null || longest <= 0 || !Number.isFinite(longest)) return 0;
-  return longest * MS_OF[unit ?? 's'];
+  return convert(longest, unit ?? 's', 'ms');
 }

@@ -16,6 +16,7 @@ import {
   variablesOf,
   withAssumedQuorum,
 } from '../compose/settings.ts';
+import { isAboutWrites } from '../compose/variable-names.ts';
 import { advised } from '../grading-error.ts';
 import { type SourceFile, variablesNamed } from './source-settings.ts';
 
@@ -42,14 +43,17 @@ export function findingsOf(
   const merged = { environment: Object.fromEntries(all.flatMap((service) => [...variablesOf(asMapping(service))])) };
   const leader = nodes.ok ? services[nodes.value.leader.service] : merged;
   const followers = nodes.ok ? nodes.value.followers.map(({ service }) => services[service]) : all;
+  const others = nodes.ok ? nodes.value.unlisted.length + (nodes.value.otherFollowerCount ?? 0) : 0;
   const quorums = quorumCandidates(leader, followers);
-  // FOLLOWER_COUNT=5 beside five followers is their number.
-  const likely = quorums.filter(([name, value]) => !FOLLOWERS_VARIABLE.test(name) || Number(value) < followers.length);
+  // FOLLOWER_COUNT=5 and NODES=6 beside five followers are their numbers, but W=6 is a quorum that counts the leader.
+  const isCount = (name: string, value: number): boolean =>
+    value > followers.length ? !isAboutWrites(name) : value === followers.length && FOLLOWERS_VARIABLE.test(name);
+  const likely = quorums.filter(([name, value]) => !isCount(name, Number(value)));
   const ofSources = variablesNamed(sources);
-  const named = settingsOf(leader, ofSources, mapping?.parts);
+  const named = settingsOf(leader, ofSources, mapping?.parts, 1 + followers.length + others);
   const settings = mapping?.parts.quorum === null ? named : withAssumedQuorum(named, likely, sources);
   const numbers = [...variablesOf(asMapping(leader))].filter(
-    ([name, value]) => (/^\d+(\.\d+)?(m?s)?$/.test(value) || RANGE.test(value)) && name !== settings.quorum?.name,
+    ([name, value]) => (/^\d+(\.\d+)?([mnuµ]?s)?$/.test(value) || RANGE.test(value)) && name !== settings.quorum?.name,
   );
   const shown = (pair: readonly string[]) => pair.join('=');
   const candidates = { services: Object.keys(services), quorum: quorums.map(shown), delay: numbers.map(shown) };
@@ -58,13 +62,11 @@ export function findingsOf(
   return { ...known, settings, candidates, unknownVariables: variablesIn(mapping?.parts ?? {}).filter(isUnknown) };
 }
 
-/** Returns the sentences for a report that name the mapping file and the assumptions. */
-export function remarksOn({ mapping, nodes, settings }: Findings): string[] {
+/** Returns the sentences for a report that name the mapping file and an assumed leader. */
+export function remarksOn({ mapping, nodes }: Findings): string[] {
   const remarks = mappingRemarks(mapping?.name);
   if (nodes.ok && nodes.value.leaderAssumedFrom !== undefined)
     remarks.push(`kvctl assumed that ${nodes.value.leader.name} is the leader, because ${nodes.value.leaderAssumedFrom} names it.`);
-  if (settings.isQuorumAssumed)
-    remarks.push(`kvctl assumed that ${settings.quorum?.name} sets the write quorum, because no other variable fits.`);
   return remarks.map(visible);
 }
 

@@ -11,7 +11,8 @@ import { percentile } from '../../lib/quantile.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Mapping } from '../../store/api/labs/dialect.ts';
 import { Api } from '../api/client.ts';
-import { type DelaySettings, MS_OF, type Unit, type Variables, withBounds } from '../compose/settings.ts';
+import { type ComposeSettings, convert, type DelaySettings, type Variables, withBounds } from '../compose/settings.ts';
+import type { Unit } from '../compose/variable-names.ts';
 import { visibleDelay } from '../polling-intervals.ts';
 import type { LabNode, LabServers, NodeControl } from '../servers.ts';
 import { LeaderStarter, type Restartable, START_KEY, WRITE_MS } from './leader-starter.ts';
@@ -37,18 +38,18 @@ const READS = 20;
 /** Finds out how to set quorum and delays, and sets delays that are long enough to tell the followers apart. */
 export async function leaderSettings(
   submission: Restartable,
-  followers: readonly LabNode[],
-  mapping: Mapping,
+  { followers, mapping }: Pick<LabServers, 'followers' | 'mapping'>,
   signal: AbortSignal,
+  { quorum, delay }: ComposeSettings = submission.settings,
 ): Promise<SubmittedSettings> {
-  const { control, settings } = submission;
-  const { quorum, delay } = settings;
+  const { control } = submission;
   const unchanged = { control, delay: null, ownDelay: null, delayInOtherUnit: null, variables: [], refusals: [], withLongerDelays: null };
   if (quorum === null) return unchanged;
   const leader = new LeaderStarter(submission, { followers, mapping }, quorum.name, signal);
   const unit = delay === null ? null : (delay.unit ?? (await leader.measureUnit(delay)));
   const [least, most] = delay?.range ?? [];
-  const ownDelay = least === undefined || most === undefined || unit === null ? null : uniform(MS_OF[unit] * least, MS_OF[unit] * most);
+  const ownDelay =
+    least === undefined || most === undefined || unit === null ? null : uniform(convert(least, unit, 'ms'), convert(most, unit, 'ms'));
   const settingsWith = async (longestMs: Ms): Promise<SubmittedSettings> => {
     const choices = delay === null || unit === null ? [] : delaysToTry(longestMs, unit).map((maxMs) => ({ maxMs, ...delay, unit }));
     const set = await leader.firstAccepted([...choices.map(variablesFor), {}]);
@@ -89,7 +90,7 @@ function delaysToTry(maxMs: Ms, unit: Unit): Ms[] {
 type DelayChoice = DelaySettings & { readonly maxMs: Ms; readonly unit: Unit };
 
 function variablesFor(choice: DelayChoice): Variables {
-  return withBounds(choice, 0, choice.maxMs / MS_OF[choice.unit]);
+  return withBounds(choice, 0, convert(choice.maxMs, 'ms', choice.unit));
 }
 
 /** Keeps the maximum, for which the timeouts of the program are known to suffice, unless it may take only whole seconds. */
@@ -97,7 +98,7 @@ function raiseMinimum(choice: DelayChoice): NonNullable<LabServers['raisedMinimu
   const isWholeSeconds = choice.unit === 's' && choice.maxMs % 1000 === 0;
   const minMs = isWholeSeconds ? choice.maxMs : Math.round(RAISED_SHARE * choice.maxMs);
   const maxMs = isWholeSeconds ? choice.maxMs + 1000 : choice.maxMs;
-  return { minMs, maxMs, values: withBounds(choice, minMs / MS_OF[choice.unit], maxMs / MS_OF[choice.unit]) };
+  return { minMs, maxMs, values: withBounds(choice, convert(minMs, 'ms', choice.unit), convert(maxMs, 'ms', choice.unit)) };
 }
 
 /** Returns a delay that is long enough to tell the followers apart, which takes longer ones if the servers or this machine are slow. */

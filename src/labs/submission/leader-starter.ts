@@ -4,7 +4,8 @@ import { ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import { Api, type Reply, shows } from '../api/client.ts';
 import { assignments } from '../api/exchange.ts';
-import { type DelaySettings, type Unit, type Variables, withBounds } from '../compose/settings.ts';
+import { convert, type DelaySettings, type Variables, withBounds } from '../compose/settings.ts';
+import type { Unit } from '../compose/variable-names.ts';
 import { failedStart } from '../grading-error.ts';
 import type { LabNode, LabServers } from '../servers.ts';
 import type { Submission } from './submission.ts';
@@ -12,13 +13,15 @@ import type { Submission } from './submission.ts';
 /** What has to be known of a submission. */
 export type Restartable = Pick<Submission, 'leader' | 'control' | 'settings' | 'restart'> & Partial<Pick<Submission, 'failureOutput'>>;
 
-/** A write that waits for one second takes at least this long, in ms. Timers may be early by a few. */
-const SECOND_MS = 990;
+/** Timers may be early by this many ms. */
+const TIMER_MS = 10;
 /**
- * Number of writes at the same time, one after the other: all must take a second for that
+ * Number of writes at the same time, one after the other: all must take some time for that
  * to be their delay. The first ones are slow at each of a server's processes.
  */
 const UNIT_WRITES = [1, 5, 5];
+/** The delay by which `takesDelays` sees an effect, in ms: longer than a write takes on a busy machine, and shorter than usual timeouts. */
+const TRIED_DELAY_MS = 500;
 const SHOWN_MS = 2_000;
 export const WRITE_MS = 10_000;
 /** How long after a start a leader may fail writes, and how long if it says that it is not ready, in ms. */
@@ -58,14 +61,31 @@ export class LeaderStarter {
 
   /** Returns the unit of the delays, which writes with a delay of 1 tell; null if they do not. */
   async measureUnit(settings: DelaySettings): Promise<Unit | null> {
-    if ((await this.firstAccepted([withBounds(settings, 1, 1)])) === null) return null;
+    const isSecond = await this.#holdsWrites(withBounds(settings, 1, 1), 1_000);
+    if (isSecond === null) return null;
+    return isSecond ? 's' : 'ms';
+  }
+
+  /** Returns true if writes take as long as these variables say in this unit, and less if they say almost nothing. */
+  async takesDelays(settings: DelaySettings, unit: Unit): Promise<boolean> {
+    // A program may take only whole seconds.
+    const ms = unit === 's' ? 1_000 : TRIED_DELAY_MS;
+    const bounds = (value: number): Variables => withBounds({ ...settings, unit }, value, value);
+    if ((await this.#holdsWrites(bounds(convert(ms, 'ms', unit)), ms)) !== true) return false;
+    return (await this.#holdsWrites(bounds(unit === 's' ? 0 : convert(1, 'ms', unit)), ms)) === false;
+  }
+
+  /** Returns true if all writes take this long with these delays; null if the leader does not start with them, or its writes fail. */
+  async #holdsWrites(delays: Variables, ms: Ms): Promise<boolean | null> {
+    if ((await this.firstAccepted([delays])) === null) return null;
+    const leastMs = ms - TIMER_MS;
     for (const [round, count] of UNIT_WRITES.entries()) {
-      const took = await Promise.all(Array.from({ length: count }, (_, index) => this.#writeMs(`checkunit${round}n${index}`)));
-      const successful = took.filter((ms) => ms !== null);
+      const took = await Promise.all(Array.from({ length: count }, (_, index) => this.#writeMs(`checkunit${round}n${index}`, leastMs)));
+      const successful = took.filter((each) => each !== null);
       if (successful.length === 0) return null;
-      if (Math.min(...successful) < SECOND_MS) return 'ms';
+      if (Math.min(...successful) < leastMs) return false;
     }
-    return 's';
+    return true;
   }
 
   /**
@@ -120,6 +140,15 @@ export class LeaderStarter {
   async asHandedIn(): Promise<void> {
     const started = await this.#submission.restart({}, {});
     if (!started.ok) throw failedStart('program', started.message, this.#submission.failureOutput);
+    this.#inForce = null;
+    await this.#awaitReplication();
+  }
+
+  /** Starts all nodes again with the values that are in force. */
+  async startAgain(): Promise<void> {
+    const quorum = this.#inForce;
+    this.#inForce = null;
+    await (quorum === null ? this.asHandedIn() : this.setQuorum(quorum));
   }
 
   /** Returns the quorums to try: this one and greater ones, then smaller ones. */
@@ -141,12 +170,12 @@ export class LeaderStarter {
     if (!this.refusals.includes(refusal)) this.refusals.push(refusal);
   }
 
-  /** Returns how long a write took until it was answered and the first follower showed it; null if it failed. */
-  async #writeMs(key: string): Promise<Ms | null> {
+  /** Returns how long a write took until it was answered and the first follower showed it, if that is below `enoughMs`; null if it failed. */
+  async #writeMs(key: string, enoughMs: Ms): Promise<Ms | null> {
     const { leader } = this.#submission;
     const { outcome, sentMs, endMs } = await this.#api.write(leader, key, key);
     if (outcome !== 'success') return null;
-    if (endMs - sentMs >= SECOND_MS) return endMs - sentMs;
+    if (endMs - sentMs >= enoughMs) return endMs - sentMs;
     // A leader that does not wait for its followers answers at once, whatever their delays.
     const pollOptions = { withinMs: SHOWN_MS, everyMs: PAUSE_MS / 10, signal: this.#signal };
     const arrivals = this.#followers.map(async (peer) => {

@@ -30,7 +30,9 @@ export function variablesNamed(files: readonly SourceFile[]): readonly SourceVar
   const byDocker = files.filter(({ name }) => /dockerfile/i.test(name)).flatMap(({ text }) => dockerVariables(text));
   const sources = files.filter(({ name }) => !/dockerfile/i.test(name));
   const certain = sources.flatMap(({ text }) =>
-    text.split('\n').flatMap((line) => (/env/i.test(line) ? (line.match(/\b[A-Z0-9_]*(?:QUORUM|DELAY|LATENCY)[A-Z0-9_]*\b/g) ?? []) : [])),
+    text
+      .split('\n')
+      .flatMap((line) => (/env/i.test(line) ? (withoutTarget(line).match(/\b[A-Z0-9_]*(?:QUORUM|DELAY|LATENCY)[A-Z0-9_]*\b/g) ?? []) : [])),
   );
   const readsAny = sources.some(({ text }) => READS_ENVIRONMENT.test(text));
   const likely = sources.flatMap((file) => [
@@ -45,6 +47,12 @@ export function variablesNamed(files: readonly SourceFile[]): readonly SourceVar
   const sure = new Set([...certain, ...byDocker.map(([name]) => name)]);
   const names = [...sure.union(new Set(likely))].filter((name) => SETTING.test(name));
   return names.map((name) => ({ name, value: setTo(name), isCertain: sure.has(name) }));
+}
+
+/** In `WRITE_QUORUM = int(os.getenv("ACKS"))`, the first name is that of a constant, and not of a variable of the environment. */
+function withoutTarget(line: string): string {
+  const [target = ''] = /^[^{("'`=:]*[=:]/.exec(line) ?? [];
+  return /env/i.test(target) ? line : line.slice(target.length);
 }
 
 /** `ENV WRITE_QUORUM=3 MAX_DELAY="1"` or `ENV WRITE_QUORUM 3`. */

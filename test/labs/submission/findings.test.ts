@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseMapping } from '../../../src/labs/api/mapping-file.ts';
 import { findComposeNodes } from '../../../src/labs/compose/services.ts';
-import { MS_OF, settingsOf, variablesOf, withBounds } from '../../../src/labs/compose/settings.ts';
+import { settingsOf, variablesOf, withBounds } from '../../../src/labs/compose/settings.ts';
+import { MS_OF } from '../../../src/labs/compose/variable-names.ts';
 import { composeDraft } from '../../../src/labs/submission/draft.ts';
 import { fileSettingsOf } from '../../../src/labs/submission/file-settings.ts';
 import { findingsOf } from '../../../src/labs/submission/findings.ts';

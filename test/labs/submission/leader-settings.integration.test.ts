@@ -59,7 +59,11 @@ async function configure(program: Program): Promise<Configured> {
       return refuses?.(environment) ? fail('it ended') : ok(null);
     },
   };
-  return { settings: await leaderSettings(submission, [follower, follower, follower], USUAL, new AbortController().signal), starts, data };
+  return {
+    settings: await leaderSettings(submission, { followers: [follower, follower, follower], mapping: USUAL }, new AbortController().signal),
+    starts,
+    data,
+  };
 }
 
 describe('delays without a known unit', () => {

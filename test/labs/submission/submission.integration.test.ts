@@ -131,7 +131,9 @@ test('a program is started with the delays of the assignment, also if a port is 
   const { root, submission } = await open(`${nodesWith(leader)}, ${others}`, true);
   const steps: string[] = [];
   const lab = await startLab(root, submission, { ...OPTIONS, onStep: (step) => steps.push(step) });
-  expect(steps.join('; ')).toBe('building and starting its containers; bind host port; detecting its HTTP API; setting its delays');
+  expect(steps.join('; ')).toBe(
+    'building and starting its containers; bind host port; detecting its HTTP API; setting its delays; comparing its followers with the leader',
+  );
   expect([lab.delay, lab.remarks, await lab.closedConnections()]).toEqual([{ kind: 'uniform', min: 0, max: 1_000 }, [], 1]);
   const launches = [...docker.engine.containers.values()].map(({ launch }) => launch);
   expect(launches.find((launch) => launch.service === 'leader')?.environment).toMatchObject({

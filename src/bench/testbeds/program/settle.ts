@@ -6,7 +6,7 @@ import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
-import { type ComparedReplicas, compareFollowers } from './compare-replicas.ts';
+import { type ComparedReplicas, compareFollowers, unreadRows } from './compare-replicas.ts';
 import type { LabWrite } from './writes.ts';
 
 /** If no follower changes for this long plus twice the longest delay, its differences count as permanent. */
@@ -16,7 +16,7 @@ const SETTLE_MS = 120_000;
 const POLL_MS = 100;
 const SLOW_POLL_MS = 1_000;
 
-/** `differences` and `example` are empty unless the followers stopped changing. */
+/** `differences` and `example` are empty unless the followers stopped changing, and each node agrees with itself. */
 export interface SettledReplicas extends Pick<ComparedReplicas, 'differences' | 'example'> {
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
@@ -30,10 +30,14 @@ const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: nu
 
 /** `writes` are in the order of their responses. Compares nothing if it is interrupted before the end of the first reading. */
 export async function settle(
-  lab: Pick<Lab, 'servers' | 'longestDelayMs'>,
+  lab: Pick<Lab, 'servers' | 'longestDelayMs'> & Partial<Pick<Lab, 'whyUnreadable' | 'hasSplitNode'>>,
   writes: readonly LabWrite[],
   signal: AbortSignal,
 ): Promise<SettledReplicas> {
+  if (lab.whyUnreadable != null) {
+    const rows = unreadRows(lab, lab.whyUnreadable);
+    return { ...NOT_COMPARED, atLastAck: rows, settled: rows };
+  }
   const lastAckMs = lastAckOf(writes);
   // Holds only the first and the latest reading.
   const readings: TimedComparison[] = [];
@@ -51,9 +55,10 @@ export async function settle(
     readings.push(reading);
     return reading;
   };
-  const hasStoppedChanging = ({ afterMs, unchangedSinceMs }: TimedComparison): boolean =>
-    afterMs - unchangedSinceMs > QUIET_MS + 2 * lab.longestDelayMs;
-  const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
+  const quietMs = QUIET_MS + 2 * lab.longestDelayMs;
+  const hasStoppedChanging = ({ afterMs, unchangedSinceMs }: TimedComparison): boolean => afterMs - unchangedSinceMs > quietMs;
+  // The responses of a split node never stop changing.
+  const pollOptions = { withinMs: lab.hasSplitNode ? quietMs : SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
     const isOver = (reading: TimedComparison): boolean => areInSync(reading) || hasStoppedChanging(reading);
     const found = await pollFor(() => read(false), isOver, pollOptions);
@@ -64,7 +69,7 @@ export async function settle(
   }
   const [first, last = first] = readings;
   if (first === undefined || last === undefined) return NOT_COMPARED;
-  const isPermanent = last.rows.some(({ status }) => status === 'mismatch');
+  const isPermanent = lab.hasSplitNode !== true && last.rows.some(({ status }) => status === 'mismatch');
   return {
     atLastAck: first.rows,
     settled: last.rows,

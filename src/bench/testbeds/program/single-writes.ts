@@ -12,7 +12,11 @@ export const SINGLE_WRITES = 12;
 const MAX_MS = 20_000;
 
 /** Throws if it is interrupted. */
-export async function writeSingly(lab: Pick<Lab, 'servers'>, quorum: number, signal: AbortSignal): Promise<SingleWrites> {
+export async function writeSingly(
+  lab: Pick<Lab, 'servers'> & Partial<Pick<Lab, 'whyUnreadable'>>,
+  quorum: number,
+  signal: AbortSignal,
+): Promise<SingleWrites> {
   const { followers } = lab.servers;
   const writer = new LabWriter(lab, signal);
   const api = new Api(lab.servers, signal);
@@ -23,7 +27,7 @@ export async function writeSingly(lab: Pick<Lab, 'servers'>, quorum: number, sig
     const key = `${prefix}single${writes.length}`;
     const { ok, sentMs, answeredMs } = await writer.write({ key, value: key });
     const readings = await Promise.all(followers.map((node) => api.read(node, key)));
-    const areRead = readings.every(({ outcome }) => outcome === 'value' || outcome === 'absent');
+    const areRead = lab.whyUnreadable == null && readings.every(({ outcome }) => outcome === 'value' || outcome === 'absent');
     const holders = readings.filter((reading) => shows(reading, key)).map(({ node }) => node);
     writes.push({ ok, latency_ms: answeredMs - sentMs, stored_on: areRead ? holders : null });
   }

@@ -18,6 +18,7 @@ import { judgedByEffect } from '../../analysis/quorums/requested-quorum.ts';
 import { reliabilityOf } from '../../analysis/rows/caveats.ts';
 import { summarizeRow } from '../../analysis/rows/summarize-row.ts';
 import type { BenchResult, LabResult, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { MeasureStep, Step } from '../../plan/plan.ts';
@@ -60,6 +61,8 @@ export class LabTestbed implements Testbed {
 
   async prepare({ recorder }: PlanRun): Promise<void> {
     recorder.cluster = this.#clusterFacts();
+    const { whyUnreadable } = this.#lab;
+    if (whyUnreadable !== null) recorder.recordFindings([runFinding('unchecked', `parity: ${whyUnreadable}`)]);
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {

@@ -1,12 +1,15 @@
 /** Followers that answer reads by asking the leader are not taken for replicas. */
+
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { gradeServers } from '../../../src/grader/grade-submission.ts';
-import { SystemUnderTest } from '../../../src/grader/harness/system-under-test.ts';
-import { areAnsweredLate, verifyLocalReads } from '../../../src/grader/harness/verify-local-reads.ts';
 import { chosenChecks } from '../../../src/grader/run-checks.ts';
-import type { LabNode, NodeControl } from '../../../src/labs/servers.ts';
-import { type Answer, type Request, startStore, USUAL, usual } from '../../labs/small-store.ts';
+import { areAnsweredLate, verifyLocalReads, type WithoutLeader } from '../../../src/labs/api/local-reads.ts';
+import type { LabNode } from '../../../src/labs/servers.ts';
+import { runHere } from '../../cli/here.ts';
+import { Home } from '../../cli/kvctl.ts';
+import { type Answer, type Request, startStore, USUAL, usual } from '../small-store.ts';
 
 const DELAY_MS = 150;
 
@@ -41,40 +44,32 @@ async function start({ isForwarding = false, delays }: Kind) {
     startStore((request) => (down.has(`n${node}`) ? null : answer(node, request)), { name: `n${node}` }),
   );
   const [leader, ...followers] = (await Promise.all(nodes)) as [LabNode, ...LabNode[]];
-  const control: NodeControl = {
-    stop: async (stopped) => {
-      for (const { name } of stopped) down.add(name);
-      found.stops += 1;
-    },
-    start: async (started) => {
-      for (const { name } of started) down.delete(name);
-    },
+  const withoutLeader: WithoutLeader = (work) => {
+    down.add(leader.name);
+    found.stops += 1;
+    return work().finally(() => down.clear());
   };
   const servers = { leader, followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 2_000, otherFollowerCount: 0 };
-  return { servers, control, found, signal: new AbortController().signal };
+  return { servers, withoutLeader, found, signal: new AbortController().signal };
 }
 
 const SOURCES = [{ name: 'app.js', text: "if (url.pathname === '/local_read') show(data);" }];
 
 test.each([
-  ['that ask the leader are read as their sources say', { isForwarding: true, delays: 'before' }, SOURCES, '/local_read', undefined],
+  ['that ask the leader are read as their sources say', { isForwarding: true, delays: 'before' }, SOURCES, '/local_read', false],
   ['that ask the leader, and have no other read, are not read', { isForwarding: true, delays: 'before' }, [], undefined, true],
-  ['that respond late show their own data', { delays: 'after' }, SOURCES, undefined, undefined],
+  ['that respond late show their own data', { delays: 'after' }, SOURCES, undefined, false],
 ] as const)('followers %s', async (_what, kind, texts, path, asksLeader) => {
-  const { servers, control, found, signal } = await start(kind);
-  const subject = new SystemUnderTest({ ...servers, mapping: USUAL }, control, signal);
-  const witnesses = await verifyLocalReads(subject, texts);
-  expect(witnesses.followers.map(({ read }) => read?.path)).toEqual([path, path]);
-  expect(witnesses.asksLeader).toBe(asksLeader);
-  // The leader alone, and then the others with it.
-  expect([found.stops, await subject.waitForLiveness(servers.leader, true, 1_000)]).toEqual([2, true]);
+  const { servers, withoutLeader, found, signal } = await start(kind);
+  const reads = await verifyLocalReads({ ...servers, mapping: USUAL }, withoutLeader, texts, signal);
+  expect([...reads.followers.map(({ read }) => read?.path), reads.mapping.followerRead?.path]).toEqual([path, path, path]);
+  expect([reads.asksLeader, found.stops]).toEqual([asksLeader, 1]);
 });
 
 test('a leader is not stopped if its followers get the writes later', async () => {
-  const { servers, control, found, signal } = await start({ delays: 'before' });
-  expect(await verifyLocalReads(new SystemUnderTest({ ...servers, mapping: USUAL }, control, signal), [])).toEqual({
-    followers: servers.followers,
-  });
+  const { servers, withoutLeader, found, signal } = await start({ delays: 'before' });
+  const reads = await verifyLocalReads({ ...servers, mapping: USUAL }, withoutLeader, [], signal);
+  expect(reads).toEqual({ followers: servers.followers, mapping: USUAL, asksLeader: false });
   expect(found.stops).toBe(0);
 });
 
@@ -101,4 +96,16 @@ test('nothing is said of replicas that were not seen', async () => {
     parity: 'unknown',
   });
   expect(report.checks.find(({ id }) => id === 'parity')?.why).toContain('seems to ask it');
+});
+
+test.for(['bench', 'parity'] as const)('%s says that parity was not checked, and exits with 0', async (command) => {
+  const { servers } = await start({ isForwarding: true, delays: 'before' });
+  using home = new Home();
+  const nodes = ['--leader', servers.leader.url, '--follower', servers.followers.map(({ url }) => url).join()];
+  const load = ['--quorums', '2', '--writes', '10', '--out', join(home.path, 'run')];
+  const { exitCode, stdout, stderr } = await runHere(home, [command, ...nodes, ...(command === 'bench' ? load : [])]);
+  expect(`${stdout}${stderr}`.replace(/\s+/g, ' ')).toMatch(/not checked.*forward reads to the leader/i);
+  expect(stdout).not.toMatch(/matched|are in sync/);
+  // 5: the machine was too busy for a reliable mean.
+  expect(command === 'bench' ? [0, 5] : [0]).toContain(exitCode);
 });
