@@ -51,14 +51,27 @@ export async function admitsReplica(context: GatewayContext, opening: Opening, n
 }
 
 /** Returns false if the replica cannot follow the source, or if the data that the source would overwrite could not be set aside. */
-async function prepareToFollow({ engine: { control } }: GatewayContext, node: number, source: number): Promise<boolean> {
+async function prepareToFollow(context: GatewayContext, node: number, source: number): Promise<boolean> {
+  const { control } = context.engine;
   try {
+    if (await wouldDamageLog(context, node, source)) return false;
     if ((await control?.canFollow?.(node, source)) === false) return false;
     await control?.keepData?.(node, source);
     return true;
   } catch {
     return false;
   }
+}
+
+/**
+ * A server that cannot roll back would write the source's log over its own, and could then read neither. So two logs are compared unless
+ * both are known to be a part of the primary's. That concerns only the candidate of a promotion.
+ */
+async function wouldDamageLog({ engine, leadership, replicas }: GatewayContext, node: number, source: number): Promise<boolean> {
+  const fits = (other: number): boolean => other === leadership.roles.primary || replicas.mayFollow(other);
+  if (engine.rollsBack || (fits(node) && fits(source))) return false;
+  const relation = await engine.control?.compareLog(node, source);
+  return relation === 'ahead' || relation === 'replaced';
 }
 
 /** An application may always connect to a replica, but to the primary only while that is open for writes. */

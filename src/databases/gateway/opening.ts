@@ -187,7 +187,7 @@ export class Opening {
     // An interrupted promotion has already chosen this log. It is completed without a comparison, in which the logs that it replaces would
     // seem to be ahead.
     if (await this.#hasPromotedLog(phase)) {
-      replicas.recordPromotion(leadership.roles.primary);
+      replicas.recordPromotion(leadership.roles.primary, null);
       leadership.foundCurrent(phase);
       return null;
     }

@@ -10,7 +10,7 @@ import { tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
-import { EPOCH_SIZE, UNKNOWN_POSITION } from '../engine.ts';
+import { EPOCH_SIZE } from '../engine.ts';
 import type { Assessment } from './assessment.ts';
 import type { GatewayContext } from './context.ts';
 import type { Opening } from './opening.ts';
@@ -36,8 +36,6 @@ interface PromotionOutcome {
   readonly recovered: number;
   /** The nodes that do not replicate from the new primary. */
   readonly missing: readonly number[];
-  /** The missing nodes that are known to need a new copy of the data. */
-  readonly needingCopy: readonly number[];
 }
 
 /** Throws `not_lossless` if acknowledged writes could be lost and `force` is not set. */
@@ -71,7 +69,7 @@ export async function promote(
     // Promoting the present primary only sets the quorum. An incomplete primary gets here only with `gather: 'none'`, which gives up the
     // writes that it has lost. It needs a full takeover to lead again.
     const isAlreadyPrimary = candidate === leadership.roles.primary && !verdict.incomplete.includes(candidate);
-    const unchanged = { verdict, assessment: verdict, recovered: 0, missing: verdict.unreachable, needingCopy: [] };
+    const unchanged = { verdict, assessment: verdict, recovered: 0, missing: verdict.unreachable };
     if (isDryRun) {
       const obstacle = await whyCannotCatchUp(context, candidate, verdict);
       if (obstacle === null) return toResponse(context, order, unchanged, true);
@@ -110,9 +108,8 @@ async function replacePrimary(
   order: TakeoverOrder,
   verdict: PromotionVerdict,
 ): Promise<PromotionOutcome> {
-  const { leadership, servers, engine, time } = context;
-  const { candidate, gather, deadline } = order;
-  const { primary: oldPrimary } = leadership.roles;
+  const { leadership, servers, replicas, engine, time } = context;
+  const { candidate, deadline } = order;
   const { assessment, candidate: atCommit } = await new Takeover(context, order).run(verdict).catch(async (error) => {
     leadership.abortPromotion();
     await tryWithin(OPEN_MS, opening.advance(), time);
@@ -130,15 +127,8 @@ async function replacePrimary(
   const writesBefore = (verdict.observations[candidate]?.head ?? 0) % EPOCH_SIZE;
   const writesAfter = (promoted ?? atCommit).head % EPOCH_SIZE;
   const recovered = writesAfter - writesBefore;
-  // A primary that was replaced, or a replica that has more than the new one, needs a new copy of the data. That does not apply to a
-  // database that discards the extra writes by itself (`rollsBack`).
-  const needsCopy = (node: number): boolean => {
-    const isAhead = gather === 'none' && (assessment.observations[node]?.received ?? UNKNOWN_POSITION) > atCommit.received;
-    return !engine.rollsBack && (node === oldPrimary || isAhead);
-  };
-  const needingCopy = servers.except(candidate).filter(needsCopy);
-  const missing = [...new Set([...assessment.unreachable, ...needingCopy])];
-  return { verdict, assessment, recovered: Math.max(0, recovered), missing, needingCopy };
+  const missing = [...new Set([...assessment.unreachable, ...replicas.needingCopy])];
+  return { verdict, assessment, recovered: Math.max(0, recovered), missing };
 }
 
 /** Returns the nodes that do not follow the primary in time. */
@@ -155,7 +145,7 @@ async function awaitFollowers({ leadership, replicas, servers, network, time }: 
 }
 
 function toResponse(
-  { servers, leadership, engine }: GatewayContext,
+  { servers, leadership, replicas, engine }: GatewayContext,
   order: TakeoverOrder,
   outcome: PromotionOutcome,
   isDryRun: boolean,
@@ -176,7 +166,7 @@ function toResponse(
     recovered,
     write_quorum: order.quorum,
   };
-  if (!isDryRun && !engine.rollsBack) response.needs_copy = servers.idsOf(outcome.needingCopy);
+  if (!isDryRun && !engine.rollsBack) response.needs_copy = servers.idsOf(replicas.needingCopy);
   if (engine.control !== null) response.log = { source: servers.idOf(assessment.source), compared };
   if (verdict.doubts.length > 0) response.doubts = [...verdict.doubts];
   return response;

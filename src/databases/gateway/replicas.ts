@@ -16,6 +16,7 @@ import type { Advice } from '../../lib/next-step.ts';
 import { type LogRelation, UNKNOWN_POSITION } from '../engine.ts';
 import type { Stored } from '../record-file.ts';
 import { byReseeding } from '../stuck-replica.ts';
+import { type Fork, MissedPromotions } from './missed-promotions.ts';
 import type { Tracker } from './tracker.ts';
 
 export class Replicas {
@@ -31,8 +32,7 @@ export class Replicas {
   /** By node: the last link generation in which the replica has streamed. A new one begins whenever all replicas have to connect again. */
   readonly #streamedIn = new Map<number, number>();
   readonly #connecting = new Set<number>();
-  readonly #missedPromotion = new Set<number>();
-  readonly #needingCopy = new Set<number>();
+  readonly #missed = new MissedPromotions();
   readonly #tracker: Tracker;
 
   constructor(ids: readonly string[], rollsBack: boolean, diverged: Stored<number[]>, tracker: Tracker) {
@@ -54,12 +54,16 @@ export class Replicas {
 
   /** The nodes that cannot roll back, and have not streamed since a promotion by this gateway. */
   get missedPromotion(): number[] {
-    return [...this.#missedPromotion];
+    return this.#missed.nodes;
   }
 
-  /** The nodes of `missedPromotion` that can never follow with their present data. */
+  /** The nodes of `missedPromotion` that cannot follow the present primary with their data. A comparison overrules the positions. */
   get needingCopy(): number[] {
-    return this.missedPromotion.filter((node) => this.#needingCopy.has(node));
+    return this.missedPromotion.filter((node) => {
+      if (this.#missed.isFormerPrimary(node)) return true;
+      const relation = this.#relations.get(node) ?? 'unknown';
+      return relation === 'unknown' ? this.#missed.hasGivenUpRecords(node) : relation === 'replaced';
+    });
   }
 
   /** True if a divergence is on record, even if this gateway has not confirmed it. */
@@ -161,21 +165,17 @@ export class Replicas {
    * Records a promotion. It discards all comparisons and divergences, because they were relative to the old primary. A replica that rolls
    * back by itself gets the relation `unknown`, with which it may follow at once. Any other replica must be compared first.
    */
-  recordPromotion(primary: number): void {
+  recordPromotion(primary: number, fork: Fork | null): void {
     this.#stranded.clear();
     this.#relations.clear();
-    this.#missedPromotion.clear();
-    for (const node of this.#ids.keys()) {
-      if (node === primary) continue;
-      if (this.#rollsBack) this.#relations.set(node, 'unknown');
-      else this.#missedPromotion.add(node);
+    const nodes = [...this.#ids.keys()];
+    if (this.#rollsBack) {
+      for (const node of nodes) if (node !== primary) this.#relations.set(node, 'unknown');
+    } else {
+      const received = nodes.map((node) => this.#receivedBy(node));
+      this.#missed.recordPromotion(primary, received, fork);
     }
     if (this.#diverged.value.length > 0) this.#diverged.save([]);
-  }
-
-  /** A replaced primary needs a new copy, and so does a replica that was last seen beyond the position of the promotion. */
-  recordNodesNeedingCopy(oldPrimary: number, position: number): void {
-    for (const node of this.#missedPromotion) if (node === oldPrimary || this.#receivedBy(node) > position) this.#needingCopy.add(node);
   }
 
   hasStreamed(node: number, linkGeneration: number): boolean {
@@ -196,8 +196,7 @@ export class Replicas {
 
   recordStreaming(node: number, linkGeneration: number): void {
     this.#connecting.delete(node);
-    this.#missedPromotion.delete(node);
-    this.#needingCopy.delete(node);
+    this.#missed.recordFollowing(node);
     this.#streamedIn.set(node, linkGeneration);
   }
 }

@@ -21,7 +21,7 @@ import type { Transfer } from './leadership.ts';
 import { renewGoal } from './log-status.ts';
 import { type Observation, POLL_TIMEOUT_MS } from './servers.ts';
 import { type SurveyOrder, survey } from './survey.ts';
-import { isReplayed, whyNotReplaying } from './verdict.ts';
+import { isReplayed, whyCannotFollow, whyNotReplaying } from './verdict.ts';
 
 /** How long a promotion waits at most for writes that are under way, and for a primary to stop. */
 const DRAIN_MS: Ms = 1_000;
@@ -71,8 +71,7 @@ export class Takeover {
     leadership.commitPromotion(candidate, { incarnation: seen.incarnation, position }, quorum);
     // A primary that is promoted again still has its clients, which could write before the snapshot begins.
     if (candidate !== this.#oldPrimary) snapshots.prepare(candidate, leadership.roles.epoch);
-    replicas.recordPromotion(candidate);
-    replicas.recordNodesNeedingCopy(this.#oldPrimary, seen.received);
+    replicas.recordPromotion(candidate, { oldPrimary: this.#oldPrimary, source: transfer.source, position });
     return { assessment, candidate: seen };
   }
 
@@ -101,16 +100,15 @@ export class Takeover {
   }
 
   /**
-   * Chooses the nodes that may receive the source's log. A source can overwrite the data of a replica that connects to it. So apart from
-   * the candidate, only replicas that are known to have no more than the source may connect.
+   * Chooses the nodes that may receive the source's log. A source can overwrite the data of a replica that connects to it, and an abort
+   * must leave the replica able to follow the old primary. So apart from the candidate, a replica connects only if its log and that of the
+   * source are both known to be a part of the old primary's. The source is then the longer one, unless `gather` is `none`.
    */
   #transferOf({ source, observations }: Assessment): Transfer {
     const { servers, replicas } = this.#context;
     const { candidate, gather } = this.#order;
-    // With `gather: 'all'`, each complete node that may follow the old primary is a receiver. The source is then the open primary, or else
-    // has the longest log of the replicas that have not diverged. Only a diverged candidate, promoted by force, leads with its own data.
-    // With `gather: 'none'`, the candidate is the source whatever it has, so any other node may have more, and must not connect.
-    const mayReceive = (node: number): boolean => gather === 'all' && observations[node]?.isComplete === true && replicas.mayFollow(node);
+    const isSharedLog = gather === 'all' && (source === this.#oldPrimary || replicas.mayFollow(source));
+    const mayReceive = (node: number): boolean => isSharedLog && observations[node]?.isComplete === true && replicas.mayFollow(node);
     const receivers = servers.except(source).filter((node) => node === candidate || mayReceive(node));
     return { source, receivers, incarnation: (observations[source] as Observation).incarnation };
   }
@@ -139,6 +137,7 @@ export class Takeover {
     const isPlanned = source === this.#oldPrimary;
     let why = await whyNotReplaying(this.#context, candidate);
     if (why === null && !isPlanned) why = await whyNotReplaying(this.#context, source);
+    why ??= await whyCannotFollow(this.#context, candidate, source);
     if (why !== null) throw this.#notPromotedError(why);
     const other = servers.idOf(source);
     const finding = `expected ${servers.idOf(candidate)} to receive in time what only ${other} has`;

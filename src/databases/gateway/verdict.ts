@@ -78,7 +78,8 @@ export async function whyCannotCatchUp(
   }
   // The candidate must still receive a part of the source's log.
   if (network.lossOf(candidate) === 1) return `the simulated network loses every message to ${servers.idOf(candidate)}`;
-  if (await hasOtherLog(context, candidate, source)) return `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node`;
+  const otherLog = await whyCannotFollow(context, candidate, source);
+  if (otherLog !== null) return otherLog;
   const stuck = await tryWithin(POLL_TIMEOUT_MS, engine.whyReplicaIsStuck(candidate, goal.received - ofCandidate.position, source), time);
   if (stuck !== null) return stuck.finding;
   // The candidate also waits for the source if that is a replica which has not applied all that it has received.
@@ -87,14 +88,16 @@ export async function whyCannotCatchUp(
 }
 
 /**
- * Returns true if the node has writes that the source lacks, and so cannot follow it. Two kinds of databases follow anyway. One with
+ * Returns null unless the node has writes that the source lacks, and so cannot follow it. Two kinds of databases follow anyway. One with
  * `keepData` sets the node's data aside and replaces them. One that `rollsBack` discards the writes that a promotion has given up
  * (`replaced`).
  */
-async function hasOtherLog({ engine: { control, rollsBack }, time }: GatewayContext, node: number, source: number): Promise<boolean> {
-  if (control === null || control.keepData !== undefined) return false;
+export async function whyCannotFollow({ engine, servers, time }: GatewayContext, node: number, source: number): Promise<string | null> {
+  const { control, rollsBack } = engine;
+  if (control === null || control.keepData !== undefined) return null;
   const relation = await tryWithin(POLL_TIMEOUT_MS, control.compareLog(node, source), time);
-  return relation === 'ahead' || (relation === 'replaced' && !rollsBack);
+  const hasOtherLog = relation === 'ahead' || (relation === 'replaced' && !rollsBack);
+  return hasOtherLog ? `it has writes that ${servers.idOf(source)} lacks, and cannot follow that node` : null;
 }
 
 /** Returns true if the node has applied what it has received, or will when it is promoted. */

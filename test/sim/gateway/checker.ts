@@ -11,6 +11,8 @@ export const RULES = {
   'safe verdict': 'if a response calls a promotion safe, each acknowledged write is on a node whose data it uses',
   'same verdict': 'in an unchanged state, a dry run and its promotion have the same verdict',
   'on disk': 'each acknowledged write is in some node or copy, unless a fault has destroyed it',
+  'no early log': 'before a promotion is committed, no other replica receives the log of a node that has diverged',
+  'no overwrite': 'no standby of PostgreSQL receives a log that differs from its own, which would damage its files',
   diagnosis: 'a write succeeds if the diagnosis finds nothing',
   'settings stay': 'an acknowledged setting stays',
   'in force': 'what the API reports is in force',
@@ -32,6 +34,8 @@ export interface Request {
   /** The quorum that it sets, or the key that it writes. */
   readonly quorum?: number | undefined;
   readonly key?: string;
+  /** The node that it promotes. */
+  readonly candidate?: number;
   /** `unknown`: it may have taken effect, or may still. */
   outcome?: 'done' | 'refused' | 'unknown';
   /** For a promotion: the log of its candidate when the term was saved, and whether its response admitted a loss. */
@@ -114,6 +118,18 @@ export class Checker {
     // PostgreSQL's fence is a setting of its quorum.
     if (call === 'write' || call === 'quorum')
       this.must(!this.#fenced.has(node), 'one primary', `a ${call} was sent to n${node + 1} after its fence`);
+  }
+
+  /** Call it whenever a link carries a log, so that the rules also hold between two steps. */
+  receives(replica: ModelServer, source: ModelServer): void {
+    const { primary, flavor, raft } = this.#cluster;
+    if (raft !== null) return;
+    const what = `${replica.id} receives the log of ${source.id}`;
+    // The candidate of a forced promotion may choose the log of another node.
+    const isCandidate = this.openRequests.some(({ candidate }) => candidate === replica.node);
+    const hasDiverged = source.epoch === this.#epoch && haveForked(source, primary);
+    this.must(isCandidate || !hasDiverged, 'no early log', `${what}, while ${primary.id} is the primary`);
+    this.must(flavor !== 'postgres' || !haveForked(replica, source), 'no overwrite', what);
   }
 
   saved(file: string): void {
@@ -256,6 +272,11 @@ export class Checker {
       isForced === true && reportsForce && promoted !== undefined && record.epoch < promoted.epoch && !promoted.log.includes(record);
     return this.#undetectable.has(record) || this.#requests.some(givesUp);
   }
+}
+
+/** Returns true if each log has a record that the other lacks. */
+function haveForked(a: ModelServer, b: ModelServer): boolean {
+  return !a.has(b.log.at(-1)) && !b.has(a.log.at(-1));
 }
 
 function pairOf(a: number, b: number): string {

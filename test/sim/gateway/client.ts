@@ -59,7 +59,7 @@ export class Client {
 
   async promote(node: number, body: PromoteRequest): Promise<PromoteResponse | null> {
     const { dry_run: isRead = false, force: isForced = false } = body;
-    const request: Request = { name: `promote n${node + 1}`, isRead, isForced, quorum: isRead ? undefined : body.quorum };
+    const request: Request = { name: `promote n${node + 1}`, isRead, isForced, ...(!isRead && { candidate: node, quorum: body.quorum }) };
     const acknowledged = [...this.#checker.acknowledged];
     const response = await this.#send(request, node, (gateway) => gateway.promote(node, body));
     if (response === null) return null;

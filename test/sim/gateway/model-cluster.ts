@@ -21,6 +21,7 @@ export interface Observer {
   /** The gateway ends its own process. */
   halted?(): void;
   opened?(server: ModelServer): void;
+  receives?(replica: ModelServer, source: ModelServer): void;
 }
 
 export class ModelCluster {
@@ -96,7 +97,10 @@ export class ModelCluster {
     const time = this.time.whileAlive(() => isAlive);
     const engine = new ModelEngine(this, time);
     const source = (): ModelServer => this.raft?.leader ?? this.server(gateway.roles.source);
-    this.links = this.servers.map((replica) => new ModelLink({ replica, source }, this.flavor, time));
+    this.links = this.servers.map((replica) => {
+      const onSend = (sender: ModelServer): void => this.observer.receives?.(replica, sender);
+      return new ModelLink({ replica, source, onSend }, this.flavor, time);
+    });
     const file = <T>(name: keyof Records, initial: T): Stored<T> => {
       const files = this.#files;
       return {

@@ -17,6 +17,8 @@ interface Stream {
 interface Ends {
   readonly replica: ModelServer;
   readonly source: () => ModelServer;
+  /** Called whenever a source is able to send, before it has accepted or rejected the replica's position. */
+  readonly onSend: (source: ModelServer) => void;
 }
 
 export class ModelLink implements Link {
@@ -104,6 +106,7 @@ export class ModelLink implements Link {
 
   #send(stream: Stream): void {
     const { source } = stream;
+    this.#ends.onSend(source);
     if (stream.sent === null && !this.#shakeHands(source)) return this.reset();
     stream.sent ??= this.#ends.replica.log.length;
     // A replica of MariaDB serves only what it has applied.

@@ -46,7 +46,13 @@ export const GATEWAY_MUTANTS: readonly (Mutant & { readonly seed: number })[] = 
   { seed: 14, ...mutant('a primary opens although a replica is ahead', Replicas.prototype, 'isPrimaryOutdated', () => false) },
   { seed: 23, ...mutant('comparisons outlast a restart', Replicas.prototype, 'invalidateComparison', () => undefined) },
   { seed: 168, ...mutant('replicas stay connected to the old primary', Leadership.prototype, 'linkGeneration', () => 0) },
-  { seed: 6, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
+  {
+    seed: 226,
+    ...mutant('all replicas receive the log of a diverged candidate', Leadership.prototype, 'advancePromotion', (right, step) =>
+      right('receivers' in step ? { ...step, receivers: [0, 1, 2, 3] } : step),
+    ),
+  },
+  { seed: 53, ...mutant('a failed promotion leaves the primary closed', Leadership.prototype, 'abortPromotion', () => undefined) },
   {
     seed: 72,
     ...mutant(

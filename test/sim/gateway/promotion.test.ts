@@ -74,6 +74,45 @@ describe.each(PROMOTED_BY_GATEWAY)('a promotion of %s', (flavor) => {
   });
 });
 
+describe('a standby of PostgreSQL that is paused with a write which the promotion of n2 gives up', () => {
+  /** n2 lacks the write, and n3 and n4 have it. */
+  async function promoteLaggingStandby() {
+    const cluster = new ModelCluster('postgres', 4, new Prng(1));
+    const { time } = cluster;
+    const gateway = cluster.startGateway(1);
+    const settle = () => time.run(time.delay(5_000));
+    const promoteAlone = (node: number) => time.run(gateway.promote(node, { force: true, gather: 'none' }));
+    const needingCopy = async () => (await time.run(gateway.status(gateway.roles.primary))).needs_copy;
+    await settle();
+    gateway.changeNetwork(0, { nodes: { n2: { is_partitioned: true } } });
+    await time.run(put(gateway, 'given up'));
+    await settle();
+    await needingCopy();
+    cluster.server(3).disturb({ state: 'paused' });
+    expect((await promoteAlone(1)).needs_copy).toEqual(['n1', 'n3', 'n4']);
+    return { cluster, gateway, settle, promoteAlone, needingCopy };
+  }
+
+  test('needs no copy after the promotion of a node that has the write', async () => {
+    const { cluster, gateway, settle, promoteAlone, needingCopy } = await promoteLaggingStandby();
+    expect((await promoteAlone(2)).needs_copy).toEqual(['n1', 'n2']);
+    expect(await needingCopy()).toEqual(['n1', 'n2']);
+    cluster.server(3).disturb({ state: 'running' });
+    await settle();
+    await cluster.time.run(put(gateway, 'acknowledged by n4'));
+  });
+
+  test('still needs a copy after the promotion of a node that has followed n2, although its log is longer', async () => {
+    const { cluster, gateway, settle, promoteAlone, needingCopy } = await promoteLaggingStandby();
+    cluster.server(2).kill();
+    cluster.start(cluster.server(2), true);
+    await settle();
+    await cluster.time.run(put(gateway, 'later'));
+    await promoteAlone(2);
+    expect(await needingCopy()).toEqual(['n1', 'n2', 'n4']);
+  });
+});
+
 test('a promotion does not connect for a snapshot unless snapshots are on', async () => {
   const { cluster, gateway } = await startWithWrite('postgres', 1);
   const calls: string[] = [];

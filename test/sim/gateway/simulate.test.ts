@@ -29,6 +29,12 @@ test('a replica whose admission waits for a frozen primary catches up from the n
   expect(history.join('\n')).toMatch(/^.*redis.*> promote \(n4\).*> pause \(n4\).*> rehearse \(n1\)/s);
 });
 
+test('a diverged candidate sends its log to no other replica while the old primary is paused', async () => {
+  const { violation, history } = await simulateGateway(226);
+  expect(violation).toBeNull();
+  expect(history.join('\n')).toMatch(/> restore \(n1\).*> pause \(n1\).*> promote \(n2\) \{"request":\{"force":true/s);
+});
+
 test('a seed repeats exactly, whatever ran before it', async () => {
   const [first, other, again] = [await simulateGateway(7), await simulateGateway(8), await simulateGateway(7)];
   expect(again).toEqual(first);

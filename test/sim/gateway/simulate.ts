@@ -70,6 +70,7 @@ class Simulation {
         this.#log(`${server.id} takes writes in epoch ${server.epoch}`);
         this.#checker.opened(server);
       },
+      receives: (replica, source) => this.#checker.receives(replica, source),
       halted: () => this.#crashGateway(RETRY_MS),
       saving: (file) => this.#failSave(file, 'before'),
       saved: (file) => {

@@ -34,6 +34,37 @@ const IMPOSSIBLE: Partial<Record<Flavor, readonly Action['do'][]>> = {
   etcd: ['get stuck', 'reset log', 'restore', 'block', 'hold', 'application write'],
 };
 
+/**
+ * Returns the first steps for one seed in five, and none for the others. All nodes but n2 return from older copies, and take writes while
+ * n2 is down. n2 returns before or after the primary has paused, so the gateway may not know that it has diverged. A fault may abort the
+ * forced promotion that follows.
+ */
+function drawDivergence(random: Prng, nodes: number): Step[] {
+  if (random.next() >= 0.2) return [];
+  const pick = <T>(...choices: readonly T[]): T => choices[random.int(choices.length)] as T;
+  const load: Step = { do: 'load', forMs: 100, node: 0, afterMs: 1_000 };
+  const write: Step = { do: 'write', node: 0, afterMs: 1_000 };
+  const restored = [...Array(nodes).keys()].filter((node) => node !== 1);
+  const candidate = pick(1, 1, 2);
+  const pauseAfterMs = pick(500, 4_000);
+  return [
+    pick<Step>(load, write),
+    { do: 'kill', forMs: 3_000, node: 1, afterMs: 500 },
+    ...restored.map((node): Step => ({ do: 'restore', forMs: 100, node, afterMs: 0 })),
+    pick<Step>(load, write),
+    { do: 'pause', forMs: pick(100, 8_000, 30_000), node: 0, afterMs: pauseAfterMs },
+    // A slow candidate prolongs the time before the commit.
+    { do: 'trouble', slowMs: pick(0, 600, 600), failure: 0, forMs: 8_000, node: candidate, afterMs: 4_500 - pauseAfterMs },
+    { do: 'promote', request: { force: true, timeout_ms: 3_000 }, attempts: 1, node: candidate, afterMs: 0 },
+    pick<Step>(
+      { do: 'fail saves', file: 'term', moments: ['before'], node: 0, afterMs: 0 },
+      { do: 'kill', forMs: 500, node: candidate, afterMs: random.int(5_000) },
+      { do: 'status', node: candidate, afterMs: 0 },
+    ),
+    { do: 'rest', node: 0, afterMs: 0 },
+  ];
+}
+
 /** Each seed leaves out some kinds of actions and favours others, so that these meet more often. */
 export function drawSchedule(random: Prng): Schedule {
   const pick = <T>(...choices: readonly T[]): T => choices[random.int(choices.length)] as T;
@@ -112,7 +143,7 @@ export function drawSchedule(random: Prng): Schedule {
     ...someSteps(),
     stepOf({ do: 'promote', request: promotion(), attempts: 20 }, 300),
   ];
-  const steps: Step[] = [];
+  const steps = flavor === 'etcd' || nodes < 3 ? [] : drawDivergence(random.fork('divergence'), nodes);
   const outageShare = pick(0, 0.1, 0.5);
   while (steps.length < STEPS) steps.push(...(random.next() < outageShare ? outage() : [stepOf(pick(...kinds)(), longestPauseMs)]));
   const firstQuorum = quorum();

@@ -71,6 +71,43 @@ function testReplacedData(database: Database): void {
   });
 }
 
+function testDivergedCandidate(database: Database): void {
+  const addOrder = (order: string): Promise<unknown> => {
+    const statements = ['create table orders (id text)', `insert into orders values ('${order}')`];
+    return cluster.execute(leader, ...(database === 'redis' ? [`sadd orders ${order}`, 'wait 1 0'] : statements));
+  };
+
+  test('a forced promotion of a diverged replica leaves a readable copy of the other replica', async () => {
+    const restores = [await cluster.snapshot(leader), await cluster.snapshot(second)];
+    await cluster.app.write(20);
+    await cluster.mend();
+    await cluster.kill(leader, first, second);
+    for (const restore of restores) await restore();
+    await cluster.must('restart', leader, second, ...PATIENT);
+    await addOrder('order-21');
+    const readOrders = () => cluster.execute(second, database === 'redis' ? 'smembers orders' : 'select id from orders');
+    await expect.poll(readOrders).toHaveLength(1);
+    await cluster.startUnready(first);
+    await expect.poll(async () => (await cluster.rowOf(first))?.stuck?.finding).toBe(`${first} has writes that ${leader} has lost`);
+    const earlierCopy = (await cluster.rowOf(second))?.replaced_data;
+
+    // A primary that hangs prolongs the time before the commit.
+    await cluster.must('pause', leader);
+    await cluster.must('promote', first, '--force', ...PATIENT);
+    if (database === 'postgres') {
+      const finding = `${second} has writes that the promotion of ${first} gave up`;
+      await expect.poll(async () => (await cluster.rowOf(second))?.stuck?.finding).toBe(finding);
+      expect((await cluster.statusOf(first)).needs_copy).toEqual([leader, second].sort());
+      expect(await cluster.repairStuck()).toEqual([finding]);
+    }
+    await expect.poll(async () => (await cluster.rowOf(second))?.replaced_data).not.toBe(earlierCopy);
+    expect(await readCopy(database, `${(await cluster.rowOf(second))?.replaced_data}`)).toContain('order-21');
+    await cluster.kill(leader);
+    await cluster.mend();
+    await cluster.expectAllWrites();
+  });
+}
+
 function testBlockedReplay(sessionIdQuery: string): void {
   test('status and promote name the session that blocks a replay, and their statement ends it', async () => {
     await cluster.execute(leader, 'create table blocked (id int)');
@@ -101,6 +138,7 @@ function testBlockedReplay(sessionIdQuery: string): void {
 describe('postgres', () => {
   useCluster('postgres');
   testReplacedData('postgres');
+  testDivergedCandidate('postgres');
   testBlockedReplay('select pg_backend_pid() as id');
 
   test('a replica with writes that were given up is stuck, and its repair keeps them', async () => {
@@ -157,6 +195,7 @@ describe('postgres', () => {
 describe('mariadb', () => {
   useCluster('mariadb');
   testReplacedData('mariadb');
+  testDivergedCandidate('mariadb');
   testBlockedReplay('select connection_id() as id');
 
   test('a replica that acknowledges writes which it cannot apply does not make a promotion safe', async () => {
@@ -274,6 +313,7 @@ describe('mariadb', () => {
 describe('redis', () => {
   useCluster('redis');
   testReplacedData('redis');
+  testDivergedCandidate('redis');
 
   test('a cluster opens after reads that a replica logs, and after a rewrite of the append-only file', async () => {
     await cluster.execute(leader, 'pfadd visitors ada', 'wait 2 0');
