@@ -220,6 +220,7 @@ const INTERFACES = {
     'execute/execute-plan.ts',
     'report/',
     'run-folder/',
+    'testbeds/cluster/benchmark-keys.ts',
     'testbeds/cluster/open-cluster.ts',
     'testbeds/cluster/testbed.ts',
     'testbeds/database/plan.ts',

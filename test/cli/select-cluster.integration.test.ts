@@ -208,7 +208,7 @@ test('the containers say which of their settings are in force', async () => {
     expect((await kvctl(line)).marked, line).toContain('WRITE_QUORUM is 1, but quorum 0 is in force');
   expect((await kvctl('quorum 1')).marked).not.toContain('WRITE_QUORUM');
   expect((await kvctl('network --delay 5')).stderr).toContain('this setting ends when the leader, n1, restarts');
-  expect((await kvctl('bench --restore')).stdout).toMatch(/^nothing was restored, because kvctl keeps/);
+  expect((await kvctl('bench --restore')).stdout).toMatch(/^no settings were restored, because kvctl keeps/);
 });
 
 test('beside a stopped cluster, put names the setting that the containers have refused', async () => {

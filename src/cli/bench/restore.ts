@@ -1,34 +1,44 @@
-/** `kvctl bench --restore`: restores the quorum and the delays of a cluster after a run was killed. */
+/** `kvctl bench --restore`: restores the quorum and the delays after a run was killed, and removes the keys that any run has left. */
+import { removeKeysOfEarlierRuns } from '../../bench/testbeds/cluster/benchmark-keys.ts';
 import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
-import { describeSuspended, findBenchmark, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
+import { type Benchmark, describeSuspended, findBenchmark, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { count } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { clusterOf } from '../target.ts';
 import type { BenchMode } from './mode.ts';
 
-export const RESTORE_MODE: BenchMode<null> = { selectedBy: '--restore', options: ['restore'], prepare: () => null, run: restoreSettings };
+export const RESTORE_MODE: BenchMode<null> = { selectedBy: '--restore', options: ['restore'], prepare: () => null, run: restore };
 
-async function restoreSettings(context: Context): Promise<number> {
+async function restore(context: Context): Promise<number> {
   const { out } = context;
   const cluster = await clusterOf(context);
+  const benchmark = findBenchmark(cluster);
+  if (benchmark !== null) {
+    out.result({ table: () => describeRunning(benchmark), json: { restored: false } });
+    return EXIT.ok;
+  }
   const failures = await restoreAfterKilled(cluster);
-  for (const failure of failures ?? []) out.warn(failure);
-  const text = failures === null ? whyNothingIsRestored(cluster) : 'restored the quorum and the delays';
-  if (failures?.length) return EXIT.error;
-  out.result({ table: () => text, json: { restored: failures !== null } });
+  const { removed, hasFailed, warnings } = await removeKeysOfEarlierRuns(cluster);
+  for (const warning of [...(failures ?? []), ...warnings]) out.warn(warning);
+  // Scripts call this command as a precaution, also on a cluster that is down. So it fails only if a run was killed.
+  if (failures !== null && (failures.length > 0 || hasFailed)) return EXIT.error;
+  const lines = [failures === null ? whyNoSettingsAreRestored(cluster) : 'restored the quorum and the delays'];
+  if (removed > 0) lines.push(`removed ${count(removed, 'key')} of earlier benchmarks`);
+  out.result({ table: () => lines.join('\n'), json: { restored: failures !== null } });
   return EXIT.ok;
 }
 
-function whyNothingIsRestored(cluster: Cluster): string {
-  const benchmark = findBenchmark(cluster);
-  if (benchmark === null && !keepsBackupOfKilledRun(cluster)) {
-    const finding = `nothing was restored, because kvctl keeps the settings of a killed run only for clusters of ${suggest('up', '')}`;
-    return `${finding}: check and correct them with ${suggest('quorum')} and ${suggest('network')}`;
-  }
-  if (benchmark === null) return 'nothing to restore: no run on this cluster was killed';
-  const finding = `nothing was restored, because a benchmark (pid ${benchmark.pid}) still uses this cluster`;
-  if (!benchmark.isSuspended) return `${finding}: it restores the settings when it ends`;
+function whyNoSettingsAreRestored(cluster: Cluster): string {
+  if (keepsBackupOfKilledRun(cluster)) return 'no settings to restore: no run on this cluster was killed';
+  const finding = `no settings were restored, because kvctl keeps those of a killed run only for clusters of ${suggest('up', '')}`;
+  return `${finding}: check and correct them with ${suggest('quorum')} and ${suggest('network')}`;
+}
+
+function describeRunning(benchmark: Benchmark): string {
+  const finding = `nothing was changed, because a benchmark (pid ${benchmark.pid}) still uses this cluster`;
+  if (!benchmark.isSuspended) return `${finding}: it restores the settings and removes its own keys when it ends`;
   return `${finding}\n${describeSuspended(benchmark)} and repeat this command`;
 }

@@ -29,7 +29,7 @@ import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
-import { newPrefix, removeBenchmarkKeys } from './benchmark-keys.ts';
+import { newPrefix, removeKeysOfRun } from './benchmark-keys.ts';
 import { unreachableFollowers } from './unreachable-followers.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
@@ -122,27 +122,23 @@ export async function openRunningCluster(
     lease,
     close: async () => {
       // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
-      const cleanupErrors = await removeBenchmarkKeys(atLeader, opened.keyPrefix);
+      const cleanup = await removeKeysOfRun(cluster, atLeader, opened.keyPrefix);
       const warnings = await lease.release();
       await client.close();
-      return [...cleanupErrors, ...warnings];
+      return [...cleanup.warnings, ...warnings];
     },
   });
   return opened;
 }
 
 /**
- * Restores what a killed run left on the cluster. Returns null if there was none, else a message for
+ * Restores the settings that a killed run left on the cluster. Returns null if there was none, else a message for
  * each setting that could not be restored. Throws `not_ready` if no leader accepts writes.
  */
 export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
   if (backupOfKilledRun(cluster) === null) return null;
   await requireOpenLeader(cluster);
-  const atLeader = createAtLeader(cluster);
-  const failures = await SettingsLease.restoreAfterKilled(cluster, atLeader);
-  if (failures === null) return null;
-  const cleanupErrors = await removeBenchmarkKeys(atLeader);
-  return [...failures, ...cleanupErrors];
+  return SettingsLease.restoreAfterKilled(cluster, createAtLeader(cluster));
 }
 
 /** Throws `node_failed` if too few nodes are up to restore `originalQuorum`, the quorum that the cluster had before the benchmark. */
