@@ -230,8 +230,8 @@ const STEPS_THAT_KEEP_SYNC = ['get', 'wait', 'parity', 'quorum', 'network', 'hea
 /** Returns true if a `parity` step has waited until the replicas were in sync, and no later step can have changed that. */
 function endsInSync(run: UnconcludedRun): boolean {
   const lastCheck = run.expectations.findLast((each) => checkingStepOf(each, run) === 'parity');
-  const hasComparedFollowers = run.parity.some(({ step, rows }) => step === lastCheck?.step && rows.length > 0);
-  if (lastCheck === undefined || !hasComparedFollowers) return false;
+  const hasComparedNothing = run.parity.some(({ step, rows }) => step === lastCheck?.step && rows.length === 0);
+  if (lastCheck === undefined || hasComparedNothing) return false;
   const laterSteps = run.steps.slice(run.steps.findIndex(({ step }) => step === lastCheck.step) + 1);
   return laterSteps.every(({ kind }) => STEPS_THAT_KEEP_SYNC.includes(kind));
 }
