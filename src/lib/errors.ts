@@ -171,6 +171,8 @@ type DecisiveDetail = {
   readonly status?: number | undefined;
   /** `not_ready`: the nodes run, but none of them leads. */
   readonly is_leaderless?: boolean | undefined;
+  /** `not_ready`: the nodes have started, but a partition keeps them from choosing a leader. */
+  readonly is_partitioned?: boolean | undefined;
   /** `node_failed`, `not_ready`: no node of the cluster runs. */
   readonly is_stopped?: boolean | undefined;
   /** `usage`: the option of a cluster, and the setting of `--set`, whose value is wrong. */

@@ -5,11 +5,10 @@
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal, readCuts } from '../../cluster/faults/partitions.ts';
-import { nodeUrlAdvice, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
 import { describeStopped, isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -47,17 +46,13 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     () => heal(cluster, groups),
     (healed) => !isStopped && hasHealedAny(healed, cuts),
   );
-  if (outcome.unreached.length > 0) {
-    const ids = outcome.unreached.join(',');
-    const why =
-      cluster.target === 'remote'
-        ? `out of reach: ${nodeUrlAdvice(outcome.unreached)}`
-        : `paused: ${suggest(`resume ${ids}`, optionOf(cluster))}`;
-    const who =
-      outcome.unreached.length === 1 ? `${ids} may still drop messages, because it is` : `${ids} may still drop messages, because they are`;
-    context.out.warn(`${who} ${why}; then heal again`);
+  // In a cluster of `kvctl up`, a node that is paused now gets the table when it is resumed.
+  const stillCutAt = cluster.target === 'remote' ? outcome.unreached : [];
+  if (stillCutAt.length > 0) {
+    const finding = `${stillCutAt.join(',')} may still drop messages, because ${stillCutAt.length === 1 ? 'it is' : 'they are'} out of reach`;
+    context.out.warn(`${finding}: ${nodeUrlAdvice(stillCutAt)}; then heal again`);
   }
-  const result = healResult(cluster.name, outcome, cuts);
+  const result = healResult(cluster.name, outcome, cuts, stillCutAt);
   context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);

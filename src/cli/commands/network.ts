@@ -1,5 +1,6 @@
 /** `kvctl network`: shows or changes the simulated network, which delays and loses replication messages. */
 import type { Command } from 'commander';
+import { readOwnState } from '../../cluster/admin/backup-store.ts';
 import { changeNetwork } from '../../cluster/admin/change-settings.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
@@ -69,10 +70,16 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     });
     return noteEarlierDelays(context, before);
   }
+  const unknown = [...(options.delay?.perNode.keys() ?? [])].find((id) => !Object.hasOwn(before.nodes, id));
+  if (unknown !== undefined)
+    throw new KvctlError(
+      'bad_request',
+      `--delay: expected followers (${Object.keys(before.nodes).join(', ')}), got ${JSON.stringify(unknown)}`,
+    );
   const { answer: after, warning } = await changeNetwork({ ...target, signal: context.signal }, change);
   if (warning !== null) context.out.warn(warning);
   // The links of a database belong to its gateway, which outlasts a restart of the leader.
-  const isKeptOnlyByLeader = target.cluster.target === 'remote' && !traitsOf(target.cluster.store).hasGateway;
+  const isKeptOnlyByLeader = readOwnState(target.cluster) === null && !traitsOf(storeOf(target.cluster)).hasGateway;
   if (isKeptOnlyByLeader) context.out.note(`this setting ends when the leader, ${node.id}, restarts`);
   context.out.result({
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',

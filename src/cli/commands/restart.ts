@@ -17,6 +17,7 @@ import { loadState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { duration, examples } from '../options/parsers.ts';
@@ -56,6 +57,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
       force,
       signal: context.signal,
       onLeader: (id) => void (mayBeNewLeader(state, id) && leaderLines.push(`${id} is the leader`)),
+      onCutOff: (cutOff) => context.out.warn(cutOffWarning(name, cutOff)),
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
     });
@@ -77,6 +79,11 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   for (const warning of ownWritesWarnings(drifts, restarted)) context.out.warn(warning);
   for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
   await noteFailingWrites(context, state);
+}
+
+function cutOffWarning(name: string, ids: readonly string[]): string {
+  const finding = ids.length === 1 ? 'is cut off from the leader, so it has' : 'are cut off from the leader, so they have';
+  return `${list(ids)} ${finding} not caught up: ${suggest('heal', nameOption(name))} ends the partition`;
 }
 
 /** The state file has the leader of the last promotion, but not that of a failover. */

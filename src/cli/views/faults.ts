@@ -35,14 +35,20 @@ export function partitionResult(name: string, outcome: PartitionOutcome, change:
 /**
  * The text names the links that were cut and those that still are. The other formats have every requested pair.
  * @param cuts the directions that were cut before, like `n1 n2`
+ * @param stillCutAt the nodes that keep their cuts
  */
-export function healResult(name: string, outcome: PartitionOutcome, cuts: ReadonlySet<string>): CommandResult {
-  const { pairs, unreached, reconnected } = outcome;
+export function healResult(
+  name: string,
+  outcome: PartitionOutcome,
+  cuts: ReadonlySet<string>,
+  stillCutAt: readonly string[],
+): CommandResult {
+  const { pairs, reconnected } = outcome;
   const isRequested = (link: NodePair): boolean => pairs.some((pair) => pair.every((id) => link.includes(id)));
   const links = cutLinksOf(cuts);
   const healed = links.filter(({ pair }) => isRequested(pair)).map(({ pair }) => pair);
   const left = links.filter(({ pair }) => !isRequested(pair)).map(({ pair, change }) => formatLinks([pair], change));
-  const except = unreached.length === 0 ? '' : `, except at ${unreached.join(', ')}`;
+  const except = stillCutAt.length === 0 ? '' : `, except at ${stillCutAt.join(', ')}`;
   const lines: string[] = [];
   if (reconnected.length > 0) lines.push(`back on the network: ${reconnected.join(', ')}`);
   if (healed.length > 0) lines.push(`healed: ${formatLinks(healed, 'open')}${except}`);

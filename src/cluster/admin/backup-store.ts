@@ -25,7 +25,7 @@ import { readableStates, readState } from '../state/state-file.ts';
 import { changeState } from './change-state.ts';
 
 /** Longer than `up` or `restart` holds the lock of the state file. A command that holds a lock even longer is taken to be suspended. */
-const LOCK_TIMEOUT_MS: Ms = 120_000;
+export const LOCK_TIMEOUT_MS: Ms = 120_000;
 
 /** Returns null if there is no backup, or if it cannot be read. */
 export function readBackup(cluster: Cluster): SettingsBackup | null {
@@ -35,6 +35,17 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
     const state = readState(clusterPaths(resolved.name));
     // Another token means that the cluster was purged, and a new one has its name.
     return state?.token === resolved.token ? (state.run ?? null) : null;
+  } catch (error) {
+    return ignoreIoError(error);
+  }
+}
+
+/** Returns the present state file of the cluster, also if `--leader` has named it; null if it has none, or if it cannot be read. */
+export function readOwnState(cluster: Cluster, home?: string): ClusterState | null {
+  try {
+    const resolved = resolveToLocalState(cluster);
+    const state = resolved.target === 'remote' ? null : readState(clusterPaths(resolved.name, home));
+    return state?.token === resolved.token ? state : null;
   } catch (error) {
     return ignoreIoError(error);
   }

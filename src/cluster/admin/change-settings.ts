@@ -1,34 +1,24 @@
 /**
- * Changes the write quorum, the simulated network and the leader of a running cluster.
+ * Changes the write quorum, the simulated network and the leader of a running cluster, for the user's commands.
  *
- * A *link* is the simulated connection to one node, with its delay and its loss of messages. The *spec* is the part of the state file that
- * has the options of `kvctl up`. During a benchmark, the field `run` of the state file has the backup.
+ * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes, or their gateway, store the quorum, and
+ * update-network.ts keeps the network.
  *
- * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes, or their gateway, store the quorum. A
- * change of the network is made at the leader, sent to the other nodes, one of which may lead next, and recorded in the state
- * file for nodes that are restarted.
- *
- * A change during a benchmark is also recorded in the backup that the benchmark restores at its end (backup-store.ts).
+ * A change of the quorum during a benchmark is also recorded in the backup that the benchmark restores at its end (backup-store.ts).
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { observeNodes } from '../drivers/select-driver.ts';
-import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
+import { accessTo, type Cluster } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
-import { decodeLinks, encodeLinks, type RuntimeSettings, settingsWith, withLinks } from '../spec/runtime-settings.ts';
-import { specDelays } from '../spec/spec.ts';
-import { type ClusterState, type NodeAddress, type SettingsBackup, withLeader } from '../state/cluster-state.ts';
-import { idsIn } from '../state/observe.ts';
-import { loadState } from '../state/state-file.ts';
-import { findBenchmark, updateBackup, withLockForChange } from './backup-store.ts';
-import { changeState } from './change-state.ts';
+import { type ClusterState, withLeader } from '../state/cluster-state.ts';
+import { updateBackup, withLockForChange } from './backup-store.ts';
+import { changeState, RECORD_TIMEOUT_MS } from './change-state.ts';
 import { correctVerdictOfOlderNode, forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
-import { type SettingsPart, sendSettings } from './send-settings.ts';
+import { sendTableIfBehind, updateNetwork } from './update-network.ts';
 
 /** The cluster, the node that gets the request for the change, and a client. */
 export interface ChangeTarget {
@@ -37,9 +27,6 @@ export interface ChangeTarget {
   readonly node: { readonly id: string; readonly url: string };
   readonly signal: AbortSignal;
 }
-
-/** Timeout for sending a follower a change that the leader has made already. */
-const FOLLOWER_TIMEOUT_MS = 2_000;
 
 interface ChangedQuorum {
   readonly write_quorum: number;
@@ -131,6 +118,7 @@ export interface Promoted {
 export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<Promoted> {
   const before = await client.status(node.url);
   await refuseReplacedLeader(cluster, before);
+  if (!request.dry_run) await sendTableIfBehind(cluster, [node.id], { signal });
   const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
   const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
@@ -158,15 +146,13 @@ interface CompletedPromotion {
   readonly response: PromoteResponse;
 }
 
-/** Updates the backup, the state file and the links of the new leader. Returns why the state file was not written; otherwise null. */
+/** Updates the backup and the state file. Returns why the state file was not written; otherwise null. */
 async function recordPromotion(cluster: Cluster, promotion: CompletedPromotion, signal: AbortSignal): Promise<string | null> {
   const { quorum } = promotion.request;
   if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
   // A remote cluster has no state file.
   if (cluster.target === 'remote') return null;
-  const failure = await changeState(cluster, { signal }, (state) => stateAfterPromotion(state, promotion));
-  await sendLinksToNewLeader(cluster, promotion.id);
-  return failure;
+  return changeState(cluster, { signal }, (state) => stateAfterPromotion(state, promotion));
 }
 
 /** A promotion of the node that already leads can change only the quorum. */
@@ -183,84 +169,17 @@ function stateAfterPromotion(state: ClusterState, { id, before, request, respons
   return withLeader(stateAfterQuorumChange(state, id, confirmed), response.node);
 }
 
-/** The new leader has missed the changes that were made while it was paused or cut off. A benchmark sends its links itself. */
-async function sendLinksToNewLeader(cluster: ClusterState, leader: string): Promise<void> {
-  if (isDatabase(cluster.spec.store)) return;
-  await withLockForChange(cluster, async () => {
-    if (findBenchmark(cluster) === null) await sendSettingsOfStateFile(loadState(cluster.name), [leader], ['links']);
-  });
+/** Changes delays, loss or seed, as `kvctl network` does. Throws the leader's error. */
+export async function changeNetwork({ cluster, node: leader, signal }: ChangeTarget, request: NetworkRequest): Promise<ChangedNetwork> {
+  const options = { leader: leader.id, required: [leader.id], signal, recordWithinMs: RECORD_TIMEOUT_MS };
+  const change = { links: request.nodes, seed: request.seed };
+  const { responses, failure } = await withLockForChange(cluster, () => updateNetwork(cluster, change, options), signal);
+  const answer = responses.get(leader.id) as NetworkResponse;
+  return { answer, warning: notRecordedWarning('nodes that are started again will have the old network', failure) };
 }
 
-/** Changes the network between the leader and its followers. */
-export function changeNetwork({ cluster, client, node: leader, signal }: ChangeTarget, request: NetworkRequest): Promise<ChangedNetwork> {
-  const change = async (): Promise<ChangedNetwork> => {
-    const answer = await client.setNetwork(leader.url, request);
-    await updateBackup(cluster, (backup) => backupAfterNetworkChange(backup, request));
-    const failure = await changeState(cluster, { signal }, (state) => stateAfterNetworkChange(state, request, answer));
-    await sendToFollowers(cluster, leader, (id) => requestForFollower(id, request, answer));
-    return { answer, warning: notRecordedWarning('nodes that are started again will have the old network', failure) };
-  };
-  return withLockForChange(cluster, change, signal);
-}
-
-/** Changes the network at each follower that responds, because one of them may lead next. */
-export async function sendToFollowers(cluster: Cluster, leader: NodeAddress, requestFor: (id: string) => NetworkRequest): Promise<void> {
-  // A database has one process for all links.
-  if (isDatabase(storeOf(cluster))) return;
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: FOLLOWER_TIMEOUT_MS });
-  // Skip stopped nodes: another program may have their ports, and they get the settings when they are started or promoted.
-  const observed = cluster.target === 'remote' ? [] : await observeNodes(cluster);
-  const skipped = [leader.id, ...idsIn(observed, 'stopped')];
-  const followers = cluster.nodes.filter(({ id }) => !skipped.includes(id));
-  await Promise.allSettled(followers.map(({ id, url }) => client.setNetwork(url, requestFor(id))));
-}
-
-function backupAfterNetworkChange(backup: SettingsBackup, request: NetworkRequest): Partial<SettingsBackup> {
-  const { links } = withLinks({ links: decodeLinks(backup.links) }, request.nodes ?? {});
-  return { seed: request.seed ?? backup.seed, links: encodeLinks(links), network_changes: (backup.network_changes ?? 0) + 1 };
-}
-
-/**
- * Returns the state with a change of the network. The links come from three sources, of which the later overrides the earlier: the state
- * file, the links that the user had before the change, and the request.
- */
-function stateAfterNetworkChange(state: ClusterState, request: NetworkRequest, ofLeader: NetworkResponse): ClusterState {
-  // The leader may have links and a seed that it got over HTTP, and that the state file lacks. But during a benchmark it has those of
-  // the benchmark, and a database reports a constant for each follower instead of a distribution.
-  const userLinks = state.run?.links ?? (isDatabase(state.spec.store) ? {} : ofLeader.nodes);
-  const userSeed = state.run?.seed ?? ofLeader.seed;
-  const settings = withLinks(withLinks(recordedSettings(state), userLinks), request.nodes ?? {});
-  const seed = request.seed ?? userSeed;
-  return stateWithNetwork(state, settings, seed);
-}
-
-/**
- * Returns the request that repeats a change at a follower. It has the leader's links to all other followers, because this follower may
- * have missed earlier changes. A setting for all nodes (`*`) is passed on, so that it also applies to the follower's link to the leader.
- */
-function requestForFollower(follower: string, request: NetworkRequest, ofLeader: NetworkResponse): NetworkRequest {
-  const otherLinks = Object.entries(ofLeader.nodes).filter(([id]) => id !== follower);
-  const nodes = Object.fromEntries(otherLinks.map(([id, { delay, loss }]) => [id, { delay, loss }]));
-  const forAll = request.nodes?.['*'];
-  return { ...request, nodes: forAll === undefined ? nodes : { '*': forAll, ...nodes } };
-}
-
-/** A database is reached through one gateway process, which has all links. */
 function isDatabase(store: StoreName): boolean {
   return traitsOf(store).hasGateway;
-}
-
-/**
- * Sends restarted nodes the settings that their environment lacks. The environment of a container dates from its creation, and
- * none contains the loss of messages or cut links. The nodes have stored the quorum.
- */
-export async function sendSettingsAfterStart(state: ClusterState, ids: readonly string[]): Promise<void> {
-  const { spec, loss, cut } = state;
-  const hasEnvironmentAllSettings = spec.target === 'local' && loss === undefined && cut === undefined;
-  if (hasEnvironmentAllSettings) return;
-  // A gateway that has started again has lost the links of all nodes.
-  const receivers = isDatabase(spec.store) ? state.nodes.map(({ id }) => id) : ids;
-  await sendSettingsOfStateFile(state, receivers, ['links', 'cuts']);
 }
 
 /** Sets the quorum of the spec, if another one is in force. */
@@ -270,63 +189,6 @@ export async function setSpecQuorum(state: ClusterState, leader: string): Promis
   if (url === undefined) return;
   const client = new KvClient(accessTo(state));
   if ((await client.status(url)).write_quorum !== spec.quorum) await client.setQuorum(url, spec.quorum);
-}
-
-/** Sends nodes that were unreachable the changes of `kvctl network` since the start of the cluster, because one of them may lead next. */
-export async function sendMissedNetwork(state: ClusterState, ids: readonly string[]): Promise<void> {
-  // The first `kvctl network` saves the original delay and seed in `asked`.
-  const wasNetworkChanged = state.asked !== undefined;
-  if (wasNetworkChanged && !isDatabase(state.spec.store)) await sendSettingsOfStateFile(state, ids, ['links']).catch(() => undefined);
-}
-
-/** Sends these nodes the settings and the seed of the state file. */
-async function sendSettingsOfStateFile(state: ClusterState, ids: readonly string[], parts: readonly SettingsPart[]): Promise<void> {
-  const { seed } = state.spec;
-  const settings = recordedSettings(state);
-  const client = new KvClient(accessTo(state));
-  const send = async (node: NodeAddress) => {
-    await sendSettings(client, node, settings, parts);
-    // Setting the seed restarts the sequence of delays, even if the seed is the same.
-    if ((await client.network(node.url)).seed !== seed) await client.setNetwork(node.url, { seed });
-  };
-  await Promise.all(state.nodes.filter(({ id }) => ids.includes(id)).map(send));
-}
-
-/** Returns the settings in force: the leader has the links to its followers, and a follower the one to the leader. */
-export async function settingsInForce(
-  { leader, nodes }: { readonly leader: NodeAddress; readonly nodes: readonly NodeAddress[] },
-  client: KvClient,
-): Promise<RuntimeSettings> {
-  const followers = nodes.filter(({ id }) => id !== leader.id);
-  const [{ write_quorum: quorum }, ofLeader, ofFollower] = await Promise.all([
-    client.quorum(leader.url),
-    client.network(leader.url),
-    // One of them may be paused.
-    Promise.any(followers.map(({ url }) => client.network(url))).catch(() => null),
-  ]);
-  return { ...settingsWith(quorum, new Map()), links: decodeLinks({ ...ofFollower?.nodes, ...ofLeader.nodes }) };
-}
-
-/** Returns the settings of the state file, for nodes that are started again. */
-export function recordedSettings({ spec, nodes, loss = {}, cut = [] }: ClusterState): RuntimeSettings {
-  const ids = nodes.map(({ id }) => id);
-  const losses = Object.fromEntries(Object.entries(loss).map(([id, fraction]) => [id, { loss: fraction }]));
-  const settings = withLinks(settingsWith(spec.quorum, delaysByNode(specDelays(spec), ids)), losses);
-  return { ...settings, cut: new Map(cut.map((direction) => [direction, true])) };
-}
-
-function stateWithNetwork({ loss: _, ...state }: ClusterState, settings: RuntimeSettings, seed: number): ClusterState {
-  const links = Object.entries(encodeLinks(settings.links));
-  const delay = formatDelaysByNode(new Map(links.map(([id, link]) => [id, link.delay])));
-  const lossy = links.filter(([, link]) => link.loss > 0);
-  const changed: ClusterState = {
-    ...state,
-    // The first change saves the delay and the seed that `kvctl up` was given.
-    asked: state.asked ?? { delay: state.spec.delay, seed: state.spec.seed },
-    spec: { ...state.spec, delay, seed },
-  };
-  if (lossy.length > 0) changed.loss = Object.fromEntries(lossy.map(([id, link]) => [id, link.loss]));
-  return changed;
 }
 
 function notRecordedWarning(consequence: string, failure: string | null): string | null {

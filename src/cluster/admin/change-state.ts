@@ -6,7 +6,12 @@ import { clusterPaths } from '../state/paths.ts';
 import { loadState, writeState } from '../state/state-file.ts';
 
 /** A change that has succeeded waits this long for the lock of the state file. After that it is not recorded. */
-const LOCK_TIMEOUT_MS = 1_000;
+export const RECORD_TIMEOUT_MS = 1_000;
+
+export interface RecordOptions extends Pick<LockOptions, 'signal' | 'timeoutMs'> {
+  /** The state directory, if it is not the usual one. */
+  readonly home?: string | undefined;
+}
 
 /**
  * Changes the state file, and returns null. If that fails, it returns the error's message: on a full disk, for example, or if another
@@ -14,14 +19,14 @@ const LOCK_TIMEOUT_MS = 1_000;
  */
 export async function changeState(
   cluster: Cluster,
-  options: Pick<LockOptions, 'signal' | 'timeoutMs'>,
+  { home, ...options }: RecordOptions,
   change: (state: ClusterState) => ClusterState,
 ): Promise<string | null> {
   if (cluster.target === 'remote') return null;
-  const paths = clusterPaths(cluster.name);
+  const paths = clusterPaths(cluster.name, home);
   try {
-    await withLock(paths.lock, { doing: 'kvctl', timeoutMs: LOCK_TIMEOUT_MS, ...options }, async () => {
-      writeState(paths, change(loadState(cluster.name)));
+    await withLock(paths.lock, { doing: 'kvctl', timeoutMs: RECORD_TIMEOUT_MS, ...options }, async () => {
+      writeState(paths, change(loadState(cluster.name, home)));
     });
     return null;
   } catch (error) {

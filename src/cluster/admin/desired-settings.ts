@@ -1,11 +1,15 @@
 /**
  * Sets the write quorum and the network during an experiment, and keeps all settings in force until an action changes them.
  *
- * A setting is recorded before it is sent. If the call fails because the node is down, the node gets the setting when it returns.
+ * A setting is recorded before it is sent. If the call fails because the node is down, the node gets the setting when it returns. The
+ * table of the network is that of the experiment, and no file records it.
  */
+import { traitsOf } from '../../databases/traits.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
+import { rowOf } from '../spec/network-table.ts';
 import {
   applyAction,
   encodeFaults,
@@ -16,10 +20,10 @@ import {
   selectedBy,
 } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
-import type { NodeAddress } from '../state/cluster-state.ts';
+import type { NetworkRow, NodeAddress } from '../state/cluster-state.ts';
 import { setMeasuredQuorum } from './change-settings.ts';
 import type { ControlledCluster } from './controlled-cluster.ts';
-import { sendSettings } from './send-settings.ts';
+import { sendTable } from './send-table.ts';
 
 /** Longer than the leader's own timeout for a change of the quorum, so that its error names the missing nodes. */
 const QUORUM_TIMEOUT_MS: Ms = 10_000;
@@ -30,9 +34,14 @@ const NO_FAULTS: NodeFaults = { clockOffsetMs: 0, diskDelay: null };
 export class DesiredSettings {
   readonly #cluster: ControlledCluster;
   readonly #client: KvClient;
+  readonly #responsiveNodes: () => readonly NodeAddress[];
   #settings: RuntimeSettings;
+  /** The end of the last `sendNetwork`. The next one waits for it, so that an older table cannot overtake a newer one. */
+  #sending: Promise<unknown> = Promise.resolve();
 
-  constructor(cluster: ControlledCluster, client: KvClient, settings: RuntimeSettings) {
+  /** @param responsiveNodes returns the nodes that are neither killed nor paused */
+  constructor(cluster: ControlledCluster, client: KvClient, settings: RuntimeSettings, responsiveNodes: () => readonly NodeAddress[]) {
+    this.#responsiveNodes = responsiveNodes;
     this.#cluster = cluster;
     this.#client = client;
     this.#settings = settings;
@@ -69,11 +78,43 @@ export class DesiredSettings {
 
   async setNetwork(change: NetworkChange): Promise<void> {
     this.record({ kind: 'network', change });
-    const { leader } = this.#cluster;
+    const { leader, lease } = this.#cluster;
+    if (lease === undefined) return void (await this.sendNetwork([leader.id]));
     const selected = selectedBy(change, (selector) => idsOf(this.#cluster, selector));
-    // The leader has no link to itself.
-    const { [leader.id]: _, ...nodes } = linkChanges(change, selected);
-    await this.#client.setNetwork(leader.url, { nodes });
+    await lease.overrideNetwork({ links: linkChanges(change, selected) });
+  }
+
+  /** Restarts the leader's sequence of delays with this seed, and returns the leader's network. */
+  async restartSequence(seed: number): Promise<NetworkResponse> {
+    const { leader, lease } = this.#cluster;
+    // Unless the lease knows the seed, it would take it for one that the user has set.
+    if (lease !== undefined && lease.backup.overrides?.seed !== seed) await lease.overrideNetwork({ seed });
+    return this.#client.setNetwork(leader.url, { seed });
+  }
+
+  /**
+   * Sends the whole table to every process that responds.
+   * @param required the nodes whose errors are thrown. Another node that fails gets the table when it returns.
+   */
+  async sendNetwork(required: readonly string[] = []): Promise<void> {
+    const { nodes, store } = this.#cluster;
+    // The gateway of a database also takes the request for a node that is killed or paused.
+    const canReceive = (node: NodeAddress): boolean =>
+      traitsOf(store).hasGateway || required.includes(node.id) || this.#responsiveNodes().includes(node);
+    await this.#sendInTurn(() => nodes.filter(canReceive), required);
+  }
+
+  /** Sends the whole table to nodes that are starting. Returns true if all of them have received it. */
+  async sendNetworkTo(nodes: readonly NodeAddress[]): Promise<boolean> {
+    return (await this.#sendInTurn(() => nodes, [])).size === nodes.length;
+  }
+
+  #sendInTurn(receivers: () => readonly NodeAddress[], required: readonly string[]): Promise<ReadonlyMap<string, NetworkResponse>> {
+    const ids = this.#cluster.nodes.map(({ id }) => id);
+    const rowOfNode = (id: string): NetworkRow => ({ links: rowOf(this.#settings, id, ids) });
+    const sent = this.#sending.then(() => sendTable(() => this.#client, receivers(), rowOfNode, required));
+    this.#sending = sent.catch(() => undefined);
+    return sent;
   }
 
   /** Records what the action changes, and sends nothing. */
@@ -81,25 +122,16 @@ export class DesiredSettings {
     this.#settings = this.#settingsAfter(action);
   }
 
-  /** Records that no link is cut, and that clocks and disks are normal. The caller sends that with `sendFaults`. */
+  /** Records that no link is cut, and that clocks and disks are normal. The caller sends that with `sendNetwork` and `sendFaults`. */
   clearFaults(): void {
     const faults = new Map([...this.#settings.faults.keys()].map((id) => [id, NO_FAULTS]));
     this.#settings = { ...this.#settings, cut: new Map(), faults };
   }
 
   /** Sends a node the faults of its clock and its disk. */
-  sendFaults(node: NodeAddress): Promise<void> {
-    return sendSettings(this.#client, node, this.#settings, ['faults']);
-  }
-
-  /** Sends nodes their cut links. Both ends of a link enforce the cut, so a call that fails is ignored. */
-  async sendCuts(nodes: readonly NodeAddress[]): Promise<void> {
-    await Promise.allSettled(nodes.map((node) => sendSettings(this.#client, node, this.#settings, ['cuts'])));
-  }
-
-  /** Sends the leader the delays and losses. A call that fails is ignored, because the next leader gets them, too. */
-  async sendToLeader(): Promise<void> {
-    await sendSettings(this.#client, this.#cluster.leader, this.#settings, ['links']).catch(() => undefined);
+  async sendFaults({ id, url }: NodeAddress): Promise<void> {
+    const faults = this.#settings.faults.get(id);
+    if (faults !== undefined) await this.#client.setFaults(url, encodeFaults(faults));
   }
 
   /**
@@ -120,7 +152,9 @@ export class DesiredSettings {
       case 'network': {
         const { nodes: actual } = await this.#client.network(leader.url);
         const desired = Object.entries(linksFrom({ links }, leader.id));
-        return desired.every(([id, { delay, loss }]) => actual[id]?.delay === delay && actual[id]?.loss === loss);
+        return desired.every(
+          ([id, { delay, loss }]) => (actual[id]?.given_delay ?? actual[id]?.delay) === delay && actual[id]?.loss === loss,
+        );
       }
       case 'slow-disk':
       case 'mend-disk':

@@ -1,8 +1,6 @@
 /**
  * Keeps `cluster.leader` of an experiment up to date, across promotions and failovers. No other code assigns it.
  *
- * Each new leader gets the desired network, because it may have missed changes while it was a follower.
- *
  * A promotion is a change of the leader that this process has asked for. Any other change counts as a failover. A leader is *open* when it
  * accepts writes.
  */
@@ -16,12 +14,10 @@ import { askNodes, findLeaderAmong, unchallengedLeader, waitForOpenLeader } from
 import type { NodeAddress } from '../state/cluster-state.ts';
 import { loadState } from '../state/state-file.ts';
 import { ADMIN_TIMEOUT_MS, type ControlledCluster } from './controlled-cluster.ts';
-import type { DesiredSettings } from './desired-settings.ts';
 
 export interface LeaderTrackerParts {
   readonly cluster: ControlledCluster;
   readonly client: KvClient;
-  readonly settings: DesiredSettings;
   readonly signal: AbortSignal;
   /** Returns the nodes that are neither killed nor paused. A request to another one would wait until its timeout. */
   readonly responsiveNodes: () => readonly NodeAddress[];
@@ -49,10 +45,8 @@ export class LeaderTracker {
     this.#promotedUnasked = null;
   }
 
-  /** Records the leader, and sends it the network. */
-  async setLeader(leader: NodeAddress): Promise<void> {
+  setLeader(leader: NodeAddress): void {
     this.#parts.cluster.leader = leader;
-    await this.#parts.settings.sendToLeader();
   }
 
   /** Returns a sentence if another node leads now, and says whether `ensureLeader` has promoted it. */
@@ -68,7 +62,7 @@ export class LeaderTracker {
     onChange: (leader: NodeAddress, isFailover: boolean) => void | Promise<void>,
     everyMs = WATCH_INTERVAL_MS,
   ): void {
-    const { cluster, client, settings } = this.#parts;
+    const { cluster, client } = this.#parts;
     let reported = cluster.leader;
     watchLeader(cluster.nodes, { client, isRemote: cluster.isRemote, everyMs, signal }, async (leader) => {
       if (leader.id === reported.id) return;
@@ -76,9 +70,7 @@ export class LeaderTracker {
       this.#promoted = null;
       reported = leader;
       cluster.leader = leader;
-      // The load moves to the new leader first, so that sending the network does not lengthen the measured outage.
       await onChange(leader, isFailover);
-      await settings.sendToLeader();
     });
   }
 
@@ -91,12 +83,12 @@ export class LeaderTracker {
     const find = () => findLeaderAmong(responsiveNodes(), { timeoutMs: ADMIN_TIMEOUT_MS, isRemote: cluster.isRemote });
     const { leader } = await waitForOpenLeader(find, { withinMs, everyMs: POLL_MS, signal });
     const node = cluster.nodes.find(({ id }) => id === leader?.node);
-    if (leader?.phase === 'open' && node !== undefined && node.id !== cluster.leader.id) await this.setLeader(node);
+    if (leader?.phase === 'open' && node !== undefined && node.id !== cluster.leader.id) this.setLeader(node);
   }
 
   /**
    * Waits until a node leads, and returns its epoch. Without automatic failover, promotes one node after the other until then.
-   * The caller sends the leader its settings. Throws `not_ready`.
+   * Throws `not_ready`.
    */
   async ensureLeader(): Promise<number> {
     const { cluster, client, signal, responsiveNodes } = this.#parts;

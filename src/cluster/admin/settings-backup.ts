@@ -3,16 +3,17 @@
  * restores them from a backup at its end (backup-store.ts). If it is killed, the backup remains, and differs from the settings in force.
  */
 
-import { isDeepStrictEqual } from 'node:util';
 import { sameProcess } from '../../io/process.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
-import { decodeLinks, type RuntimeSettings } from '../spec/runtime-settings.ts';
-import type { NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
-import { readBackup } from './backup-store.ts';
-import { settingsInForce } from './change-settings.ts';
+import { peersWithOtherConditions, planNetworkUpdate, rowInForce } from '../spec/network-update.ts';
+import type { SettingsBackup } from '../state/cluster-state.ts';
+import { readBackup, readOwnState } from './backup-store.ts';
+import { recordOf } from './network-store.ts';
+import { shapeOf } from './update-network.ts';
 
 /** How long a node may take to report its settings, in ms. */
 const ANSWER_MS = 2_000;
@@ -35,11 +36,12 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   if (before === null) return null;
   const now = await currentSettings(cluster).catch(() => null);
   if (now === null) return null;
-  const isChanged = ({ id }: NodeAddress) => {
-    const link = decodeLinks(before.links).get(id);
-    return link !== undefined && now.links.has(id) && !isDeepStrictEqual(link, now.links.get(id));
-  };
-  const nodes = cluster.nodes.filter(isChanged).map(({ id }) => id);
+  const shape = shapeOf(cluster);
+  const reports = { ...shape, leader: now.leader, byNode: new Map([[now.leader, now.network]]) };
+  // This only plans an update, which takes the user's changes over HTTP into the table. They are not the benchmark's.
+  const { record } = planNetworkUpdate(recordOf({ state: readOwnState(cluster), backup: before }, reports), reports, {});
+  const usersRow = rowInForce({ ...record, overrides: null }, now.leader, shape.ids);
+  const nodes = peersWithOtherConditions(usersRow, now.network, shape);
   const leftovers: string[] = [];
   if (now.quorum !== before.quorum) leftovers.push(`quorum ${now.quorum} instead of ${before.quorum}`);
   if (nodes.length > 0) leftovers.push(`other delays to ${nodes.join(', ')}`);
@@ -50,10 +52,17 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   };
 }
 
-async function currentSettings(cluster: Cluster): Promise<RuntimeSettings | null> {
+interface LeaderSettings {
+  readonly leader: string;
+  readonly quorum: number;
+  readonly network: NetworkResponse;
+}
+
+async function currentSettings(cluster: Cluster): Promise<LeaderSettings | null> {
   const { leader } = await findLeader(cluster, { timeoutMs: ANSWER_MS });
   const node = cluster.nodes.find(({ id }) => id === leader?.node);
   if (node === undefined) return null;
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: ANSWER_MS });
-  return settingsInForce({ ...cluster, leader: node }, client);
+  const [{ write_quorum: quorum }, network] = await Promise.all([client.quorum(node.url), client.network(node.url)]);
+  return { leader: node.id, quorum, network };
 }

@@ -1,29 +1,31 @@
 /**
  * Lends the quorum and the network of a running cluster to one benchmark at a time, and restores the user's settings afterwards.
  *
- * Meanwhile, the user's settings are in a backup (backup-store.ts). A change that the user makes during the benchmark must outlast it. For
- * example, the user has quorum 3, the benchmark sets 1, and the user then sets 2: at the end the quorum is 2, and not 3. `kvctl quorum` and
- * `kvctl network` write such a change into the backup. A change over HTTP is detected because the leader reports another value than the
- * benchmark has set.
+ * Meanwhile, the user's quorum is in a backup (backup-store.ts). A change that the user makes during the benchmark must outlast it. For
+ * example, the user has quorum 3, the benchmark sets 1, and the user then sets 2: at the end the quorum is 2, and not 3. `kvctl quorum`
+ * writes such a change into the backup. A change over HTTP is detected because the leader reports another value than the benchmark has set.
+ *
+ * The user's table of the network stays where it is. The backup records which of its values the benchmark overrides (update-network.ts).
  */
 import { thisProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NetworkRequest, NetworkResponse, NodeStatus } from '../../store/api/api.ts';
-import { KvClient } from '../../store/client/kv-client.ts';
-import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
+import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import { type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
-import { type EncodedLink, encodeLinks } from '../spec/runtime-settings.ts';
+import type { NetworkTable } from '../spec/network-table.ts';
+import { type NetworkRecord, peersWithOtherConditions, rowInForce, type TableChange } from '../spec/network-update.ts';
+import { withLinks } from '../spec/runtime-settings.ts';
 import type { SettingsBackup } from '../state/cluster-state.ts';
 import type { AtLeader, ClusterWithLeader } from './at-leader.ts';
 import { type Benchmark, describeSuspended, findBenchmark, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
-import { sendToFollowers, setMeasuredQuorum, settingsInForce } from './change-settings.ts';
+import { setMeasuredQuorum } from './change-settings.ts';
+import { backupFieldsOf } from './network-store.ts';
 import { backupOfKilledRun } from './settings-backup.ts';
+import { shapeOf, updateNetwork } from './update-network.ts';
 
 const POLL_MS: Ms = 100;
-/** Limits the reading of the user's settings, which would otherwise hang if all followers are paused. */
-const RESPONSE_TIMEOUT_MS: Ms = 5_000;
 
 /**
  * Waits until another benchmark of this cluster has ended, and returns false if there was none.
@@ -52,8 +54,8 @@ function otherBenchmark(cluster: Cluster): Benchmark | null {
 }
 
 export class SettingsLease {
-  /** The network as the benchmark has set it; null if that is unknown, and all of it is to be restored. */
-  #benchmarkNetwork: NetworkResponse | null = null;
+  /** The network after this lease's last change; null before the first. */
+  #network: NetworkRecord | null = null;
   readonly #cluster: Cluster;
   readonly #atLeader: AtLeader;
   /** Used only if the backup could not be stored. */
@@ -70,13 +72,15 @@ export class SettingsLease {
   static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
     return withSettingsLock(cluster, async () => {
       if (otherBenchmark(cluster) !== null) return null;
-      const found = await atLeader(readSettings);
-      // An existing backup was not restored, so the settings that were just found may be those of a killed benchmark.
-      const userSettings = { ...found, ...readBackup(cluster) };
-      // The process, the leader and `network_changes` (how often `kvctl network` has run since) describe this benchmark, so they are new.
-      const backup = { ...userSettings, ...thisProcess(), leader: found.leader, network_changes: undefined };
+      const { leader, quorum, network } = await atLeader(readSettings);
+      // An existing backup was not restored, so the quorum that was just found may be that of a killed benchmark.
+      const userSettings = { quorum, ...readBackup(cluster) };
+      // The process, the leader and `network_changes` describe this benchmark, so they are new.
+      const backup = { ...userSettings, ...backupFieldsOf(network), ...thisProcess(), leader, network_changes: undefined };
       await writeBackup(cluster, backup);
-      return new SettingsLease(cluster, atLeader, backup, new Set([found.quorum]));
+      const lease = new SettingsLease(cluster, atLeader, backup, new Set([quorum]));
+      lease.#network = network;
+      return lease;
     });
   }
 
@@ -110,14 +114,22 @@ export class SettingsLease {
     return this.backup.typed_quorums?.slice(this.#typedQuorumCount) ?? [];
   }
 
-  /** Records the network that the benchmark has set, so that a change by another client can be detected. */
-  recordNetwork(network: NetworkResponse): void {
-    this.#benchmarkNetwork = network;
+  /** The user's table of the network, with the overrides of the benchmark. */
+  get table(): NetworkTable {
+    const { table, overrides } = this.#network as NetworkRecord;
+    return withLinks(table, overrides?.links ?? {});
   }
 
-  /** Returns true if another client has changed delays or losses since `recordNetwork`. */
-  isNetworkChanged(current: NetworkResponse): boolean {
-    return this.backup.network_changes !== undefined || !haveSameLinks(this.#benchmarkNetwork ?? current, current);
+  /** Sets these delays, losses and seed until the lease is released, or until the user sets the same values. */
+  async overrideNetwork(benchmark: Pick<TableChange, 'links' | 'seed'>): Promise<void> {
+    await withSettingsLock(this.#cluster, () => this.#atLeader((target) => this.#updateNetwork(target, { benchmark })));
+  }
+
+  /** Returns true if another client has changed delays or losses since the benchmark began. `current` is what the leader reports. */
+  isNetworkChanged(leader: string, current: NetworkResponse): boolean {
+    if (this.backup.network_changes !== undefined) return true;
+    const shape = shapeOf(this.#cluster);
+    return peersWithOtherConditions(rowInForce(this.#network as NetworkRecord, leader, shape.ids), current, shape).length > 0;
   }
 
   /**
@@ -186,46 +198,32 @@ export class SettingsLease {
     return this.#benchmarkQuorums?.has(quorum) ?? true;
   }
 
-  async #restoreNetwork({ cluster, client, leader }: ClusterWithLeader): Promise<string[]> {
-    const { backup } = this;
-    const current = await client.network(leader.url);
-    // A difference between the benchmark's network and the current one is a change by another client, and stays. That comparison needs
-    // a record from the same leader, because a new leader may have other links anyway. Without such a record, the whole current network
-    // counts as the benchmark's, and so all of it is restored.
-    const isSameLeader = leader.id === backup.leader;
-    const ofBenchmark = isSameLeader && this.#benchmarkNetwork !== null ? this.#benchmarkNetwork : current;
-    const links = Object.entries(backup.links).map(([id, saved]) => {
-      return [id, linkToRestore(saved, ofBenchmark.nodes[id], current.nodes[id])] as const;
+  async #restoreNetwork(target: ClusterWithLeader): Promise<string[]> {
+    await this.#updateNetwork(target, { benchmark: 'end' });
+    const isOwnBenchmark = this.#benchmarkQuorums !== null;
+    return isOwnBenchmark && this.backup.network_changes !== undefined
+      ? ['another client changed delays during the run, so they stay']
+      : [];
+  }
+
+  async #updateNetwork({ cluster, leader }: ClusterWithLeader, change: TableChange): Promise<void> {
+    const { record, backup } = await updateNetwork(cluster, change, {
+      leader: leader.id,
+      required: [leader.id],
+      backup: this.#backupInMemory,
     });
-    const seed = current.seed === ofBenchmark.seed ? backup.seed : current.seed;
-    const requestFor = (node: string): NetworkRequest => ({ seed, nodes: Object.fromEntries(links.filter(([id]) => id !== node)) });
-    await client.setNetwork(leader.url, requestFor(leader.id));
-    // A follower has the links of the benchmark if it has led meanwhile, or if `kvctl network` has passed them on.
-    await sendToFollowers(cluster, leader, requestFor);
-    const isChanged = backup.network_changes !== undefined || !haveSameLinks(ofBenchmark, current);
-    return isChanged && this.#benchmarkNetwork !== null ? ['another client changed delays during the run, so they stay'] : [];
+    this.#network = record;
+    this.#backupInMemory = backup ?? this.#backupInMemory;
   }
 }
 
-/** Returns the saved link, except that a delay or loss stays as it is if another client has changed it during the benchmark. */
-function linkToRestore(saved: EncodedLink, ofBenchmark: EncodedLink | undefined, current: EncodedLink | undefined): EncodedLink {
-  if (ofBenchmark === undefined || current === undefined) return saved;
-  const delay = current.delay === ofBenchmark.delay ? saved.delay : current.delay;
-  const loss = current.loss === ofBenchmark.loss ? saved.loss : current.loss;
-  return { delay, loss };
-}
-
-/** Compares the delays and losses of the followers that both responses have. */
-function haveSameLinks(a: NetworkResponse, b: NetworkResponse): boolean {
-  return Object.entries(a.nodes).every(([id, link]) => {
-    const other = b.nodes[id] ?? link;
-    return other.delay === link.delay && other.loss === link.loss;
-  });
-}
-
-async function readSettings({ cluster, leader }: ClusterWithLeader): Promise<Omit<SettingsBackup, 'pid' | 'start_time'>> {
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs: RESPONSE_TIMEOUT_MS });
-  const { seed } = await client.network(leader.url);
-  const { quorum, links } = await settingsInForce({ leader, nodes: cluster.nodes }, client);
-  return { leader: leader.id, seed, quorum, links: encodeLinks(links) };
+/** The update of the network changes nothing, but moves the user's changes over HTTP into the table, so that they are restored. */
+async function readSettings({
+  cluster,
+  client,
+  leader,
+}: ClusterWithLeader): Promise<{ leader: string; quorum: number; network: NetworkRecord }> {
+  const { write_quorum: quorum } = await client.quorum(leader.url);
+  const { record } = await updateNetwork(cluster, {}, { leader: leader.id, required: [leader.id] });
+  return { leader: leader.id, quorum, network: record };
 }

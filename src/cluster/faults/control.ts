@@ -5,13 +5,14 @@
  * - `faults` kills, pauses, partitions and promotes nodes.
  */
 import { KvClient } from '../../store/client/kv-client.ts';
-import { settingsInForce } from '../admin/change-settings.ts';
 import { ADMIN_TIMEOUT_MS, type ControlledCluster } from '../admin/controlled-cluster.ts';
 import { DesiredSettings } from '../admin/desired-settings.ts';
 import { LeaderTracker } from '../admin/leader-tracker.ts';
 import { type Action, describeAction } from '../model/action.ts';
+import { tableOf } from '../spec/network-table.ts';
 import type { RuntimeSettings } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
+import { loadState } from '../state/state-file.ts';
 import { type ActionResult, FaultInjector } from './injector.ts';
 
 export class ClusterControl {
@@ -21,17 +22,19 @@ export class ClusterControl {
   readonly #cluster: ControlledCluster;
   readonly #client: KvClient;
 
-  /** Reads the quorum and the network from the leader. They stay in force until an action changes them. */
+  /** Begins with the leader's quorum and the cluster's table of the network. They stay in force until an action changes them. */
   static async open(cluster: ControlledCluster, signal: AbortSignal): Promise<ClusterControl> {
     const client = new KvClient({ ...cluster.access, timeoutMs: ADMIN_TIMEOUT_MS });
-    return new ClusterControl(cluster, client, signal, await settingsInForce(cluster, client));
+    const { write_quorum: quorum } = await client.quorum(cluster.leader.url);
+    const table = cluster.lease?.table ?? tableOf(loadState(cluster.name));
+    return new ClusterControl(cluster, client, signal, { ...table, quorum, faults: new Map() });
   }
 
   private constructor(cluster: ControlledCluster, client: KvClient, signal: AbortSignal, initial: RuntimeSettings) {
-    const settings = new DesiredSettings(cluster, client, initial);
     const responsiveNodes = () => this.faults.responsive(cluster.nodes);
+    const settings = new DesiredSettings(cluster, client, initial, responsiveNodes);
     this.settings = settings;
-    this.leadership = new LeaderTracker({ cluster, client, settings, signal, responsiveNodes });
+    this.leadership = new LeaderTracker({ cluster, client, signal, responsiveNodes });
     this.faults = new FaultInjector({ cluster, client, settings, signal, leadership: this.leadership });
     this.#cluster = cluster;
     this.#client = client;

@@ -10,6 +10,7 @@ import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -23,7 +24,7 @@ import { observeNodes } from '../drivers/select-driver.ts';
 import { mayElectLeader, refineNextSteps } from '../inspect/advice.ts';
 import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
-import { restart } from '../lifecycle/restart.ts';
+import { type RestartOptions, restart } from '../lifecycle/restart.ts';
 import { type Action, describeAction } from '../model/action.ts';
 import { stateName } from '../model/diagnosis.ts';
 import { cutChangeOf, type NodePair, pairsOf } from '../spec/runtime-settings.ts';
@@ -32,8 +33,7 @@ import type { NodeAddress } from '../state/cluster-state.ts';
 import { idsIn } from '../state/observe.ts';
 import { loadState } from '../state/state-file.ts';
 import { DroppedMessages } from './dropped-messages.ts';
-import { heal } from './partitions.ts';
-import { type FaultOutcome, kill, pause, resume } from './process-faults.ts';
+import { continueProcesses, type FaultOutcome, kill, pause } from './process-faults.ts';
 
 /** Every action except a change of the quorum or the network. */
 export type FaultAction = Exclude<Action, { readonly kind: 'quorum' | 'network' }>;
@@ -93,6 +93,8 @@ export class FaultInjector {
    * They follow only after a restart with a new base backup.
    */
   readonly #diverged = new Set<string>();
+  /** True after a restart that a partition has left without a leader. The `heal` that gives it a majority completes that restart. */
+  #isLeaderAwaitingHeal = false;
 
   constructor({ cluster, client, settings, leadership, signal }: InjectorParts) {
     this.#cluster = cluster;
@@ -150,7 +152,8 @@ export class FaultInjector {
         const beganMs = awakeNow();
         const previous = this.#cluster.leader.id;
         await this.#restart(nodes);
-        const ready = `${nodes.join(', ')} ready again after ${Math.round(awakeNow() - beganMs)} ms`;
+        const outcome = this.#isLeaderAwaitingHeal ? 'started without a leader' : 'ready again';
+        const ready = `${nodes.join(', ')} ${outcome} after ${Math.round(awakeNow() - beganMs)} ms`;
         return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
       case 'promote':
@@ -205,11 +208,10 @@ export class FaultInjector {
     const { name, nodes } = this.#cluster;
     const crashed = (await observeNodes(loadState(name))).find(({ state }) => state !== 'running');
     if (crashed !== undefined) throw crashError(crashed.node.id);
-    await heal(loadState(name), []);
     this.#settings.clearFaults();
+    await this.#settings.sendNetwork(nodes.map(({ id }) => id));
     await this.#leadership.ensureLeader();
     for (const node of this.responsive(nodes)) await this.#settings.sendFaults(node);
-    await this.#settings.sendToLeader();
     await this.#settings.setQuorum(this.#settings.quorum);
     const followers = nodes.map(({ id }) => id).filter((id) => id !== this.#cluster.leader.id);
     if (await this.#waitUntilFollowing(followers)) return;
@@ -226,7 +228,7 @@ export class FaultInjector {
     let outcomes: readonly FaultOutcome[];
     if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
     else if (kind === 'pause') outcomes = await pause(name, ids, { signal, skipsStopped: true });
-    else outcomes = await resume(name, ids, { signal, skipsStopped: true });
+    else outcomes = await continueProcesses(name, ids, { signal, skipsStopped: true });
     // A node that was already stopped, although no action has killed it, has ended by itself.
     const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unresponsive.get(node) !== 'killed');
     if (crashed !== undefined) throw crashError(crashed.node);
@@ -236,32 +238,62 @@ export class FaultInjector {
   }
 
   async #restart(ids: readonly string[]): Promise<void> {
-    // `entry` is the program that the nodes run instead of kvctl's own node, if any. The servers of a database do not use it.
-    const { name, store, entry, waitTimeoutMs } = this.#cluster;
     for (const id of ids) this.#unresponsive.set(id, 'killed');
+    if (ids.includes(this.#cluster.leader.id)) this.#isLeaderAwaitingHeal = false;
+    const waiting = new AbortController();
+    const forwarding = this.#forwardNetworkChanges(this.#addresses(ids), waiting.signal);
     try {
-      const mayNeedBaseBackup = traitsOf(store).copiesOldLeader;
-      if (mayNeedBaseBackup) await this.#restartWithReseed(ids);
-      else await restart(name, ids, { force: true, signal: this.#signal, entry, waitTimeoutMs });
-    } catch (error) {
-      if (!(error instanceof KvctlError) || error.code !== 'not_ready') throw error;
-      // The nodes run, but a concurrent fault has killed or replaced the leader. They are ready when they follow the next one.
-      if (ids.includes(this.#cluster.leader.id)) await this.#leadership.ensureLeader();
-      if (!(await this.#waitUntilFollowing(ids))) throw error;
+      await this.#startAndWait(ids);
+    } finally {
+      waiting.abort();
+      await forwarding;
     }
     for (const id of ids) this.#failedDisks.delete(id);
     await this.#reapplySettings(ids);
   }
 
+  async #startAndWait(ids: readonly string[]): Promise<void> {
+    // `entry` is the program that the nodes run instead of kvctl's own node, if any. The servers of a database do not use it.
+    const { store, entry, waitTimeoutMs } = this.#cluster;
+    try {
+      const mayNeedBaseBackup = traitsOf(store).copiesOldLeader;
+      if (mayNeedBaseBackup) await this.#restartWithReseed(ids);
+      else await this.#restartWithTable(ids, { entry, waitTimeoutMs });
+    } catch (error) {
+      if (!(error instanceof KvctlError) || error.code !== 'not_ready') throw error;
+      // The experiment has asked for the partition that leaves these nodes without a leader.
+      this.#isLeaderAwaitingHeal = error.detail.is_partitioned === true;
+      if (this.#isLeaderAwaitingHeal) return;
+      // The nodes run, but a concurrent fault has killed or replaced the leader. They are ready when they follow the next one.
+      if (ids.includes(this.#cluster.leader.id)) await this.#leadership.ensureLeader();
+      if (!(await this.#waitUntilFollowing(ids))) throw error;
+    }
+  }
+
+  async #restartWithTable(ids: readonly string[], options: Pick<RestartOptions, 'entry' | 'waitTimeoutMs'>): Promise<void> {
+    await restart(this.#cluster.name, ids, { ...options, force: true, signal: this.#signal, network: () => this.#settings.current });
+  }
+
+  /** Passes on to restarting nodes what concurrent actions change, until `signal` aborts. Their start may be waiting for a `heal`. */
+  async #forwardNetworkChanges(nodes: readonly NodeAddress[], signal: AbortSignal): Promise<void> {
+    let delivered = this.#settings.current;
+    const forward = async (): Promise<boolean> => {
+      const { current } = this.#settings;
+      if (current !== delivered && (await this.#settings.sendNetworkTo(nodes))) delivered = current;
+      return signal.aborted;
+    };
+    await until(forward, { withinMs: Number.POSITIVE_INFINITY, everyMs: POLL_MS });
+  }
+
   /** The primary may be killed or replaced during the base backup. The next attempt then copies the next primary. */
   async #restartWithReseed(ids: readonly string[]): Promise<void> {
-    const { name, waitTimeoutMs = REJOIN_TIMEOUT_MS } = this.#cluster;
+    const { waitTimeoutMs = REJOIN_TIMEOUT_MS } = this.#cluster;
     const pollOptions = { withinMs: waitTimeoutMs, everyMs: POLL_MS, signal: this.#signal };
     // A base backup needs an available primary, so each attempt waits for one, unless this restart starts the primary itself.
     const hasPrimary = () => ids.includes(this.#cluster.leader.id) || !this.unavailable.has(this.#cluster.leader.id);
     const attempt = async () => {
       await until(hasPrimary, pollOptions);
-      await restart(name, ids, { force: true, signal: this.#signal, waitTimeoutMs: RESEED_TIMEOUT_MS });
+      await this.#restartWithTable(ids, { waitTimeoutMs: RESEED_TIMEOUT_MS });
     };
     await retryUntilSuccess(attempt, pollOptions);
     for (const id of ids) this.#diverged.delete(id);
@@ -270,10 +302,8 @@ export class FaultInjector {
   /** Marks restarted or resumed nodes as responsive, and sends them the settings that they have lost or missed. */
   async #reapplySettings(ids: readonly string[]): Promise<void> {
     for (const id of ids) this.#unresponsive.delete(id);
-    const nodes = this.#addresses(ids);
-    await this.#settings.sendCuts(nodes);
-    for (const node of nodes) await this.#settings.sendFaults(node).catch(() => undefined);
-    if (ids.includes(this.#cluster.leader.id)) await this.#settings.sendToLeader();
+    await this.#settings.sendNetwork();
+    for (const node of this.#addresses(ids)) await this.#settings.sendFaults(node).catch(() => undefined);
   }
 
   async #changeLinks(action: LinkAction): Promise<ActionResult> {
@@ -287,12 +317,24 @@ export class FaultInjector {
     // For a cut, this saves the counters of the links. For a heal, it returns by how much they have grown since.
     const dropped = await this.#dropped.count(cutChangeOf(action.kind), pairs, endpoints);
     this.#settings.record(action);
-    await this.#settings.sendCuts(endpoints);
+    await this.#settings.sendNetwork();
+    if (this.#isLeaderAwaitingHeal && this.#canLeaderReachMajority()) await this.#completeRestart();
     let detail = describeAction(action);
     if (dropped !== 0) detail += `: the partition had blocked ${count(dropped, 'message')}`;
     // If one group is cut off from the rest, only its members count as affected.
     const nodes = groups.length === 1 ? groups.flat() : [...new Set(pairs.flat())];
     return { detail, nodes, pairs, isObserved: dropped > 0 };
+  }
+
+  #canLeaderReachMajority(): boolean {
+    const { leader, nodes } = this.#cluster;
+    const isConnected = ({ id }: NodeAddress): boolean => !this.#settings.isCut(leader.id, id) && !this.#settings.isCut(id, leader.id);
+    return this.responsive(nodes).filter(isConnected).length >= majorityOf(nodes.length);
+  }
+
+  async #completeRestart(): Promise<void> {
+    this.#isLeaderAwaitingHeal = false;
+    await this.#leadership.refresh(this.#cluster.waitTimeoutMs ?? REJOIN_TIMEOUT_MS);
   }
 
   /** Returns the node's report of its failed store; null if the store did not fail in time. */
@@ -321,7 +363,8 @@ export class FaultInjector {
     try {
       const { epoch, responders, missing } = await this.#client.promote(node.url, request);
       if (mayDiverge) for (const id of missing) this.#diverged.add(id);
-      await this.#leadership.setLeader(node);
+      this.#leadership.setLeader(node);
+      this.#isLeaderAwaitingHeal = false;
       if (node.id === previous) return {};
       return { sentence: `${node.id} leads epoch ${epoch} (${responders.length} of ${nodes.length} nodes agreed)` };
     } catch (error) {
@@ -333,7 +376,6 @@ export class FaultInjector {
       if (traitsOf(store).successor !== 'any' && !(await mayElectLeader(loadState(this.#cluster.name)))) return { refusal: error };
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
       const epoch = await this.#leadership.ensureLeader();
-      await this.#settings.sendToLeader();
       const { id } = this.#cluster.leader;
       return id === previous ? { refusal: error } : { refusal: error, sentence: `${id} leads epoch ${epoch}` };
     } finally {

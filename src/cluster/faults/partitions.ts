@@ -5,14 +5,14 @@
  * A partition is set at both nodes of a pair if both can be reached. One would be enough, because a node drops messages in both
  * directions, but set at both it survives the restart of either. The same holds for partitions in one direction.
  *
- * To *open* a link is to end its cut. A node is *away* if it cannot receive a request, because it is stopped, paused or off its network. A
- * *remote* cluster, also called a cluster elsewhere, is one that kvctl has not started, so it has no state file.
+ * To *open* a link is to end its cut.
  */
 
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { recordedSettings } from '../admin/change-settings.ts';
+import { withLockForChange } from '../admin/backup-store.ts';
+import { updateNetwork } from '../admin/update-network.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import {
   accessTo,
@@ -25,11 +25,9 @@ import {
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
-import { type CutChange, cutsAt, type NodePair, pairsOf, type RuntimeSettings, withCuts } from '../spec/runtime-settings.ts';
+import { type CutChange, type NodePair, pairsOf } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { lacksGateway, type ObservedNode } from '../state/observe.ts';
-import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import { writeState } from '../state/state-file.ts';
+import { idsIn, isAway, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import { type FaultOutcome, stoppedOf, withNodesLocked } from './process-faults.ts';
 
 export type NetworkConnection = 'connected' | 'disconnected';
@@ -37,7 +35,7 @@ export type NetworkConnection = 'connected' | 'disconnected';
 export interface PartitionOutcome {
   /** Nodes that can no longer talk to each other, or after `heal` can again. */
   readonly pairs: readonly NodePair[];
-  /** Nodes that could not be told because they are paused, off the network or out of reach. Their partners were told. */
+  /** Nodes that could not be told because they are paused, off the network or out of reach. Their partners were told. `resume` and `heal` tell them later, except in a remote cluster. */
   readonly unreached: readonly string[];
   /** Nodes that `heal` put back on the network. */
   readonly reconnected: readonly string[];
@@ -128,11 +126,6 @@ function connectionOf({ container }: ObservedNode): NetworkConnection {
   return container?.isConnected === false ? 'disconnected' : 'connected';
 }
 
-/** Returns true if the node cannot receive a request: it is stopped, paused or off its network. */
-function isAway(item: ObservedNode): boolean {
-  return item.state !== 'running' || connectionOf(item) === 'disconnected';
-}
-
 async function setLinks(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
@@ -142,50 +135,45 @@ async function setLinks(
   const ids = cluster.nodes.map(({ id }) => id);
   const pairs = pairsOf(ids, groups);
   const affected = ids.filter((id) => pairs.some((pair) => pair.includes(id)));
-  // `links` has only the links of these pairs, so the nodes keep the cuts of all other links.
-  const links = withCuts({ cut: new Map() }, change, pairs);
+  const work = async (): Promise<PartitionOutcome> => {
+    const { required, unreached } = await findEnds(cluster, { affected, named: groups.flat(), pairs, change }, options);
+    await updateNetwork(cluster, { cuts: { pairs, change } }, { ...options, required });
+    return { pairs, unreached, reconnected: [] };
+  };
+  return withLockForChange(cluster, work, options.signal);
+}
+
+interface ChangedLinks {
+  /** The ends of the pairs. */
+  readonly affected: readonly string[];
+  /** Those of them that the user has named. */
+  readonly named: readonly string[];
+  readonly pairs: readonly NodePair[];
+  readonly change: CutChange;
+}
+
+/** Returns the affected nodes that must receive the change, and those that run but cannot receive it now. */
+async function findEnds(
+  cluster: Cluster,
+  { affected, named, pairs, change }: ChangedLinks,
+  options: LifecycleOptions,
+): Promise<{ readonly required: readonly string[]; readonly unreached: readonly string[] }> {
   if (cluster.target === 'remote') {
     const unreached = await findUnreachedNodes(cluster, affected, pairs, change);
-    await sendCuts(cluster, without(affected, unreached), links, REMOTE_RESPONSE_TIMEOUT_MS);
-    return { pairs, unreached, reconnected: [] };
+    return { required: without(affected, unreached), unreached };
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
-  return withNodesLocked(cluster.name, ids, { ...options, doing }, async ({ state, observed }) => {
-    const away = findAwayNodes(state, observed, groups.flat());
+  return withNodesLocked(cluster.name, affected, { ...options, doing }, async ({ state, all }) => {
+    const away = findAwayNodes(state, all, named);
     // The gateway of a database has the links of all nodes, so it also takes the request for a node that is away.
     const hasRunningGateway = state.gateway !== undefined && !lacksGateway(state);
     const skipped = hasRunningGateway ? [] : away.filter((id) => affected.includes(id));
-    await sendCuts(state, without(affected, skipped), links, CALL_MS);
-    recordCuts(clusterPaths(cluster.name, options.home), state, pairs, change);
-    // A stopped node is not reported as unreached, because it gets the cuts at its next start. A paused node keeps its old cuts.
-    const stopped = stoppedOf(observed).map(({ node }) => node.id);
-    return { pairs, unreached: without(skipped, stopped), reconnected: [] };
+    return { required: without(affected, skipped), unreached: without(skipped, idsIn(all, 'stopped')) };
   });
-}
-
-/** Records the cut links in the state file, for nodes that are started again. */
-function recordCuts(paths: ClusterPaths, state: ClusterState, pairs: readonly NodePair[], change: CutChange): void {
-  const { cut: _, ...otherFields } = state;
-  // `kvctl partition` replaces what was cut between these nodes before.
-  const healed = withCuts(recordedSettings(state), 'open', pairs);
-  const changed = withCuts(healed, change, pairs);
-  const cut = [...changed.cut].filter(([, isCut]) => isCut).map(([direction]) => direction);
-  try {
-    writeState(paths, cut.length === 0 ? otherFields : { ...otherFields, cut });
-  } catch {
-    // On a full disk, a restarted node begins without its cuts. The nodes at the other ends still enforce them.
-  }
 }
 
 function without(ids: readonly string[], excluded: readonly string[]): string[] {
   return ids.filter((id) => !excluded.includes(id));
-}
-
-/** Tells the nodes with these ids which of their links are cut. */
-async function sendCuts(cluster: Cluster, ids: readonly string[], links: Pick<RuntimeSettings, 'cut'>, timeoutMs: number): Promise<void> {
-  const client = new KvClient({ ...accessTo(cluster), timeoutMs });
-  const told = cluster.nodes.filter(({ id }) => ids.includes(id));
-  await Promise.all(told.map(({ id, url }) => client.setNetwork(url, { nodes: cutsAt(links, id) })));
 }
 
 /** Returns the nodes that cannot receive a request. Throws `node_failed` if the user has named one of them. */

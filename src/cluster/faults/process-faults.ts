@@ -1,7 +1,8 @@
 /** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
 import { requireFeature } from '../../io/host/features.ts';
-import { sendMissedNetwork } from '../admin/change-settings.ts';
+import { withLockForChange } from '../admin/backup-store.ts';
+import { updateNetwork } from '../admin/update-network.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
@@ -51,22 +52,27 @@ export function pause(name: string, ids: readonly string[], options: PauseOption
   return setPaused(name, ids, true, options);
 }
 
-export function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+/** Continues the nodes, and sends the cluster's table of the network, whose changes they have missed. */
+export async function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+  const outcomes = await continueProcesses(name, ids, options);
+  const { home, signal } = options;
+  const state = loadState(name, home);
+  await withLockForChange(state, () => updateNetwork(state, {}, { signal, home }), signal);
+  return outcomes;
+}
+
+/** Like `resume`, for a caller that sends its own table. */
+export function continueProcesses(name: string, ids: readonly string[], options: PauseOptions): Promise<FaultOutcome[]> {
   return setPaused(name, ids, false, options);
 }
 
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
   const command = isPaused ? 'pause' : 'resume';
   if (isPaused) requireFeature('pause', command);
-  return withNodesLocked(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, state: cluster, observed, all }) => {
+  return withNodesLocked(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, observed, all }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     if (!options.skipsStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);
     await driver.setPaused(living, isPaused);
-    if (!isPaused) {
-      const resumed = living.filter(({ state }) => state === 'paused').map(({ node }) => node.id);
-      // While they were paused, the nodes have missed the changes of `kvctl network`.
-      await sendMissedNetwork(cluster, resumed);
-    }
     const after = isPaused ? 'paused' : 'running';
     return observed.map(({ node, state }) => ({ node: node.id, before: state, after: state === 'stopped' ? state : after }));
   });

@@ -2,6 +2,7 @@
 
 import type { DriverOptions, NodeStartOptions } from '../drivers/driver.ts';
 import type { PortOptions } from '../drivers/ports.ts';
+import type { NetworkTable } from '../spec/network-table.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
 export interface LifecycleOptions extends DriverOptions {
@@ -14,10 +15,14 @@ export interface LaunchOptions extends LifecycleOptions, Pick<NodeStartOptions, 
   readonly waitTimeoutMs?: number | undefined;
   /** Extra environment variables of single nodes, for this start only: later restarts do not have them. Only for clusters of processes. */
   readonly environment?: NodeEnvironments | undefined;
+  /** Returns the table of the network with which the processes start, if it is that of an experiment and not the cluster's. */
+  readonly network?: () => NetworkTable;
   /** Set only by temporary.ts. */
   readonly owner?: ClusterState['owner'];
   /** True if the quorum of the spec was asked for. Otherwise a cluster that has data keeps the one that its nodes have stored. */
   readonly isQuorumExplicit?: boolean | undefined;
+  /** Called with the started followers that a partition separates from the leader, and that the start does not wait for. */
+  readonly onCutOff?: ((ids: readonly string[]) => void) | undefined;
   /** Called with each warning about the nodes' data. A warning that data may be lost comes before that happens. */
   readonly onLoss?: (warning: string) => void;
 }

@@ -49,18 +49,24 @@ export function resolveSpec(input: ClusterSpecInput & { readonly name: string },
   return parseSpec({ ...kept, ...input, settings: { ...existing.settings, ...input.settings } });
 }
 
+/** Returns the simulated loss for a new start. It stays when the delays stay, even if the data are gone, as those of the memory store are. */
+export function keptLoss(existing: ClusterState | null, spec: ClusterSpec): ClusterState['loss'] {
+  return existing?.spec.followers === spec.followers ? existing.loss : undefined;
+}
+
 /** Returns what `up` would start, with the ports that are free now. Changes nothing, and throws what `up` would throw. */
 export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<ClusterPlan> {
   const paths = clusterPaths(spec.name, home);
-  const running = readState(paths);
-  if (running !== null && hasRunningNodes(await observeForChange(running))) {
-    requireSameSpec(running, spec);
-    return withLastLeader(planOf(running, paths), running);
+  const stored = readState(paths);
+  if (stored !== null && hasRunningNodes(await observeForChange(stored))) {
+    requireSameSpec(stored, spec);
+    return withLastLeader(planOf(stored, paths), stored);
   }
   const kept = await reusableState(spec, paths);
   // This plan starts no node, so it needs no token.
   const token = '';
-  const plan = planCluster(spec, await chooseBasePort(spec, kept, paths), withProject(paths, kept), token);
+  const loss = keptLoss(stored, spec) ?? {};
+  const plan = planCluster({ ...spec, loss }, await chooseBasePort(spec, kept, paths), withProject(paths, kept), token);
   // Stopped nodes of the memory store have lost their data, so they start like a new cluster, with n1 as the leader.
   const startsEmpty = kept === null || spec.store === 'memory';
   return startsEmpty ? plan : withLastLeader(plan, kept);
@@ -151,7 +157,7 @@ export async function reservePortsAndWriteState(
   spec: ClusterSpec,
   kept: ClusterState | null,
   paths: ClusterPaths,
-  options: DriverOptions & PortChoice & Pick<ClusterState, 'owner'>,
+  options: DriverOptions & PortChoice & Pick<ClusterState, 'owner' | 'loss'>,
 ): Promise<ClusterState> {
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
@@ -177,8 +183,7 @@ export async function reservePortsAndWriteState(
       owner: options.owner,
       machine: thisMachine(),
       spec,
-      // The simulated loss of messages, as `kvctl network` has set it.
-      loss: kept?.loss,
+      loss: options.loss,
       // The backup of a killed benchmark stays, because the nodes have stored the quorum that the benchmark left.
       run: kept?.run,
       inode: inodeOf(paths.directory),

@@ -12,8 +12,10 @@ import { isListening } from '../../io/listening.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { majorityOf } from '../../lib/majority.ts';
 import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { list } from '../../lib/text.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -22,21 +24,32 @@ import { renderLogLine } from '../drivers/log-lines.ts';
 import { ephemeralPortHint } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { noLeaderError } from '../inspect/advice.ts';
-import { accessTo, commandsFor } from '../inspect/cluster-ref.ts';
+import { accessTo, commandsFor, failoverMsOf } from '../inspect/cluster-ref.ts';
 import { findsOtherData, whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
 import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
+import { cutsIn } from '../spec/runtime-settings.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { CatchUpWatch } from './catch-up-watch.ts';
+import { acceptsCut } from './cut-off-nodes.ts';
 
 export interface ReadinessOptions extends DriverOptions {
   readonly state: ClusterState;
   /**
    * Set if the caller does not hold the cluster's lock, so that other commands may change the cluster meanwhile. `current` reads the
-   * state file again; `waitForOtherCommands` waits until no other command holds the lock.
+   * state file again; `waitForOtherCommands` waits until no other command holds the lock. `sendMissedTable` repeats a change of the network
+   * that came before one of these nodes was listening.
    */
-  readonly withoutLock?: { readonly current: () => ClusterState; readonly waitForOtherCommands: () => Promise<void> } | undefined;
+  readonly withoutLock?:
+    | {
+        readonly current: () => ClusterState;
+        readonly waitForOtherCommands: () => Promise<void>;
+        readonly sendMissedTable: (ids: readonly string[]) => Promise<void>;
+      }
+    | undefined;
+  /** See `LaunchOptions`. */
+  readonly onCutOff?: ((ids: readonly string[]) => void) | undefined;
   readonly wanted: readonly string[];
   /** The nodes that this process has started. If one of them ends, waiting is over. */
   readonly started: readonly StartedNode[];
@@ -77,14 +90,19 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfEnded(options, startedPids);
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
+    await options.withoutLock?.sendMissedTable(options.wanted);
     const pollBeganAt = performance.now();
     const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
     // A poll reports no errors, so a timeout shows only in its duration.
     const hasPollTimedOut = performance.now() - pollBeganAt >= 0.9 * STATUS_TIMEOUT_MS;
     if (snapshot.leader === null && hasPollTimedOut) client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
-    if (snapshot.leader !== null && snapshot.missing.length === 0) {
+    const cutOff = await findAcceptedCuts(client, options.state, snapshot.leader);
+    // Without a leader that accepts writes, a node that is cut off still counts as missing.
+    const excused = snapshot.leader?.phase === 'open' ? cutOff.filter((id) => options.wanted.includes(id)) : [];
+    if (snapshot.leader !== null && snapshot.missing.every(({ id }) => excused.includes(id))) {
       await throwIfEnded(options, startedPids);
+      if (excused.length > 0) options.onCutOff?.(excused);
       return snapshot.leader.node;
     }
     const awaited = snapshot.leader?.replicas.filter(({ node }) => initial.wanted.includes(node)) ?? [];
@@ -102,6 +120,9 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
     const leftMs = deadlineMs - awakeNow();
+    const candidate = snapshot.leader?.phase === 'open' ? null : snapshot.leader;
+    if (candidate !== null && cutOff.length > 0 && (leftMs <= 0 || isMajorityCutOff(options.state, cutOff)))
+      throw await partitionedError(options, candidate.node, cutOff);
     if (leftMs <= 0) throw await timeoutError(options, snapshot, catchUps);
     await sleep(Math.min(POLL_MS, leftMs));
   }
@@ -223,6 +244,27 @@ function throwIfOnlyStuckAreMissing({ state }: ReadinessOptions, { missing }: Re
   throw new KvctlError('not_ready', missing.map(({ why }) => why).join('; '), detail).shownAt(commandsFor(state), next);
 }
 
+/** Returns the nodes that run and respond, but that a cut which this start accepts separates from the leader (cut-off-nodes.ts). */
+async function findAcceptedCuts(client: KvClient, state: ClusterState, leader: NodeStatus | null): Promise<string[]> {
+  if (leader === null) return [];
+  const accepted = state.nodes.filter(({ id }) => id !== leader.node && acceptsCut(state, leader.node, id));
+  if (accepted.length === 0) return [];
+  const cuts = await fetchCuts(state, leader);
+  const separated = accepted.filter(({ id }) => cuts.includes(id));
+  return (await fetchStatuses(client, separated)).map(({ node }) => node);
+}
+
+/** Returns true if these cuts leave the node that tries to lead no majority, and no failover can replace it. Waiting is then useless. */
+function isMajorityCutOff(state: ClusterState, cutOff: readonly string[]): boolean {
+  if (failoverMsOf(state) > 0 || traitsOf(state.spec.store).hasGateway) return false;
+  return state.nodes.length - cutOff.length < majorityOf(state.nodes.length);
+}
+
+function partitionedError({ state, wanted }: ReadinessOptions, candidate: string, cutOff: readonly string[]): Promise<KvctlError> {
+  const finding = `${wanted.join(', ')} started, but there is no leader, because ${candidate} is cut off from ${list(cutOff)}`;
+  return noLeaderError(state, 'not_ready', finding, { missing: wanted, is_partitioned: true });
+}
+
 async function haveAllResponded(cluster: ClusterState, statuses: readonly NodeStatus[]): Promise<boolean> {
   const running = (await observeNodes(cluster)).filter(({ state }) => state === 'running');
   return running.length > 0 && running.every(({ node }) => statuses.some((status) => status.node === node.id));
@@ -294,7 +336,7 @@ async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapsh
   const seconds = options.timeoutMs / 1000;
   const option = nameOption(options.state.name);
   const expected = `expected ${names} to be ready within ${seconds} s (--wait-timeout), but ${first.id} is not`;
-  if (await isCutOff(options.state, first.id, leader)) {
+  if ((await fetchCuts(options.state, leader)).includes(first.id)) {
     const finding = `${expected}: it runs, but is cut off from the leader`;
     const { code, message, detail } = await notReadyError(options, first.id, `${finding}; ${suggest('heal', option)} connects them`, null);
     return new KvctlError(code, { message, finding, next: [[{ kind: 'heal', nodes: [] }]] }, detail);
@@ -321,14 +363,15 @@ async function fetchWaitingFor({ nodes }: ClusterState, id: string): Promise<str
   return status?.waiting_for ?? null;
 }
 
-async function isCutOff(state: ClusterState, id: string, leader: NodeStatus | null): Promise<boolean> {
+/** Returns the nodes from which a partition separates the leader; none if it does not respond. */
+async function fetchCuts(state: ClusterState, leader: NodeStatus | null): Promise<readonly string[]> {
+  // A gateway, and a node of an older version, do not have this field.
+  if (leader?.cut_from !== undefined) return leader.cut_from;
   // A busy leader may have missed the last poll.
   const url = state.nodes.find((node) => (leader === null ? node.role === 'leader' : node.id === leader.node))?.url;
-  if (url === undefined) return false;
+  if (url === undefined) return [];
   // The first administrative call loads code, which takes a busy machine a while.
-  const network = await new KvClient({ ...accessTo(state), timeoutMs: SLOW_STATUS_TIMEOUT_MS }).network(url).catch(() => null);
-  const link = network?.nodes[id];
-  return link !== undefined && (link.is_partitioned || link.one_way !== null);
+  return new KvClient({ ...accessTo(state), timeoutMs: SLOW_STATUS_TIMEOUT_MS }).network(url).then(cutsIn, () => []);
 }
 
 async function notReadyError({ state }: ReadinessOptions, id: string, what: string, exitCode: number | null): Promise<KvctlError> {

@@ -8,7 +8,7 @@
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { sendSettingsAfterStart } from '../admin/change-settings.ts';
+import { sendTableIfBehind } from '../admin/update-network.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
 import { linkedPaths } from '../inspect/data-files.ts';
@@ -19,7 +19,8 @@ import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
 import { idsIn, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
-import { loadState } from '../state/state-file.ts';
+import { loadState, writeState } from '../state/state-file.ts';
+import { withoutStarting } from './cut-off-nodes.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import {
   deadlineOf,
@@ -78,6 +79,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     current: currentState,
     // Takes the lock and releases it at once, which waits for the command that holds it.
     waitForOtherCommands: () => whileLocked(async () => undefined),
+    sendMissedTable: (awaited: readonly string[]) => sendTableIfBehind(currentState(), awaited, options),
   };
   let leader: string;
   try {
@@ -94,7 +96,8 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   }
 
   options.onLeader?.(leader);
-  await sendSettingsAfterStart(currentState(), started.wanted);
+  if (currentState().starting !== undefined)
+    await whileLocked(async () => writeState(paths, withoutStarting(currentState(), started.wanted)));
   await exportUnderLock();
   const isFirstStart = started.state.born_at === null;
   if (isFirstStart) await whileLocked(async () => recordReady(currentState(), leader, paths));

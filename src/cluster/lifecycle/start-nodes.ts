@@ -10,12 +10,15 @@ import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { waitForLeader } from '../inspect/leader.ts';
 import { noCopyWarning } from '../inspect/replaced-data.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
 import { nameOption } from '../spec/names.ts';
+import { withNetworkInForce, withTable } from '../spec/network-table.ts';
 import { planOf } from '../spec/node-plan.ts';
 import { type ClusterState, nodeIdsOf, withLeader, withProcess } from '../state/cluster-state.ts';
 import { idsIn, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { writeState } from '../state/state-file.ts';
+import { enforcersOf, withoutStarting } from './cut-off-nodes.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
 
@@ -33,9 +36,10 @@ export async function startNodes(
   paths: ClusterPaths,
   options: LaunchOptions,
 ): Promise<Started> {
-  const plan = planOf(planned, paths);
-  let state: ClusterState = { ...planned, machine: thisMachine() };
-  const { signal, onStep, entry, environment = {} } = options;
+  const { signal, onStep, entry, environment = {}, network } = options;
+  const withNetwork = network === undefined ? withNetworkInForce(planned) : withTable(planned, network(), planned.spec.seed);
+  const plan = planOf(withNetwork, paths);
+  let state: ClusterState = { ...withNewProcesses(planned, wanted, withNetwork.cut !== undefined), machine: thisMachine() };
   const nodes = plan.nodes
     .filter(({ id }) => wanted.includes(id))
     .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
@@ -50,8 +54,21 @@ export async function startNodes(
   const stoppedAt = performance.now();
   const timeoutMs = stepTimeoutOf(options);
   const driver = await driverOf(planned);
-  const started = await driver.start({ state: planned, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
+  const started = await driver.start({ state: withNetwork, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
+  // A container has no pid, so `onStarted` has not written the state.
+  if (planned.target === 'compose' && (planned.behind !== undefined || state.starting !== undefined)) writeState(paths, state);
   return { state, wanted, started, stoppedAt };
+}
+
+/** Returns the state after the start of these nodes, whose new processes have the whole table of the network. */
+function withNewProcesses(state: ClusterState, wanted: readonly string[], isPartitioned: boolean): ClusterState {
+  const { hasGateway } = traitsOf(state.spec.store);
+  if (hasGateway && state.gateway !== undefined && !lacksGateway(state)) return state;
+  const ids = hasGateway ? nodeIdsOf(state) : wanted;
+  const behind = state.behind && Object.fromEntries(Object.entries(state.behind).filter(([id]) => !ids.includes(id)));
+  const { starting: others = [] } = withoutStarting(state, ids);
+  const starting = isPartitioned ? [...others, ...enforcersOf(state, ids)] : others;
+  return omitUndefined<ClusterState>({ ...state, behind, starting: starting.length === 0 ? undefined : starting });
 }
 
 /** Starts the gateway of a database whose nodes run, and returns those nodes as `wanted`. */
@@ -71,15 +88,15 @@ export async function startGateway(
  * @param withoutLock given by a caller that has released the cluster's lock, so that the wait notices what other commands change meanwhile
  */
 export function untilReady(started: Started, options: LaunchOptions, withoutLock?: ReadinessOptions['withoutLock']): Promise<string> {
-  const { waitTimeoutMs, signal, onStep } = options;
+  const { waitTimeoutMs, signal, onStep, onCutOff } = options;
   // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
-  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep });
+  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff });
 }
 
 /** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */
 export function recordReady(state: ClusterState, leader: string, paths: ClusterPaths): ClusterState {
-  const ready = { ...withLeader(state, leader), born_at: state.born_at ?? new Date().toISOString() };
+  const ready = { ...withLeader(withoutStarting(state, nodeIdsOf(state)), leader), born_at: state.born_at ?? new Date().toISOString() };
   writeState(paths, ready);
   return ready;
 }

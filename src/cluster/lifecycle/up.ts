@@ -8,11 +8,13 @@
  */
 
 import { KvctlError } from '../../lib/errors.ts';
-import { recordedSettings, sendSettingsAfterStart, setSpecQuorum } from '../admin/change-settings.ts';
+import { setSpecQuorum } from '../admin/change-settings.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { tableOf } from '../spec/network-table.ts';
+import { NO_OVERRIDES } from '../spec/network-update.ts';
 import { encodeLinks } from '../spec/runtime-settings.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { type ClusterState, nodeIdsOf, withLeader, withoutProcesses } from '../state/cluster-state.ts';
@@ -21,7 +23,7 @@ import { idsIn, isOwnerAlive, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import { loadState, readState, writeState } from '../state/state-file.ts';
 import type { LaunchOptions } from './options.ts';
-import { discardDataAndState, requireSameSpec, reservePortsAndWriteState, reusableState } from './prepare.ts';
+import { discardDataAndState, keptLoss, requireSameSpec, reservePortsAndWriteState, reusableState } from './prepare.ts';
 import {
   deadlineOf,
   exportNewCopies,
@@ -88,7 +90,8 @@ export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promis
     if (shouldPurge) discardDataAndState(paths);
     const owner = ownerAfterStart(existing, options);
     const updated = reused === null ? null : updateSettingsBackup(reused, spec, isQuorumExplicit);
-    const state = await startCluster({ spec, reused: updated, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
+    const loss = keptLoss(existing, spec);
+    const state = await startCluster({ spec, loss, reused: updated, paths, isQuorumExplicit, deadlineMs }, { ...options, owner });
     return { state, isAlreadyRunning: false, stopped: [], paused: [] };
   });
 }
@@ -104,18 +107,19 @@ function ownerAfterStart(existing: ClusterState | null, options: LaunchOptions):
 
 /**
  * A benchmark that has not restored the user's settings yet has left a backup of them in `run`. This writes the options of the present
- * start into the backup, so that a later restore does not undo them: after `up --quorum 2`, it restores quorum 2.
+ * start into the backup, so that a later restore does not undo them: after `up --quorum 2`, it restores quorum 2. The nodes start with
+ * the user's network, so the benchmark's overrides end.
  */
 function updateSettingsBackup(state: ClusterState, spec: ClusterSpec, isQuorumExplicit: boolean): ClusterState {
   if (state.run === undefined) return state;
   const quorum = isQuorumExplicit ? spec.quorum : state.run.quorum;
-  const isSameDelay = spec.delay === state.spec.delay;
-  const links = isSameDelay ? state.run.links : encodeLinks(recordedSettings({ ...state, spec }).links);
-  return { ...state, run: { ...state.run, quorum, links, seed: spec.seed } };
+  const links = encodeLinks(tableOf({ ...state, spec }).links);
+  return { ...state, run: { ...state.run, quorum, links, seed: spec.seed, overrides: NO_OVERRIDES } };
 }
 
 interface ClusterStart {
   readonly spec: ClusterSpec;
+  readonly loss: ClusterState['loss'];
   /** The state of a stopped cluster whose data are used again; null for a new cluster. */
   readonly reused: ClusterState | null;
   readonly paths: ClusterPaths;
@@ -126,12 +130,12 @@ interface ClusterStart {
 
 /** Starts all nodes. If another program takes a port between its choice and the start, chooses other ports. */
 async function startCluster(request: ClusterStart, options: LaunchOptions): Promise<ClusterState> {
-  const { spec, reused, paths, deadlineMs } = request;
+  const { spec, loss, reused, paths, deadlineMs } = request;
   const hasFixedPorts = reused !== null || spec.port !== null;
   for (let attempt = 1; ; attempt += 1) {
     // The first attempt takes the first free block of ports. Later attempts skip a random number of free blocks.
     const skip = Math.floor(Math.random() * PORT_SPREAD * (attempt - 1));
-    const planned = await reservePortsAndWriteState(spec, reused, paths, { ...options, skip });
+    const planned = await reservePortsAndWriteState(spec, reused, paths, { ...options, skip, loss });
     try {
       return await startAndConfigure(planned, request, options);
     } catch (error) {
@@ -161,7 +165,6 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const { reused, paths, isQuorumExplicit } = request;
   const started = await startNodes(planned, nodeIdsOf(planned), paths, options);
   const leader = await untilReady(started, options);
-  await sendSettingsAfterStart(started.state, nodeIdsOf(started.state));
   if (reused === null) return recordReady(started.state, leader, paths);
   // A node in a container may have copied its old data while it rejoined. Such copies move from its volume to the cluster's directory.
   await exportNewCopies(started.state, paths, options);
@@ -195,7 +198,6 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
   if (lacksGateway(existing)) {
     const started = await startGateway(existing, observed, paths, options);
     const leader = await untilReady(started, options);
-    await sendSettingsAfterStart(started.state, started.wanted);
     return { state: recordReady(started.state, leader, paths), isAlreadyRunning: true, stopped, paused };
   }
   // The state file may name an earlier leader, because a failover does not update it.

@@ -5,6 +5,7 @@
  * The *spec* is the set of options of a cluster. An *engine* is a real database, such as PostgreSQL.
  */
 import { traitsOf } from '../../databases/traits.ts';
+import { formatNetworkVariables, type LossAndCuts } from '../../lib/network-variables.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, nodeIds } from './spec.ts';
@@ -39,8 +40,11 @@ export const HOST = '127.0.0.1';
 /** The port inside every container. It is set explicitly, because a node that serves the API of a lab may have another default. */
 export const CONTAINER_PORT = 8000;
 
+/** The options of a cluster, with the parts of its network that are no options. By default, nothing is lost or cut. */
+type SpecWithNetwork = ClusterSpec & Partial<LossAndCuts>;
+
 export function planCluster(
-  spec: ClusterSpec,
+  spec: SpecWithNetwork,
   basePort: number,
   { dataRoot, logRoot, project }: Pick<ClusterPaths, 'dataRoot' | 'logRoot' | 'project'>,
   token: string,
@@ -79,8 +83,7 @@ export function planCluster(
       // WRITE_QUORUM follows the state file, which may be out of date. With this variable, nodes use it at their first start only.
       MANAGED_CLUSTER: name,
       WRITE_QUORUM: `${spec.quorum}`,
-      DELAY: spec.delay,
-      SEED: `${spec.seed}`,
+      ...networkVariablesOf(spec),
       ...storageVariables,
       CLUSTER_TOKEN: token,
       ...spec.settings,
@@ -94,8 +97,15 @@ export function planCluster(
  * Returns the plan with which the cluster was started. The state directory may have been moved since, but Docker still has its
  * first name.
  */
-export function planOf({ spec, nodes, project, token }: ClusterState, paths: ClusterPaths): ClusterPlan {
-  return planCluster(spec, nodes[0]?.port ?? DEFAULT_BASE_PORT, { ...paths, project: project ?? paths.project }, token);
+export function planOf({ spec, nodes, project, token, loss = {}, cut = [] }: ClusterState, paths: ClusterPaths): ClusterPlan {
+  return planCluster({ ...spec, loss, cut }, nodes[0]?.port ?? DEFAULT_BASE_PORT, { ...paths, project: project ?? paths.project }, token);
+}
+
+/** The variables in which a node or a gateway gets the table of the network at its start. */
+export const NETWORK_VARIABLES = ['DELAY', 'SEED', 'SIMULATED_LOSS', 'SIMULATED_CUTS'];
+
+export function networkVariablesOf({ delay, seed, loss = {}, cut = [] }: SpecWithNetwork): Record<string, string> {
+  return { DELAY: delay, SEED: `${seed}`, ...formatNetworkVariables({ loss, cut }) };
 }
 
 /** Returns the port at which the database of a node takes clients itself, by the port of the node and the number of nodes. */

@@ -137,7 +137,7 @@ export function decodeLinks(links: Readonly<Record<string, EncodedLink>>): Runti
 }
 
 /** Throws `unreachable`, because a node of kvctl reports only valid delays. */
-function decodeDelay(text: string): Distribution {
+export function decodeDelay(text: string): Distribution {
   const parsed = parseDistribution(text);
   if (!parsed.ok) throw new KvctlError('unreachable', `a node reported an invalid delay: ${parsed.message}`);
   return parsed.value;
@@ -171,20 +171,6 @@ export function encodeFaults({ clockOffsetMs, diskDelay }: NodeFaults): FaultsRe
 /** Returns the delay and the loss of the links from this node to all others. */
 export function linksFrom({ links }: Pick<RuntimeSettings, 'links'>, id: string): Record<string, EncodedLink> {
   return encodeLinks(new Map([...links].filter(([other]) => other !== id)));
-}
-
-/** Returns which links between this node and others are cut, and which are no longer. */
-export function cutsAt({ cut }: Pick<RuntimeSettings, 'cut'>, id: string): LinkChanges {
-  const pairs = [...cut.keys()].map((direction) => direction.split(' ')).filter((pair) => pair.includes(id));
-  // Each other node occurs once for each direction. Both give the same entry, and `Object.fromEntries` keeps one.
-  const others = pairs.flat().filter((other) => other !== id);
-  const changes = others.map((other): [string, LinkChanges[string]] => {
-    const isIncomingLost = cut.get(`${other} ${id}`) ?? false;
-    const isOutgoingLost = cut.get(`${id} ${other}`) ?? false;
-    if (isIncomingLost === isOutgoingLost) return [other, { is_partitioned: isIncomingLost }];
-    return [other, { one_way: isIncomingLost ? 'in' : 'out' }];
-  });
-  return Object.fromEntries(changes);
 }
 
 /** Returns the nodes to which a node reports a cut, in one direction or both. */

@@ -29,17 +29,33 @@ export interface NodeAddress {
 
 export type NodeState = z.infer<typeof nodeState>;
 
+const linkConditions = { delay: z.optional(z.string()), loss: z.optional(z.number()) };
+/** A node's link to one peer. `cut` names the directions in which no message passes, as this node sees them. */
+const peerLink = z.object({ ...linkConditions, cut: z.optional(z.enum(['none', 'in', 'out', 'both'])) });
+export type PeerLink = z.infer<typeof peerLink>;
+
+/** The table of the network as one node has it, or some of its values. `links` is by peer. */
+const networkRow = z.object({ seed: z.optional(z.int()), links: z.record(z.string(), peerLink) });
+export type NetworkRow = z.infer<typeof networkRow>;
+
+/** The values that a benchmark has set in place of the user's. `links` is by node. */
+const networkOverrides = z.object({ seed: z.optional(z.int()), links: z.record(z.string(), z.object(linkConditions)) });
+export type NetworkOverrides = z.infer<typeof networkOverrides>;
+
 /** The process of a `kvctl bench`, and the settings that it restores at its end; see admin/backup-store.ts. */
 export const settingsBackup = z.object({
   pid: z.int(),
   start_time: z.string(),
   leader: z.string(),
-  seed: z.number(),
   quorum: z.int(),
+  /** The user's seed and links. They are read only if no state file has them, or if the backup is that of an older version. */
+  seed: z.number(),
   links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
+  /** Absent from the backup of an older version. */
+  overrides: z.optional(networkOverrides),
   /** The arguments of `kvctl quorum` since the benchmark began. */
   typed_quorums: z.optional(z.array(z.int())),
-  /** How often `kvctl network` has changed the network since the benchmark began. */
+  /** How often the user has changed delays, loss or seed since the benchmark began. */
   network_changes: z.optional(z.int()),
 });
 export type SettingsBackup = z.infer<typeof settingsBackup>;
@@ -83,6 +99,13 @@ export const clusterState = z.object({
   /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),
   /**
+   * The nodes whose process has missed a change of the network, for example while it was paused. Each has the values that kvctl gave it
+   * last, and that no command has set since. Absent until this version of kvctl changes the network.
+   */
+  behind: z.optional(z.record(z.string(), networkRow)),
+  /** The processes that were started during a partition, and that no command has found ready since; see lifecycle/cut-off-nodes.ts. */
+  starting: z.optional(z.array(z.string())),
+  /**
    * The process that will remove this temporary cluster; absent for a cluster that the user started. The user can keep the dashboard's
    * cluster with `down` and `up`, after which it has no owner. Other commands set `is_exclusive`: while such a command runs, it remains
    * the owner even after `down` and `up`.
@@ -125,8 +148,9 @@ export function withProcess(state: ClusterState, id: string, identity: ProcessId
   return { ...state, nodes: state.nodes.map((node) => (node.id === id ? { ...node, ...process } : node)) };
 }
 
-export function withoutProcesses(state: ClusterState): ClusterState {
-  return [...nodeIdsOf(state), GATEWAY].reduce((next, id) => withProcess(next, id, null), state);
+/** Returns the state of a cluster that was stopped. Its partitions have ended, and no process can be behind. */
+export function withoutProcesses({ cut: _cut, behind: _behind, starting: _starting, ...state }: ClusterState): ClusterState {
+  return [...nodeIdsOf(state), GATEWAY].reduce<ClusterState>((next, id) => withProcess(next, id, null), state);
 }
 
 export function nodeIdsOf(state: ClusterState): string[] {

@@ -56,6 +56,11 @@ export function isOwnerAlive({ owner }: ClusterState): boolean {
   return owner !== undefined && sameProcess(owner) !== null;
 }
 
+/** Returns true if the node cannot receive a request: it is stopped, paused or off its network. */
+export function isAway({ state, container }: ObservedNode): boolean {
+  return state !== 'running' || container?.isConnected === false;
+}
+
 export function idsIn(observed: readonly ObservedNode[], wanted: ProcessState): string[] {
   return observed.filter(({ state }) => state === wanted).map(({ node }) => node.id);
 }

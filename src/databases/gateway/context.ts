@@ -1,5 +1,6 @@
 /** What the parts of the gateway share. */
 import type { Time } from '../../io/wait.ts';
+import type { LossAndCuts } from '../../lib/network-variables.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { EngineName } from '../../store/api/store.ts';
 import type { Engine } from '../engine.ts';
@@ -27,6 +28,8 @@ export interface GatewayConfig {
   readonly quorum: number;
   /** The delays at the start, written as for the option `--delay`. */
   readonly delay: string;
+  /** The losses and cuts at the start. By default, there are none. */
+  readonly lossAndCuts?: LossAndCuts;
   readonly seed: number;
 }
 

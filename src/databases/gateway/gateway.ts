@@ -75,7 +75,7 @@ export class Gateway {
       rewinds: new RewindWatch(leadership),
       quorums: new EarlierQuorums(records.quorums, leadership.quorum),
       readings: new SettingsReadings(leadership),
-      network: new GatewayNetwork(ids, config.delay, config.seed),
+      network: new GatewayNetwork(ids, config.delay, config.seed, config.lossAndCuts),
       hold: new Hold(records.hold),
     };
     this.config = config;

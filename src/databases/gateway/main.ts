@@ -7,6 +7,7 @@ import { dirname } from 'node:path';
 import { type Log, openLog } from '../../io/log.ts';
 import { SYSTEM_TIME, sleep } from '../../io/wait.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { parseNetworkVariables } from '../../lib/network-variables.ts';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { EngineName } from '../../store/api/store.ts';
@@ -74,12 +75,18 @@ async function main(): Promise<void> {
   const roles = (): Roles => gateway.roles;
   const links = createLinks(engine, { ports, linkPorts, peerPorts: portsFromEnv('PEER_PORTS') }, roles, ownsPort);
   const rolePorts = DATABASES[name].application === undefined ? null : rolePortsOf(roles, options, portsFromEnv('ROLE_PORTS'), ownsPort);
+  const lossAndCuts = parseNetworkVariables(
+    process.env,
+    members.map(({ id }) => id),
+  );
+  if (!lossAndCuts.ok) throw new Error(lossAndCuts.message);
   const config = {
     engine: name,
     members,
     quorum,
     lineage: requireEnv('LINEAGE'),
     delay: requireEnv('DELAY'),
+    lossAndCuts: lossAndCuts.value,
     seed: Number(requireEnv('SEED')),
     quorumTimeoutMs: NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
   };

@@ -6,9 +6,10 @@
  * mean of the k-th smallest of independent draws. So writes wait as long on average as in kvctl's own store, and only the spread is
  * missing.
  */
-import { parseDelays } from '../../lib/delay-plan.ts';
-import { type Distribution, quantileOf } from '../../lib/distribution.ts';
+import { delayAtRank, delaysByNode, parseDelays } from '../../lib/delay-plan.ts';
+import type { Distribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { type LossAndCuts, NO_LOSS_AND_CUTS } from '../../lib/network-variables.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from '../../store/core/network.ts';
 
@@ -21,13 +22,18 @@ export class GatewayNetwork {
   #seeding: { readonly seed: number; writes: number };
 
   /** @param delay the delays of the followers, written as for the option `--delay` */
-  constructor(ids: readonly string[], delay: string, seed: number) {
+  constructor(ids: readonly string[], delay: string, seed: number, { loss, cut }: LossAndCuts = NO_LOSS_AND_CUTS) {
     this.#ids = ids;
     this.#seeding = { seed, writes: 0 };
     const parsed = parseDelays(delay);
     if (!parsed.ok) throw new Error(parsed.message);
-    const { all, perNode } = parsed.value;
-    this.#delays = ids.map((id) => perNode.get(id) ?? all ?? { kind: 'constant', value: 0 });
+    const delays = delaysByNode(parsed.value, ids);
+    this.#delays = ids.map((id) => delays.get(id) ?? { kind: 'constant', value: 0 });
+    for (const [id, fraction] of Object.entries(loss)) this.#losses.set(ids.indexOf(id), fraction);
+    for (const direction of cut) {
+      const [from = '', to = ''] = direction.split(' ');
+      this.#cuts.add(pairOf(ids.indexOf(from), ids.indexOf(to)));
+    }
   }
 
   /**
@@ -50,11 +56,15 @@ export class GatewayNetwork {
     return this.#losses.get(node) ?? 0;
   }
 
+  /** Returns the delay as it was given, from which `delayOf` takes its constant. */
+  givenDelayOf(node: number): Distribution {
+    return this.#delays[node] as Distribution;
+  }
+
   delayOf(node: number, primary: number): Ms {
     // n1 has no rank of its own among the followers. When it follows n3, it takes the rank that n3 had; while it leads, that of n2.
     const rank = node === 0 ? Math.max(primary, 1) : node;
-    const exact = quantileOf(this.#delays[node] as Distribution, rank / this.#ids.length);
-    return Math.round(exact * 1000) / 1000;
+    return delayAtRank(this.givenDelayOf(node), rank, this.#ids.length);
   }
 
   /** Changes the links of a node to others. Throws `bad_request`, before anything changes, for what a stream cannot do. */

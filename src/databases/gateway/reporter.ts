@@ -103,6 +103,7 @@ export class Reporter {
     };
     const settingOf = (other: number): NetworkResponse['nodes'][string] => ({
       delay: formatDistribution({ kind: 'constant', value: network.delayOf(other, primary) }),
+      given_delay: formatDistribution(network.givenDelayOf(other)),
       loss: network.lossOf(other),
       is_partitioned: network.isCut(node, other),
       one_way: null,

@@ -383,6 +383,9 @@ const oneWay = described(
 );
 const linkSetting = z.object({
   delay: z.string(),
+  given_delay: z.optional(
+    described(z.string(), 'Present on a database, whose `delay` is a constant: the delay as it was given, such as a range'),
+  ),
   loss: described(z.number(), 'The probability that a message of replication is lost, and has to be sent again'),
   is_partitioned: described(z.boolean(), 'True if no message passes in either direction'),
   one_way: oneWay,

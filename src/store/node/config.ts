@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { checkDelays, type DelayPlan, parseDelays, withLeaderDelay } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
+import { cutBetween, NO_LOSS_AND_CUTS, parseNetworkVariables } from '../../lib/network-variables.ts';
 import { parseOrigin } from '../../lib/origin.ts';
 import { type Ms, SECOND_MS, toMs } from '../../lib/units.ts';
 import { NODE_NAME } from '../api/internal.ts';
@@ -65,7 +66,7 @@ export interface NodeConfig {
   /** The name of the cluster if `kvctl up` started this node, otherwise null. */
   readonly managedCluster: string | null;
   readonly seed: number;
-  /** The simulated delay and loss of the link to each other node. */
+  /** The simulated link to each other node. */
   readonly network: ReadonlyMap<string, LinkSetting>;
   /** The link setting for nodes that this one learns of only from its leader. */
   readonly defaultLink: LinkSetting;
@@ -346,7 +347,7 @@ class EnvironmentReader {
     return token;
   }
 
-  /** Reads the delays from DELAY, or from MIN_DELAY_MS and MAX_DELAY_MS. */
+  /** Reads the delays from DELAY, or from MIN_DELAY_MS and MAX_DELAY_MS, and the losses and cuts from their variables. */
   network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink' | 'hasUnusedBounds'> {
     const min = this.number('MIN_DELAY_MS', 0, 0, 3_600_000);
     const max = this.number('MAX_DELAY_MS', Math.max(1000, min), 0, 3_600_000);
@@ -355,7 +356,15 @@ class EnvironmentReader {
     const others = members.filter((member) => member.id !== selfId).map(({ id }) => id);
     const plan = this.#env.DELAY ? this.#parseDelayPlan(this.#env.DELAY, others, selfId) : null;
     const defaultLink = { delay: plan?.all ?? uniform, loss: 0, cut: null };
-    const network = new Map(others.map((id) => [id, { ...defaultLink, delay: plan?.perNode.get(id) ?? defaultLink.delay }]));
+    const given = parseNetworkVariables(this.#env, [selfId, ...others]);
+    if (!given.ok) this.errors.push(given.message);
+    const { loss, cut } = given.ok ? given.value : NO_LOSS_AND_CUTS;
+    const linkTo = (id: string): LinkSetting => ({
+      delay: plan?.perNode.get(id) ?? defaultLink.delay,
+      loss: loss[id] ?? 0,
+      cut: cutBetween(cut, selfId, id),
+    });
+    const network = new Map(others.map((id) => [id, linkTo(id)]));
     return { network, defaultLink, hasUnusedBounds: Boolean(plan?.all && (this.#env['MIN_DELAY_MS'] || this.#env['MAX_DELAY_MS'])) };
   }
 

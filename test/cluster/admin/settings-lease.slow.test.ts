@@ -30,7 +30,7 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     const cluster = way === 'a state file' ? loadState('default') : await discoverCluster({ url, token: TOKEN, nodeUrls: new Map() });
     const benchmark = await openRunningCluster(cluster, new AbortController().signal, () => undefined);
     const lease = benchmark.lease!;
-    lease.recordNetwork(await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } }));
+    await lease.overrideNetwork({ links: { '*': { delay: '7' } } });
     await lease.setQuorum(1);
     const env = way === '--leader' ? { KVCTL_LEADER: url, KVCTL_TOKEN: TOKEN } : {};
     const type = async (line: string) => {
@@ -64,10 +64,10 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
   });
 
   if (way === 'both') return;
-  test('a follower that got the delays as an interim leader has the old ones afterwards', async () => {
+  test("a follower has the benchmark's delays meanwhile, and the old ones afterwards", async () => {
     const { benchmark } = await duringBenchmark();
     const { url } = benchmark.followers[0]!;
-    await benchmark.client.setNetwork(url, { nodes: { '*': { delay: '7' } } });
+    expect(Object.values((await benchmark.client.network(url)).nodes).map(({ delay }) => delay)).toEqual(['7', '7', '7']);
     await benchmark.close();
     const { nodes } = await new KvClient({ token: TOKEN }).network(url);
     expect(Object.values(nodes).map(({ delay }) => delay)).toEqual(['0', '0', '0']);

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { applyAction, cutsAt, linksFrom, settingsWith } from '../../../src/cluster/spec/runtime-settings.ts';
+import { rowOf } from '../../../src/cluster/spec/network-table.ts';
+import { applyAction, linksFrom, type RuntimeSettings, settingsWith } from '../../../src/cluster/spec/runtime-settings.ts';
 import { parseDelayOption } from '../../../src/cluster/spec/spec.ts';
 import { delaysByNode } from '../../../src/lib/delay-plan.ts';
 
@@ -15,8 +16,13 @@ test('a delay for all followers is also for the leader, and each node has the de
 
 test('a cut in one direction keeps an earlier cut of the other one, until the link is healed', () => {
   const once = applyAction(CLUSTER, { kind: 'one-way', groups: ['n1', 'n2'] }, select);
-  expect([cutsAt(once, 'n1'), cutsAt(once, 'n2'), cutsAt(once, 'n3')]).toEqual([{ n2: { one_way: 'out' } }, { n1: { one_way: 'in' } }, {}]);
+  const cutsAt = (settings: RuntimeSettings, id: string) => Object.values(rowOf(settings, id, ['n1', 'n2', 'n3'])).map(({ cut }) => cut);
+  expect(['n1', 'n2', 'n3'].map((id) => cutsAt(once, id))).toEqual([
+    ['out', 'none'],
+    ['in', 'none'],
+    ['none', 'none'],
+  ]);
   const twice = applyAction(once, { kind: 'one-way', groups: ['n2', 'n1'] }, select);
-  expect(cutsAt(twice, 'n1')).toEqual({ n2: { is_partitioned: true } });
-  expect(cutsAt(applyAction(twice, { kind: 'heal', groups: ['n1', 'n2'] }, select), 'n2')).toEqual({ n1: { is_partitioned: false } });
+  expect(cutsAt(twice, 'n1')).toEqual(['both', 'none']);
+  expect(cutsAt(applyAction(twice, { kind: 'heal', groups: ['n1', 'n2'] }, select), 'n2')).toEqual(['none', 'none']);
 });

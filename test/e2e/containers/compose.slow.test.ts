@@ -188,6 +188,21 @@ describe('a cluster of containers', () => {
     await until('both have the write', async () => (await valueAt('n2', 'while-cut')) === 1 && (await valueAt('n3', 'while-cut')) === 1);
   });
 
+  test('keeps its partition and its loss through a restart of all containers', async () => {
+    await json(['partition', 'n3']);
+    await json(['network', '--loss', '0.01']);
+    expect((await write((await nodesOf())[0]!.url, 'before-restart')).status).toBe(200);
+    const cutOff: string[] = [];
+    await restart('default', ['n1', 'n2', 'n3'], { ...options, onCutOff: (ids) => cutOff.push(...ids) });
+    expect(cutOff).toEqual(['n3']);
+    expect(await valueAt('n3', 'before-restart')).not.toBe(1);
+    expect(await json(['network'])).toMatchObject({ nodes: { n2: { loss: 0.01 }, n3: { is_partitioned: true } } });
+    await json(['network', '--loss', '0']);
+    await json(['heal']);
+    await restart('default', ['n3'], options);
+    expect(await valueAt('n3', 'before-restart')).toBe(1);
+  });
+
   test('lives beside another one, whose `up` is interrupted and leaves no container, volume or network, exit 105', async () => {
     const before = belongingsOf(hash);
     // Compose sends Ctrl-C to kvctl as soon as it has started the containers.

@@ -55,6 +55,8 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
     recorder.recordTrial(trial);
     await context.keep({ row: step.step, trials: [trial] });
   }
+  // The trials have set their own delays at the leader.
+  await context.control.settings.sendNetwork();
   // Half of the trials promote unsafely (`alone`), and half safely.
   const trialsPerWay = step.trials.length / 2;
   const refusals = refused === 0 ? '' : ` (${refused} refused)`;
@@ -62,11 +64,11 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
 }
 
 /** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
-function restartWithFailpoint({ cluster, signal }: StepContext, others: readonly string[]): Promise<unknown> {
+function restartWithFailpoint({ cluster, control, signal }: StepContext, others: readonly string[]): Promise<unknown> {
   const { name, entry, waitTimeoutMs, nodes } = cluster;
   const [first] = nodes as [NodeAddress, ...NodeAddress[]];
   const ids = [...new Set([first.id, ...others])];
-  return restart(name, ids, { force: true, signal, entry, waitTimeoutMs, environment: FAILPOINT });
+  return restart(name, ids, { force: true, signal, entry, waitTimeoutMs, environment: FAILPOINT, network: () => control.settings.current });
 }
 
 class Trial {

@@ -74,7 +74,7 @@ export class OtherClients {
     // have set with `kvctl quorum` are taken instead.
     const used = trace.length > 0 ? trace.map(({ need }) => need) : this.#lease.quorumsTypedSince;
     const other = [settings.quorum, ...used].find((quorum) => quorum !== planned);
-    this.#isNetworkChanged ||= this.#lease.isNetworkChanged(network);
+    this.#isNetworkChanged ||= this.#lease.isNetworkChanged(settings.facts.leader, network);
     const caveats: Caveat[] = [];
     if (other !== undefined) caveats.push({ code: 'quorum_changed', from: planned, to: other });
     if (this.#isNetworkChanged || hasOtherDelays(trace, settings)) caveats.push({ code: 'network_changed' });

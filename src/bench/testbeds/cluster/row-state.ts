@@ -60,7 +60,7 @@ export async function reseedAndReadState(context: StepContext, settings: RowSett
   const { client, leader } = cluster;
   // Setting the seed makes write i of every row draw the same delays. The warm-up must come before, because the order of its writes
   // varies.
-  const network = await client.setNetwork(leader.url, { seed: plan.seed });
+  const network = await context.control.settings.restartSequence(plan.seed);
   const machine = readTimesIfLocal(cluster, await fetchStatuses(context, settings));
   return { leader, network, machine, status: await client.status(leader.url) };
 }

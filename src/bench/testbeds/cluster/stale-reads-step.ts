@@ -61,7 +61,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   const statusBefore = await closingAfter(connections, signal, async () => {
     await prepareRow(context, { settings: settingsBefore, connections });
     // Setting the seed restarts the random delays, so that they do not depend on earlier writes.
-    await cluster.client.setNetwork(cluster.leader.url, { seed: plan.seed });
+    await context.control.settings.restartSequence(plan.seed);
     const status = await cluster.client.status(cluster.leader.url);
     await Promise.all(clients.map(runWriter));
     return status;

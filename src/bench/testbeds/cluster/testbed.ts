@@ -75,10 +75,6 @@ export class ClusterTestbed implements Testbed {
       if (!this.isDisposable) await requireReadNodes(cluster, plan);
       await this.#otherClients?.watchForWriters();
       if (plan.delay !== null) await this.#control.settings.setNetwork({ nodes: 'followers', delay: plan.delay, loss: null });
-      const network = await cluster.client.network(cluster.leader.url);
-      // The lease takes any later difference from this record for a change by another client. Each row will set the seed of the plan, so
-      // the record has that seed already.
-      lease?.recordNetwork({ ...network, seed: plan.seed });
       recorder.cluster = (await readRowSettings(cluster)).facts;
       const { quorum } = this.#control.settings;
       const changesQuorum = rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum);

@@ -34,8 +34,6 @@ export async function runUndoStep(context: StepContext, wanted: ClusterCondition
   await run(REPAIR_STAGES);
   await control.leadership.ensureLeader();
   performed.push(...control.leadership.describeChange(previousLeader));
-  // The leader simulates the network, and the repairs may have replaced it. So it gets the delays and losses again.
-  await control.settings.sendToLeader();
   await run(LEADER_STAGES);
   context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   // Only the wait matters here, and not the reading. The delays determine its timeout.

@@ -58,6 +58,14 @@ export async function fetchExit(id: string): Promise<{ exitCode: number } | null
   return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;
 }
 
+/** Returns the variables with which a container was created. */
+export async function fetchEnvironment(id: string): Promise<ReadonlyMap<string, string>> {
+  const text = await docker(['inspect', id], { timeoutMs: QUERY_TIMEOUT_MS });
+  const [container] = JSON.parse(text) as readonly { readonly Config: { readonly Env: readonly string[] | null } }[];
+  const entries = container?.Config.Env ?? [];
+  return new Map(entries.map((entry) => entry.split(/=(.*)/s, 2) as [string, string]));
+}
+
 /** Takes containers off their network, or puts them back under the names by which the other nodes know them. */
 export async function setConnected(state: ClusterState, observed: readonly ObservedNode[], isConnected: boolean): Promise<void> {
   const network = `${projectOf(state)}_default`;

@@ -2,7 +2,7 @@
  * The driver for clusters of containers. Each node's data is a volume, and Docker keeps its log while the container exists.
  *
  * Compose only creates and removes containers. Stopping, killing and pausing use Docker itself, because the versions of Compose differ in
- * what they print. A killed node's container is kept until `down`; volumes are removed only with `purge`.
+ * what they print. A killed node's container is kept at least until its restart; volumes are removed only with `purge`.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import { removePath, replaceFile } from '../../../io/private-files.ts';
 import { isThisMachine } from '../../../io/process.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { StoreName } from '../../../store/api/store.ts';
-import { type ClusterPlan, planOf } from '../../spec/node-plan.ts';
+import { type ClusterPlan, NETWORK_VARIABLES, type NodePlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
@@ -23,6 +23,7 @@ import type { Driver, DriverOptions, NodeExit, NodeStartOptions, StartedNode } f
 import { renderClusterFile } from './compose-file.ts';
 import {
   CHANGE_TIMEOUT_MS,
+  fetchEnvironment,
   fetchExit,
   hasVolumes,
   listClusterVolumes,
@@ -98,8 +99,13 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   const text = await writeComposeFile(state, paths, image);
   const wanted = nodes.map(({ id }) => id);
   const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
+  const existing = (await observeContainers(state)).filter(isWanted);
+  // The environment of a container is fixed, so a node gets a new container if the simulated network has changed since. Its volume stays.
+  const outdated = traitsOf(state.spec.store).hasGateway ? [] : await findWithOtherNetwork(existing, nodes);
+  await removeContainers(outdated);
+  const reused = existing.filter((item) => !outdated.includes(item));
   // A restarted node is connected again. This must happen before it starts, because its port is published together with the network.
-  await setConnected(state, (await observeContainers(state)).filter(isWanted), true);
+  await setConnected(state, reused, true);
   onStep?.(`starting the containers ${wanted.join(', ')}`);
   await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
     timeoutMs: UP_TIMEOUT_MS,
@@ -107,6 +113,25 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   });
   const started = (await observeContainers(state)).filter(isWanted);
   return started.map(({ node, container }) => ({ id: node.id, exit: exitPoller(container?.id ?? null) }));
+}
+
+/** Returns the nodes whose container was created with another simulated network than their plan has. */
+async function findWithOtherNetwork(observed: readonly ObservedNode[], plans: readonly NodePlan[]): Promise<ObservedNode[]> {
+  const differs = async ({ node, container }: ObservedNode): Promise<boolean> => {
+    if (container === null) return false;
+    const actual = await fetchEnvironment(container.id);
+    const planned = plans.find(({ id }) => id === node.id)?.environment ?? {};
+    return NETWORK_VARIABLES.some((name) => actual.get(name) !== planned[name]);
+  };
+  const results = await Promise.all(observed.map(differs));
+  return observed.filter((_, index) => results[index]);
+}
+
+/** Removes the containers of stopped nodes, and keeps their logs and their volumes. */
+async function removeContainers(observed: readonly ObservedNode[]): Promise<void> {
+  await saveLogs(observed);
+  const containers = containerIds(observed);
+  if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_TIMEOUT_MS });
 }
 
 /**
@@ -179,9 +204,7 @@ async function copyVolumes({ data_root: project, nodes }: ClusterPlan, original:
 /** Removes volumes, and first their containers, because Docker demands that order. Compose creates both again. */
 async function removeData(state: ClusterState, ids: readonly string[]): Promise<void> {
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
-  await saveLogs(observed);
-  const containers = containerIds(observed);
-  if (containers.length > 0) await docker(['rm', ...containers], { timeoutMs: CHANGE_TIMEOUT_MS });
+  await removeContainers(observed);
   const volumes = observed.map(({ node }) => node.data_dir).filter((volume) => volume !== null);
   if (volumes.length > 0) await docker(['volume', 'rm', '--force', ...volumes], { timeoutMs: CHANGE_TIMEOUT_MS });
 }

@@ -7,7 +7,7 @@ import { isListening } from '../../../io/listening.ts';
 import { sameProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
 import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../../lib/errors.ts';
-import { rolePortsOf } from '../../spec/node-plan.ts';
+import { networkVariablesOf, rolePortsOf } from '../../spec/node-plan.ts';
 import { type ClusterState, GATEWAY } from '../../state/cluster-state.ts';
 import type { NodeStartOptions, StartedNode } from '../driver.ts';
 import { tailLog } from '../log-files.ts';
@@ -30,7 +30,7 @@ export async function startGateway(
   paths: NodeStartOptions['paths'],
   onStarted: NodeStartOptions['onStarted'],
 ): Promise<StartedNode | null> {
-  const { spec, token, created_at, gateway, nodes } = state;
+  const { spec, token, created_at, gateway, nodes, loss = {}, cut = [] } = state;
   // The term is the gateway's record of which node is the primary.
   requireTerm(state, paths);
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
@@ -46,8 +46,7 @@ export async function startGateway(
     PEER_PORTS: portsOf('PEER_PORT'),
     ROLE_PORTS: `${rolePorts.leader},${rolePorts.replica}`,
     WRITE_QUORUM: `${spec.quorum}`,
-    DELAY: spec.delay,
-    SEED: `${spec.seed}`,
+    ...networkVariablesOf({ ...spec, loss, cut }),
     LINEAGE: `${spec.store} ${created_at}`,
     CLUSTER_TOKEN: token,
     MANAGED_CLUSTER: spec.name,

@@ -1,0 +1,249 @@
+/**
+ * Types a random sequence of commands on a cluster of three nodes. After each, it compares three things: the network that the commands
+ * have asked for, the one that `kvctl network` shows, and the followers that a write really reaches.
+ *
+ * The expectation is kept from the typed commands alone. A write either arrives in the end or never, so no assertion
+ * depends on the speed of the machine.
+ */
+import { expect } from 'vitest';
+import { accessTo } from '../../src/cluster/inspect/cluster-ref.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
+import { KvctlError } from '../../src/lib/errors.ts';
+import { Prng } from '../../src/lib/prng.ts';
+import type { NetworkResponse } from '../../src/store/api/api.ts';
+import { KvClient } from '../../src/store/client/kv-client.ts';
+import { runHere } from '../cli/here.ts';
+import { type Home, MEASURED } from '../cli/kvctl.ts';
+import { freePorts, until } from './sandbox.ts';
+
+const IDS = ['n1', 'n2', 'n3'];
+const SHORT_DELAYS = ['0', '2', '5', '0-6', '3-9'];
+const PATIENT = '--wait-timeout 100s';
+const JOURNEY_COMMANDS = ['network', 'partition', 'heal', 'kill', 'pause', 'resume', 'restart', 'promote', 'bench', 'down'] as const;
+type JourneyCommand = (typeof JOURNEY_COMMANDS)[number];
+
+interface AskedNode {
+  delay: string;
+  loss: number;
+  process: 'running' | 'paused' | 'down';
+}
+
+export class NetworkJourney {
+  /** Every command so far, for the message of a failure. */
+  readonly typed: string[] = [];
+  readonly #home: Home;
+  readonly #prng: Prng;
+  readonly #isDatabase: boolean;
+  readonly #nodes: Record<string, AskedNode> = {};
+  /** Pairs like `n1 n3`, in the order of their ids. */
+  readonly #cuts = new Set<string>();
+  #leader = 'n1';
+  /** The keys that a follower must not have yet, because they were written while it was cut off or lost every message. */
+  readonly #withheld = new Map<string, string[]>(IDS.map((id) => [id, []]));
+  #writes = 0;
+
+  private constructor(home: Home, seed: number, isDatabase: boolean) {
+    this.#home = home;
+    this.#prng = new Prng(seed);
+    this.#isDatabase = isDatabase;
+    // The leader is not named, so it gets the most frequent delay.
+    for (const id of IDS) this.#nodes[id] = { delay: '4', loss: 0, process: 'running' };
+  }
+
+  /** @param engine null for kvctl's own store */
+  static async begin(home: Home, seed: number, engine: string | null): Promise<NetworkJourney> {
+    const journey = new NetworkJourney(home, seed, engine !== null);
+    const store = engine === null ? '' : `--engine ${engine} `;
+    await journey.#type(`up ${store}--followers 2 --quorum 0 --delay n2=4,n3=4 --port ${await freePorts(12)} ${PATIENT}`);
+    return journey;
+  }
+
+  /** Types each kind of command once in a random order, and skips one that does not fit the cluster's state. */
+  async round(): Promise<void> {
+    const order = JOURNEY_COMMANDS.map((command) => ({ command, rank: this.#prng.next() })).sort((a, b) => a.rank - b.rank);
+    for (const { command } of order) {
+      const before = this.typed.length;
+      await this.#perform(command);
+      if (this.typed.length > before) await this.#check();
+    }
+  }
+
+  async #perform(command: JourneyCommand): Promise<void> {
+    const follower = this.#pick(this.#followers());
+    const node = this.#node(follower);
+    switch (command) {
+      case 'network':
+        return this.#changeNetwork(follower);
+      case 'partition':
+        if (node.process !== 'running') return;
+        for (const other of IDS) if (other !== follower) this.#cuts.add(pairOf(follower, other));
+        return this.#type(`partition ${follower}`);
+      case 'heal':
+        return this.#heal(node.process === 'running' && this.#prng.next() < 0.3 ? follower : null);
+      case 'kill':
+      case 'pause':
+        if (node.process !== 'running') return;
+        node.process = command === 'kill' ? 'down' : 'paused';
+        return this.#type(`${command} ${follower}`);
+      case 'resume':
+        return this.#resume();
+      case 'restart':
+        return this.#restartAll();
+      case 'promote':
+        return this.#promote(follower);
+      case 'bench':
+        return this.#bench();
+      case 'down':
+        await this.#type('down');
+        this.#cuts.clear();
+        this.#markRunning();
+        return this.#type(`up ${PATIENT}`);
+    }
+  }
+
+  async #changeNetwork(follower: string): Promise<void> {
+    const delay = this.#pick(SHORT_DELAYS);
+    if (this.#prng.next() < 0.5) {
+      // A loss that is neither 0 nor 1 only delays a write.
+      const loss = this.#pick([0, 0.01]);
+      for (const id of IDS) Object.assign(this.#node(id), { delay, loss });
+      return this.#type(`network --delay ${delay} --loss ${loss}`);
+    }
+    // This follower gets no write until the next change, which always follows.
+    Object.assign(this.#node(follower), { delay, loss: 1 });
+    await this.#type(`network --node ${follower} --delay ${delay} --loss 1`);
+    await this.#check();
+    this.#node(follower).loss = 0.02;
+    await this.#type(`network --node ${follower} --loss 0.02`);
+  }
+
+  async #heal(follower: string | null): Promise<void> {
+    for (const pair of this.#cuts) if (follower === null || pair.includes(follower)) this.#cuts.delete(pair);
+    await this.#type(follower === null ? 'heal' : `heal ${follower}`);
+  }
+
+  async #resume(): Promise<void> {
+    const paused = IDS.filter((id) => this.#node(id).process === 'paused');
+    for (const id of paused) this.#node(id).process = 'running';
+    if (paused.length > 0) await this.#type(`resume ${paused.join(',')}`);
+  }
+
+  async #restartAll(): Promise<void> {
+    const cutOff = this.#followers().filter((id) => this.#isCut(id));
+    if (cutOff.length === 2) await this.#heal(null);
+    this.#markRunning();
+    // The gateway of a database keeps running, so the start waits for a `heal`. Only the nodes that can become ready are restarted.
+    const ids = this.#isDatabase ? IDS.filter((id) => !this.#isCut(id)) : IDS;
+    await this.#type(`restart ${ids.join(',')} ${PATIENT}`);
+    for (const id of IDS.filter((each) => !ids.includes(each))) await this.#type(`restart ${id} --wait-timeout 1s`, [4]);
+  }
+
+  /** A safe promotion at quorum 0 needs every node. */
+  async #promote(follower: string): Promise<void> {
+    await this.#repair();
+    await this.#type(`promote ${follower}`);
+    this.#leader = follower;
+  }
+
+  async #bench(): Promise<void> {
+    // The cleanup and the comparison of the replicas would wait for a paused node.
+    await this.#resume();
+    const line = `bench --quorums 0 --delay 1 --seed 5 --writes 5 --initial-warmup 0 --out ${this.#home.path}/run-${this.typed.length}`;
+    this.typed.push(line);
+    const { exitCode, stderr } = await this.#home.kvctl(line.split(' '));
+    expect(MEASURED, `${this.#story()}\n${stderr}`).toContain(exitCode);
+  }
+
+  async #repair(): Promise<void> {
+    if (this.#cuts.size > 0) await this.#heal(null);
+    await this.#resume();
+    const down = IDS.filter((id) => this.#node(id).process === 'down');
+    this.#markRunning();
+    if (down.length > 0) await this.#type(`restart ${down.join(',')} ${PATIENT}`);
+    await this.#type('parity --wait 60s');
+  }
+
+  async #check(): Promise<void> {
+    const { stdout } = await runHere(this.#home, ['network', '-o', 'json']);
+    const shown = JSON.parse(stdout) as NetworkResponse & { readonly leader: string };
+    const linkOf = (id: string) => {
+      const link = shown.nodes[id];
+      return { delay: link?.given_delay ?? link?.delay, loss: link?.loss, isCut: link?.is_partitioned };
+    };
+    const askedOf = (id: string) => ({ delay: this.#node(id).delay, loss: this.#node(id).loss, isCut: this.#isCut(id) });
+    const followers = this.#followers();
+    expect([shown.leader, shown.seed, followers.map(linkOf)], this.#story()).toEqual([this.#leader, 1, followers.map(askedOf)]);
+    await this.#checkWrite(shown);
+  }
+
+  async #checkWrite(shown: NetworkResponse): Promise<void> {
+    const state = loadState('default', this.#home.path);
+    const client = new KvClient(accessTo(state));
+    const urlOf = (id: string): string => state.nodes.find((node) => node.id === id)?.url as string;
+    const has = (id: string, key: string): Promise<boolean> =>
+      client.get(urlOf(id), key, { read: 'local' }).then(
+        () => true,
+        (error: unknown) => (error instanceof KvctlError && error.code === 'key_not_found' ? false : Promise.reject(error)),
+      );
+    this.#writes += 1;
+    const key = `key-${this.#writes}`;
+    const { version } = await client.put(urlOf(this.#leader), key, '1', { timeoutMs: 60_000 });
+    const running = this.#followers().filter((id) => this.#node(id).process === 'running');
+    const isBlocked = (id: string): boolean => this.#isCut(id) || this.#node(id).loss === 1;
+    for (const id of this.#followers()) {
+      if (isBlocked(id)) this.#withheld.get(id)?.push(key);
+      else this.#withheld.set(id, []);
+    }
+    for (const id of running.filter((each) => !isBlocked(each)))
+      await until(`${id} has ${key} after\n${this.#story()}`, () => has(id, key), 60_000);
+    for (const id of running.filter(isBlocked))
+      for (const withheld of this.#withheld.get(id) ?? [])
+        expect(await has(id, withheld), `${id} has ${withheld} after\n${this.#story()}`).toBe(false);
+    await this.#checkDrawnDelays(client, urlOf(this.#leader), { version, shown });
+  }
+
+  /** The leader's trace has the delay that the write has really got. A database has one constant for each follower instead. */
+  async #checkDrawnDelays(client: KvClient, url: string, { version, shown }: { version: string; shown: NetworkResponse }): Promise<void> {
+    const traced = this.#isDatabase ? null : (await client.trace(url, '0.0')).find((item) => item.version === version);
+    for (const id of this.#followers()) {
+      const [min, max = min] = this.#node(id).delay.split('-').map(Number) as [number, number?];
+      const delayMs = this.#isDatabase ? Number(shown.nodes[id]?.delay) : traced?.followers[id]?.delay_ms;
+      expect(delayMs, this.#story()).toBeGreaterThanOrEqual(min);
+      expect(delayMs, this.#story()).toBeLessThanOrEqual(max);
+    }
+  }
+
+  async #type(line: string, exitCodes: readonly number[] = [0]): Promise<void> {
+    this.typed.push(line);
+    const { exitCode, stderr } = await runHere(this.#home, line.split(' '));
+    expect(exitCodes, `${this.#story()}\n${stderr}`).toContain(exitCode);
+  }
+
+  #story(): string {
+    return this.typed.map((line) => `kvctl ${line}`).join('\n');
+  }
+
+  #markRunning(): void {
+    for (const id of IDS) this.#node(id).process = 'running';
+  }
+
+  #isCut(follower: string): boolean {
+    return this.#cuts.has(pairOf(this.#leader, follower));
+  }
+
+  #followers(): string[] {
+    return IDS.filter((id) => id !== this.#leader);
+  }
+
+  #node(id: string): AskedNode {
+    return this.#nodes[id] as AskedNode;
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[this.#prng.int(items.length)] as T;
+  }
+}
+
+function pairOf(a: string, b: string): string {
+  return [a, b].sort().join(' ');
+}

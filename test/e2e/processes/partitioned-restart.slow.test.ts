@@ -1,0 +1,41 @@
+/** What a restart does during a partition, as a command and as a step of a scenario. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { runHere, succeed } from '../../cli/here.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
+import { homeOfTest } from '../home-per-test.ts';
+
+test('a leader that is cut off does not open an epoch when all nodes restart, and does after a heal', async () => {
+  const home = homeOfTest();
+  await succeed(home, ...`up --followers 2 --quorum 1 --delay 0 --port ${await freePorts(3)}`.split(' '));
+  await succeed(home, 'partition', 'n1');
+  const { exitCode, stdout, stderr } = await runHere(home, ['restart', 'all', '-o', 'json']);
+  expect([exitCode, stdout + stderr]).toEqual([4, expect.stringMatching(/"is_partitioned": ?true/)]);
+  await succeed(home, 'heal');
+  await succeed(home, 'put', 'a', '1', '--timeout', '60s');
+});
+
+test('the steps of a scenario go on, and its partitions hold', async () => {
+  const home = homeOfTest();
+  const file = join(home.path, 'restarts.yaml');
+  writeFileSync(
+    file,
+    `name: restarts
+cluster: { followers: 2, quorum: 1, network: { delay: 0 } }
+steps:
+  - partition: n3
+  - put: { key: a, value: 1 }
+  - restart: [n1, n3]
+  - get: { key: a, node: n3, expect: { error: key_not_found } }
+  - heal: all
+  - partition: n1
+  - restart: all
+  - heal: all
+  - put: { key: b, value: 1 }
+`,
+  );
+  const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--out', join(home.path, 'run')]);
+  expect(exitCode, stdout + stderr).toBe(0);
+  expect(stdout).toContain('started without a leader');
+});
