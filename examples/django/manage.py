@@ -1,4 +1,7 @@
-"""kvctl exec --engine postgres --hold -- python3 manage.py test"""
+"""
+With a replica:       kvctl exec --engine postgres --hold -- python3 manage.py test
+On a single database: SINGLE_DATABASE=1 DATABASE_URL=postgres://… python3 manage.py test
+"""
 import os
 import sys
 

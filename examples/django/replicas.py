@@ -1,7 +1,9 @@
 """What the tests need to run against a replica that lags."""
 import os
+from contextlib import closing
 from urllib.request import Request, urlopen
 
+from django.db import connection
 from django.test.runner import DiscoverRunner
 
 
@@ -11,9 +13,27 @@ def catch_up():
         urlopen(Request(os.environ["KVCTL_URL"] + "/catch-up", method="POST")).close()
 
 
+def cluster_id(database):
+    with database.cursor() as cursor:
+        cursor.execute("select system_identifier from pg_control_system()")
+        return cursor.fetchone()[0]
+
+
+def require_kvctl_cluster():
+    """Exit unless the application's own connection leads to kvctl's cluster."""
+    url = os.environ.get("N1_DATABASE_URL")
+    if not url:
+        raise SystemExit("N1_DATABASE_URL is not set: run the tests with `kvctl exec`")
+    with closing(connection.Database.connect(url)) as n1:
+        if cluster_id(connection) != cluster_id(n1):
+            raise SystemExit("the application's database is not kvctl's cluster")
+
+
 class Runner(DiscoverRunner):
     def setup_databases(self, **kwargs):
-        """Django's system checks connect to the test database on the replica."""
+        if os.environ.get("SINGLE_DATABASE") != "1":
+            require_kvctl_cluster()
         databases = super().setup_databases(**kwargs)
+        # Django's system checks connect to the test database on the replica.
         catch_up()
         return databases

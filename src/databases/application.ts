@@ -22,6 +22,8 @@ export interface Endpoint extends Account {
 /** How applications reach one kind of database. */
 export interface ApplicationAccess {
   readonly scheme: string;
+  /** Further names that frameworks give this database in a URL. */
+  readonly frameworkSchemes?: readonly string[];
   /** The part of the URL after the port. */
   readonly path: string;
   /** The user whose password is the cluster's token. */

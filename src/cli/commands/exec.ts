@@ -14,15 +14,15 @@ import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
-import { connectionWarnings } from '../views/connection-warnings.ts';
+import { connectionWarnings, GUARD_ADVICE } from '../views/connection-warnings.ts';
 
 /** As for env(1), timeout(1) and `docker run`. */
 const EXIT_OWN_FAILURE = 125;
 const DELAY = '200';
 const PRIMARY_UNUSED =
   'nothing connected to DATABASE_URL\n' +
-  'If the command has used a database, check which: it may read another variable, or a file such as .env may override this one. ' +
-  'See docs/exec-command.md.';
+  'If the command has used a database, check which: it may read another variable, or a file such as .env may override this one.\n' +
+  GUARD_ADVICE;
 
 interface ExecOptions extends ClusterOptions {
   readonly admin?: boolean;

@@ -5,6 +5,9 @@ import type { ClusterState } from '../../cluster/state/cluster-state.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { list } from '../../lib/text.ts';
 
+/** The only certain check is one that the tests make themselves. */
+export const GUARD_ADVICE = 'Guard tests that delete data: docs/applications.md#guard-your-other-databases';
+
 export interface ApplicationRun {
   /** The variables that kvctl sets. */
   readonly variables: ConnectionVariables;
@@ -33,9 +36,9 @@ export async function connectionWarnings(state: ClusterState, run: ApplicationRu
   if (run.isAdmin && access.administratorRisk !== undefined)
     warnings.push(`the user is ${access.administrator}. ${access.administratorRisk}`);
 
-  const { argumentPositions, variables } = findOtherAddresses(state, Object.keys(run.variables), command);
+  const { argumentPositions, variables } = findOtherAddresses(state, run.variables, command);
   if (argumentPositions.length > 0) warnings.push(argumentWarning(argumentPositions, title));
-  if (variables.length > 0) warnings.push(variableWarning(variables, title, run));
+  if (variables.length > 0) warnings.push(variableWarning(variables, title));
   return warnings;
 }
 
@@ -49,11 +52,13 @@ function argumentWarning(positions: readonly number[], title: string): string {
   ].join('\n');
 }
 
-function variableWarning(variables: readonly VariablePlace[], title: string, { command }: ApplicationRun): string {
+/** It advises no command, because only the user knows whether a variable is meant for the primary, a replica or a second database. */
+function variableWarning(variables: readonly VariablePlace[], title: string): string {
   const places = variables.map(({ name, file }) => `${name} in ${file ?? 'the environment'}`);
-  const finding = `${list(places)} ${places.length === 1 ? 'points' : 'point'} to another ${title} server`;
-  const names = new Set(variables.map(({ name }) => name));
-  const assignments = Array.from(names, (name) => `${name}="$DATABASE_URL"`).join(' ');
-  if (command === null) return `${finding}\nTo use the cluster instead, load its variables, and then run:\n    export ${assignments}`;
-  return `${finding}\nTo use the cluster instead, run your command like this:\n    sh -c 'export ${assignments}; COMMAND'`;
+  return [
+    `${list(places)} ${variables.length === 1 ? 'points' : 'point'} to another ${title} server`,
+    'kvctl sets DATABASE_URL (the primary) and REPLICA_DATABASE_URL (the replica).',
+    'To assign them, or to keep the other server, see docs/exec-command.md#your-other-databases',
+    GUARD_ADVICE,
+  ].join('\n');
 }

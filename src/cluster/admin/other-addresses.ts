@@ -3,21 +3,16 @@
  *
  * A URL may contain a password, so the results name only the place of a URL.
  */
-import { resolve } from 'node:path';
+import { relative } from 'node:path';
 import { DESCRIPTORS } from '../../databases/traits.ts';
-import { readEnvFile } from '../../io/env-file.ts';
+import { envFilePaths, readEnvFile } from '../../io/env-file.ts';
 import { isEngine } from '../../store/api/store.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { accessOf, isClusterAddress } from './application.ts';
+import { accessOf, type ConnectionVariables, isClusterAddress } from './application.ts';
+import { assignedVariables } from './assigned-variables.ts';
 
-/** The files of the working directory that test frameworks load. */
-const ENV_FILES = ['.env', '.env.test'];
-
-/** Matches `NAME=` at the beginning of a word, as in `env NAME=1`, `make NAME=1` or `sh -c 'export NAME=1; …'`. */
-const ASSIGNMENT = /(?<![^\s;&|('"])([A-Za-z_]\w*)=/g;
-
-/** Matches `$NAME` and `${NAME`. */
-const EXPANSION = /\$\{?(\w+)/g;
+/** Matches `$NAME`, `${NAME}`, `${NAME:-default}`, and `${NAME#*END}`, which removes the beginning of the value up to END. */
+const EXPANSION = /\$(?:(\w+)|\{(\w+)(?::?-[^}]{0,200}|#\*([@:/]{1,3}))?\})/g;
 
 export interface OtherAddresses {
   /** The positions of the command's arguments that contain such a URL. The program has position 0. */
@@ -28,27 +23,22 @@ export interface OtherAddresses {
 
 export interface VariablePlace {
   readonly name: string;
-  /** Null for a variable of the environment. */
+  /** Relative to the working directory; null for a variable of the environment. */
   readonly file: string | null;
 }
 
 /**
  * Returns the places of the URLs that have a scheme of the cluster's database, but do not lead to the cluster.
- * @param replacedVariables the variables that kvctl sets for the application
+ * @param replaced the variables that kvctl sets for the application
  * @param command the program and its arguments; empty if they are not known
  */
-export function findOtherAddresses(state: ClusterState, replacedVariables: readonly string[], command: readonly string[]): OtherAddresses {
+export function findOtherAddresses(state: ClusterState, replaced: ConnectionVariables, command: readonly string[]): OtherAddresses {
   const { store } = state.spec;
   // An application reaches kvctl's own store and etcd by HTTP, so they have no database URL to look for.
-  if (!isEngine(store) || accessOf(store) === null) return { argumentPositions: [], variables: [] };
-  const url = urlPattern(Object.keys(DESCRIPTORS[store].url.schemes));
-
-  const leadsElsewhere = (found: string): boolean => {
-    // A shell completes `jdbc:postgresql://${DATABASE_URL#*@}` only after kvctl has set the variable.
-    const expandedVariables = captures(found, EXPANSION);
-    if (expandedVariables.some((name) => replacedVariables.includes(name))) return false;
-    return !isClusterAddress(state, found);
-  };
+  const access = accessOf(store);
+  if (!isEngine(store) || access === null) return { argumentPositions: [], variables: [] };
+  const url = urlPattern([...Object.keys(DESCRIPTORS[store].url.schemes), ...(access.frameworkSchemes ?? [])]);
+  const leadsElsewhere = (found: string): boolean => !isClusterAddress(state, expand(found, replaced));
 
   const argumentPositions: number[] = [];
   const urlInText = new RegExp(`(?<![\\w+])(${url})`, 'gi');
@@ -58,15 +48,25 @@ export function findOtherAddresses(state: ClusterState, replacedVariables: reado
 
   // Other variables, such as the message of a commit in CI, may mention a URL without being an address.
   const urlAsValue = new RegExp(`^(?:jdbc:)?(${url})`, 'gi');
-  const assignedVariables = command.flatMap((argument) => captures(argument, ASSIGNMENT));
+  const assigned = assignedVariables(command);
   const variables: VariablePlace[] = [];
   for (const { name, value, file } of applicationVariables()) {
     // The application does not see the present value if kvctl or the command itself sets the variable.
-    const isOverridden = replacedVariables.includes(name) || assignedVariables.includes(name);
+    const isOverridden = Object.hasOwn(replaced, name) || assigned.includes(name);
     if (isOverridden) continue;
     if (captures(value, urlAsValue).some(leadsElsewhere)) variables.push({ name, file });
   }
   return { argumentPositions, variables };
+}
+
+/** Inserts kvctl's variables as a shell or dotenv-expand will, as in `jdbc:postgresql://${DATABASE_URL#*@}`. Other variables stay. */
+function expand(text: string, variables: ConnectionVariables): string {
+  return text.replaceAll(EXPANSION, (whole: string, plain?: string, braced?: string, end?: string) => {
+    const name = plain ?? braced ?? '';
+    if (!Object.hasOwn(variables, name)) return whole;
+    const value = variables[name] as string;
+    return end !== undefined && value.includes(end) ? value.slice(value.indexOf(end) + end.length) : value;
+  });
 }
 
 /**
@@ -82,8 +82,9 @@ function urlPattern(schemes: readonly string[]): string {
 function applicationVariables(): (VariablePlace & { readonly value: string })[] {
   const variables: (VariablePlace & { readonly value: string })[] = [];
   for (const [name, value = ''] of Object.entries(process.env)) variables.push({ name, value, file: null });
-  for (const file of ENV_FILES) {
-    for (const [name, value] of readEnvFile(resolve(file))) {
+  for (const path of envFilePaths(process.cwd())) {
+    const file = relative(process.cwd(), path);
+    for (const [name, value] of readEnvFile(path)) {
       if (!Object.hasOwn(process.env, name)) variables.push({ name, value, file });
     }
   }

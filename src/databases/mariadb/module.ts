@@ -7,6 +7,7 @@ export const mariadb: DatabaseModule = {
   server: mariadbServer,
   application: {
     scheme: 'mysql',
+    frameworkSchemes: ['mysqlgis', 'trilogy'],
     path: `/${APPLICATION}`,
     administrator: USERS.admin,
     variablesOf: ({ host, port, password }) => ({ MYSQL_HOST: host, MYSQL_TCP_PORT: `${port}`, MYSQL_PWD: password }),

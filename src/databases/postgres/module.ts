@@ -6,6 +6,7 @@ export const postgres: DatabaseModule = {
   server: postgresServer,
   application: {
     scheme: 'postgres',
+    frameworkSchemes: ['postgis', 'pgsql', 'psql'],
     path: `/${APPLICATION}`,
     administrator: 'postgres',
     variablesOf: ({ host, port, user, password }) => ({

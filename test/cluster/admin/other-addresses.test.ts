@@ -1,13 +1,20 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { findOtherAddresses, type OtherAddresses } from '../../../src/cluster/admin/other-addresses.ts';
 import type { ClusterState } from '../../../src/cluster/state/cluster-state.ts';
 import type { StoreName } from '../../../src/store/api/store.ts';
 
 const NONE: OtherAddresses = { argumentPositions: [], variables: [] };
+const VARIABLES = {
+  DATABASE_URL: 'postgres://app:secret@127.0.0.1:8006/app',
+  REPLICA_DATABASE_URL: 'postgres://app:secret@127.0.0.1:8007/app',
+  PGHOST: '127.0.0.1',
+  PGPORT: '8006',
+  PGUSER: 'app',
+};
 let directory: string;
 
 beforeEach(() => {
@@ -24,7 +31,7 @@ afterEach(() => {
 /** The cluster has the ports 8000 to 8007. */
 function find(store: StoreName, ...command: string[]): OtherAddresses {
   const state = { spec: { store, followers: 1 }, nodes: [{ port: 8000 }, { port: 8001 }] } as unknown as ClusterState;
-  return findOtherAddresses(state, ['DATABASE_URL'], command);
+  return findOtherAddresses(state, VARIABLES, command);
 }
 
 test.for([
@@ -35,6 +42,14 @@ test.for([
   ['postgres', 'postgres://127.0.0.1:8008/app', true],
   ['postgres', 'postgres://app:secret@127.0.0.1:8007/app', false],
   ['postgres', 'jdbc:postgresql://localhost:8000/app', false],
+  ['postgres', 'postgis://localhost/shop', true],
+  ['postgres', `postgres://dev@\${PGHOST}:5432/shop`, true],
+  ['postgres', `postgres://\${PGUSER}@localhost/shop`, true],
+  ['postgres', `postgres://localhost:5432/shop_\${PGPORT}`, true],
+  ['postgres', `postgres://db.example:\${PGPORT}/shop`, true],
+  ['postgres', `postgres://\${DB_USER}@\${PGHOST}:\${PGPORT:-5432}/app`, false],
+  ['postgres', 'postgres://localhost:$PGPORT/app', false],
+  ['postgres', `postgresql+psycopg2://\${DATABASE_URL#*://}`, false],
   ['postgres', 'postgres://', false],
   ['postgres', 'redis://localhost', false],
   ['mariadb', 'mysql2://root@localhost/shop', true],
@@ -59,7 +74,75 @@ test("a URL that a shell builds from kvctl's variable is an address of the clust
   expect(find('postgres', 'sh', '-c', `JDBC_URL=jdbc:postgresql://\${OTHER_URL#*@} mvn test`).argumentPositions).toEqual([2]);
 });
 
-test('the environment wins over both files', () => {
+test.for([
+  ['export URL="$DATABASE_URL"; migrate && test', true],
+  ['\n  export A="a b" URL=mysql2:$DATABASE_URL\n  migrate | tee log', true],
+  ['set -e; export A=1 && export URL="$URL" && test', true],
+  ['A=1 URL="$DATABASE_URL" \\\n test "a; b" >log', true],
+  ['env URL="$DATABASE_URL" test', true],
+  ['URL="$DATABASE_URL" migrate && test', false],
+  ['URL="$DATABASE_URL" migrate | test', false],
+  ['URL="$DATABASE_URL" test "$(migrate)"', false],
+  ['URL="$DATABASE_URL" psql "$URL"', false],
+  ['URL="$DATABASE_URL"; test', false],
+  ['migrate; export URL="$DATABASE_URL"; test', false],
+  ['(export URL="$DATABASE_URL"; migrate); test', false],
+  ['export URL="$DATABASE_URL" & test', false],
+  ['export NOTE="a URL=b"; test', false],
+  ['echo URL=1', false],
+] as const)('the script %j assigns URL for all its programs: %s', ([script, isAssigned]) => {
+  vi.stubEnv('URL', 'redis://a');
+  expect(find('redis', '/bin/sh', '-c', script).variables).toHaveLength(isAssigned ? 0 : 1);
+});
+
+test.for([
+  ['make test URL=', true],
+  ['env A=1 URL= npm test', true],
+  ['env npm test URL=', false],
+  ['npm test URL=', false],
+] as const)('the command %j assigns URL: %s', ([line, isAssigned]) => {
+  vi.stubEnv('URL', 'redis://a');
+  expect(find('redis', ...line.split(' ')).variables).toHaveLength(isAssigned ? 0 : 1);
+});
+
+test.for(['applications.md', 'exec-command.md'])('the assignments that %s shows cause no warning', (page) => {
+  const manual = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
+  const scripts = Array.from(manual.matchAll(/sh -c '([^']*_URL=[^']*)'/g), ([, script = '']) => script);
+  expect(scripts.length).toBeGreaterThan(2);
+  for (const script of scripts) {
+    const lines = Array.from(script.matchAll(/\b\w+_URL=/g), ([start]) => `${start}postgres://a`);
+    writeFileSync(join(directory, '.env'), lines.join('\n'));
+    expect(find('postgres', 'sh', '-c', script), script).toEqual(NONE);
+  }
+});
+
+test('the files are read up to the root of a repository, and outside of one only in the working directory', () => {
+  const near = ['.env', '.env.local', '.env.test', '.env.test.local', '.env.testing', 'prisma/.env'];
+  const cwd = join(directory, 'repository', 'packages', 'db');
+  for (const file of [...near, '../.env.local', '../../prisma/.env', '../../../.env', '.env.production']) {
+    mkdirSync(dirname(join(cwd, file)), { recursive: true });
+    writeFileSync(join(cwd, file), 'URL=redis://a');
+  }
+  vi.spyOn(process, 'cwd').mockReturnValue(cwd);
+  const files = (): unknown[] => find('redis').variables.map(({ file }) => file?.replaceAll('\\', '/'));
+  expect(files()).toEqual(near);
+  writeFileSync(join(directory, 'repository', '.git'), 'gitdir: elsewhere');
+  expect(files()).toEqual([...near, '../.env.local', '../../prisma/.env']);
+});
+
+test.for([
+  'DSN= \nURL=redis://a',
+  'DSN=\t\r\nURL=redis://a',
+  'DSN=\rURL=redis://a',
+  'DSN="open\nURL="redis://a"',
+  'URL: redis://a',
+  '  export URL = "redis://a" # mine',
+])('URL is found in %j', (text) => {
+  writeFileSync(join(directory, '.env'), text);
+  expect(find('redis').variables).toEqual([{ name: 'URL', file: '.env' }]);
+});
+
+test('the environment wins over the files', () => {
   vi.stubEnv('FIRST_URL', 'redis://127.0.0.1:8006');
   writeFileSync(join(directory, '.env'), 'FIRST_URL=redis://a');
   writeFileSync(join(directory, '.env.test'), "\uFEFFexport SECOND_URL='redis://a'\r\n# THIRD_URL=redis://a\r\nFIRST_URL=redis://a\r\n");

@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { execa } from 'execa';
+import { expect, onTestFinished, type TestContext, test } from 'vitest';
 import { packageRoot } from '#entry';
 import { readableStates } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
-import { runHere } from '../../cli/here.ts';
+import { runHere, succeed } from '../../cli/here.ts';
 import { finished, NODE } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { requireEngine, requireOrSkip } from '../../support/require.ts';
@@ -93,6 +94,10 @@ test('the cluster is removed after Ctrl-C during its start, and after kvctl is k
   await expect.poll(() => [clusters(), pids.filter((pid) => findProcess(pid) !== null)]).toEqual([[], []]);
 });
 
+function requireDjango(ctx: TestContext): void {
+  requireOrSkip(ctx, 'django', spawnSync(PYTHON, ['-c', 'import django, psycopg2']).status === 0, `${PYTHON} lacks django or psycopg2`);
+}
+
 const LAGGING = ['exec', '--engine', 'postgres', '--hold', ...PATIENT, '--'];
 
 test('in the example with vitest, only the test of the bug fails', async (ctx) => {
@@ -110,9 +115,27 @@ test('in the example with vitest, only the test of the bug fails', async (ctx) =
 
 test('in the example with Django, only the test of the bug fails', async (ctx) => {
   requireEngine(ctx, 'postgres');
-  requireOrSkip(ctx, 'django', spawnSync(PYTHON, ['-c', 'import django, psycopg2']).status === 0, `${PYTHON} lacks django or psycopg2`);
+  requireDjango(ctx);
   const command = [PYTHON, '-B', 'manage.py', 'test'];
   const { exitCode, stderr } = await home.kvctl([...LAGGING, ...command], { cwd: join(packageRoot, 'examples', 'django') });
   expect([exitCode, stderr.match(/^(FAIL|ERROR): \w+|^Ran \d+ tests/gm)]).toEqual([1, ['FAIL: test_create_note', 'Ran 3 tests']]);
   expect(stderr).not.toContain('warning');
+});
+
+test.for([
+  { example: 'node', command: `'${NODE}' ../../node_modules/vitest/vitest.mjs run --no-cache` },
+  { example: 'django', command: `${PYTHON} -B manage.py test` },
+])('the example $example uses another server only with SINGLE_DATABASE', async ({ example, command }, ctx) => {
+  requireEngine(ctx, 'postgres');
+  if (example === 'django') requireDjango(ctx);
+  await succeed(home, 'up', '--engine', 'postgres', '--followers', '0', '--port', `${await freePorts(4)}`, ...PATIENT);
+  const { DATABASE_URL: other } = JSON.parse(await succeed(home, 'env', '-o', 'json')).variables;
+  const cwd = join(packageRoot, 'examples', example);
+  const alone = (env: object) => execa('sh', ['-c', command], { cwd, env: { DATABASE_URL: other, ...env }, all: true, reject: false });
+
+  const overridden = await home.kvctl([...LAGGING, 'env', `DATABASE_URL=${other}`, 'sh', '-c', `${command} 2>&1`], { cwd });
+  expect(overridden).toMatchObject({ exitCode: 1, stdout: expect.stringContaining("is not kvctl's cluster") });
+  expect(await alone({})).toMatchObject({ exitCode: 1, all: expect.stringContaining('N1_DATABASE_URL is not set') });
+  const { exitCode, all } = await alone({ SINGLE_DATABASE: '1' });
+  expect(exitCode, all).toBe(0);
 });

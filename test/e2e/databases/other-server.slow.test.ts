@@ -141,15 +141,17 @@ describe('exec', () => {
     expect(stderr).not.toContain('nothing connected to REPLICA_DATABASE_URL');
   });
 
-  test('names a second variable in .env, and its remedy ends the warning', async (ctx) => {
+  test('names a second variable in .env, and an export ends the warning', async (ctx) => {
     // As with dotenv, the environment wins over the file.
     const migration = `: "\${DIRECT_URL=OTHER}"; ${ask('DIRECT_URL')}; psql -XAt -c 'select 1' >/dev/null; ${READ_REPLICA}`;
     const files = { '.env': 'DATABASE_URL=OTHER\nDIRECT_URL="OTHER"\n', 'test.sh': migration };
     const first = await attempt(ctx, 'sh', `${EXEC} -- sh test.sh`, { files });
     expect(first.reached).toBe("the developer's server");
     expect(first.stderr).toContain('warning: DIRECT_URL in .env points to another PostgreSQL server');
+    expect(first.stderr).toMatch(/ DATABASE_URL.* REPLICA_DATABASE_URL.*#your-other-databases.*#guard-your-other-databases/s);
+    expect(first.stderr).not.toContain('export');
 
-    const remedy = /sh -c '.*/.exec(first.stderr)?.[0].replace('COMMAND', 'sh test.sh');
+    const remedy = `sh -c 'export DIRECT_URL="$DATABASE_URL"; sh test.sh'`;
     const second = await attempt(ctx, 'sh', `${EXEC} -- ${remedy}`, { files });
     expect(second).toEqual({ reached: 'the cluster', stderr: expect.not.stringContaining('warning') });
   });
@@ -178,9 +180,27 @@ describe('env', () => {
     },
   );
 
+  test.for([...inEachShell(['eval $(kvctl env)']), { shell: 'fish', form: 'eval (kvctl env)' }])(
+    '$shell has no empty PGSERVICE after $form, also at the second call',
+    async ({ shell, form }, ctx) => {
+      const { reached, stderr } = await attempt(ctx, shell, `${form} && ${form} && ! printenv PGSERVICE && psql -XAt -c 'show port'`);
+      expect(reached, stderr).toBe('the cluster');
+    },
+  );
+
+  test.for(inEachShell([...QUOTED_FORMS, ...UNQUOTED_FORMS]))("$shell has the cluster's name after $form", async ({ shell, form }, ctx) => {
+    const { reached, stderr } = await attempt(ctx, shell, `${form} && test "$KVCTL_NAME" = default && ${ask('DATABASE_URL')}`);
+    expect(reached, stderr).toBe('the cluster');
+  });
+
+  test.for(SHELLS)('in %s, saved output unsets a variable that was set later', async (shell, ctx) => {
+    const line = `kvctl env >app.env && export PGSERVICE=dev && . ./app.env && psql -XAt -c 'show port'`;
+    expect((await attempt(ctx, shell, line)).reached).toBe('the cluster');
+  });
+
   test("Node's --env-file reaches the cluster", async (ctx) => {
     const files = {
-      'test.sh': ask('DATABASE_URL'),
+      'test.sh': `test "$KVCTL_NAME" = default && ${ask('DATABASE_URL')}`,
       'run.cjs': "require('node:child_process').execSync('sh test.sh', { stdio: 'inherit' })",
     };
     const { reached, stderr } = await attempt(ctx, 'sh', `kvctl env >app.env && '${NODE}' --env-file app.env run.cjs`, { files });
@@ -206,13 +226,13 @@ describe('env', () => {
     expect(result).toEqual({ reached: 'nothing', stderr: expect.stringContaining("the shell's variables have not changed") });
   });
 
-  test('names a second variable of the environment, and its remedy ends the warning', async (ctx) => {
+  test('names a second variable of the environment, and an export ends the warning', async (ctx) => {
     const project = { env: { DIRECT_URL: 'OTHER' } };
     const first = await attempt(ctx, 'sh', `${RECOMMENDED} && ${ask('DIRECT_URL')}`, project);
     expect(first.reached).toBe("the developer's server");
     expect(first.stderr).toContain('warning: DIRECT_URL in the environment points to another PostgreSQL server');
 
-    const remedy = /export .*/.exec(first.stderr)?.[0];
+    const remedy = 'export DIRECT_URL="$DATABASE_URL"';
     const line = `${RECOMMENDED.replace(' ||', ' 2>/dev/null ||')} && ${remedy} && ${RECOMMENDED} && ${ask('DIRECT_URL')}`;
     expect(await attempt(ctx, 'sh', line, project)).toEqual({ reached: 'the cluster', stderr: expect.not.stringContaining('DIRECT_URL') });
   });
