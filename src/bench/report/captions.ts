@@ -89,7 +89,7 @@ export function clusterNote(rows: readonly Conditioned[]): string {
 
 export function conditionColumn<Row>(name: ConditionName, valueIn: (row: Row) => string | null | undefined): ColumnDefinition<Row> {
   const { noun, unit = '', isNumber = false } = CONDITIONS[name];
-  return { heading: name === 'quorum' ? name : noun, unit, isNumber, value: (row) => valueIn(row) ?? null };
+  return { heading: name === 'quorum' ? name : noun, unit, isNumber, isLabel: true, value: (row) => valueIn(row) ?? null };
 }
 
 /** The conditions that end a load. A table of results shows the writes that were sent instead. */

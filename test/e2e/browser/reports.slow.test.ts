@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page as Tab } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { conditionColumn } from '../../../src/bench/report/captions.ts';
 import type { Chart } from '../../../src/bench/report/charts/chart.ts';
 import { mainBlocks } from '../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
@@ -284,3 +285,24 @@ async function fitsPhone(tab: Tab): Promise<void> {
   expect(heights.length).toBeGreaterThan(10);
   expect(Math.min(...heights)).toBeGreaterThan(8);
 }
+
+test('a phone keeps the column that tells rows apart, and print keeps values whole and as large as their notes', async (ctx) => {
+  requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
+  const values = Array.from({ length: 9 }, (_, index) => ({ heading: `value ${index}`, isBrief: index === 0, value: () => '124 ms' }));
+  const labels = [conditionColumn('quorum', (quorum: number) => `${quorum}`), conditionColumn('keys', (quorum: number) => `${quorum}0`)];
+  const html = table(tableOf<number>([{ heading: 'load', value: () => 'sweep' }, ...labels, ...values], [1, 3], ['a note']), 'a table');
+  const tab = await browser.newPage({ viewport: { width: 375, height: 700 } });
+  try {
+    await tab.setContent(page('a page', [html]));
+    expect(await tab.locator('th:visible').allInnerTexts()).toEqual(['load', 'quorum', 'value 0']);
+    await tab.emulateMedia({ media: 'print' });
+    const styleOf = (selector: string, name: string) =>
+      tab.evaluate<string>(`getComputedStyle(document.querySelector('${selector}')).${name}`);
+    expect(Number.parseFloat(await styleOf('td', 'fontSize'))).toBeGreaterThanOrEqual(
+      Number.parseFloat(await styleOf('.small', 'fontSize')),
+    );
+    expect(await styleOf('td:last-child', 'whiteSpace')).toBe('nowrap');
+  } finally {
+    await tab.close();
+  }
+});

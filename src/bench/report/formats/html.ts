@@ -81,18 +81,19 @@ function inline(svg: string, name: string): string {
 export function table({ columns, rows, notes, chosenRow }: Table, caption: string, className = ''): string {
   const hasManyColumns = columns.length > NARROW_COLUMNS;
   const hasBrief = hasManyColumns && columns.some(({ isBrief }) => isBrief);
-  // The class `minor` hides a column on a phone. The first column is always shown.
-  const phoneClasses = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && i > 0 ? ['minor'] : []));
+  const labels = identifyingColumns(columns, rows);
+  // The class `minor` hides a column on a phone.
+  const phoneClasses = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && !labels.includes(i) ? ['minor'] : []));
   const head = columns.map(({ heading, unit, isNumber }, i) => {
     const classes = classAttribute([...(isNumber ? ['number'] : []), ...(phoneClasses[i] ?? [])]);
     const unitText = unit === '' || unit.startsWith('/') ? unit : ` <span class="unit">${unit}</span>`;
     return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
   });
-  const labels = columns.map((column) => escapeHtml(headingOf(column)));
+  const headings = columns.map((column) => escapeHtml(headingOf(column)));
   const body = rows.map((row, index) => {
     const cells = row.map((cell, i) => {
       const classes = classAttribute([...cellClasses(cell, columns[i] as TableColumn, index), ...(phoneClasses[i] ?? [])]);
-      return `<td data-label="${labels[i]}"${classes}>${escapeHtml(cell)}</td>`;
+      return `<td data-label="${headings[i]}"${classes}>${escapeHtml(cell)}</td>`;
     });
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
@@ -105,6 +106,14 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   );
 }
 
+/** Returns the indexes of the first column, and of each label that tells apart rows which the columns before it do not. */
+function identifyingColumns(columns: Table['columns'], rows: Table['rows']): number[] {
+  const distinct = (indexes: readonly number[]): number => new Set(rows.map((row) => JSON.stringify(indexes.map((i) => row[i])))).size;
+  const found = [0];
+  for (const [i, { isLabel }] of columns.entries()) if (isLabel && distinct([...found, i]) > distinct(found)) found.push(i);
+  return found;
+}
+
 /** On a phone, a table of the class `brief` begins with its brief columns, and one of the class `many` always has a list per row. */
 function phoneLayoutClass(hasManyColumns: boolean, hasBrief: boolean): string {
   if (hasBrief) return 'brief';
@@ -115,10 +124,13 @@ function phoneLayoutClass(hasManyColumns: boolean, hasBrief: boolean): string {
 const MAX_UNWRAPPED_LENGTH = 45;
 /** A phone breaks lines within a word only in cells that have such a long one, for example a key or a list of nodes. */
 const LONG_WORD = /\S{15}/;
+/** A number with its unit in a column of text, like `124 ms`, which stays on one line. */
+const VALUE = /^\S{0,20}\d \S{1,3}$/;
 
 function cellClasses(cell: string, { isNumber, isWrapped, badRows }: TableColumn, row: number): string[] {
   const classes: string[] = [];
   if (isNumber) classes.push('number');
+  else if (VALUE.test(cell)) classes.push('value');
   if (badRows?.includes(row)) classes.push('bad');
   if (isWrapped) classes.push('items');
   if (cell.length > MAX_UNWRAPPED_LENGTH) classes.push('long');
@@ -236,7 +248,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   .figures.phone { display: grid; }
   th, td { padding: .28rem .2rem; white-space: normal; }
   .unbroken, dt { overflow-wrap: anywhere; }
-  td.number { white-space: nowrap; }
+  td.number, td.value { white-space: nowrap; }
   .long { min-width: 0; }
   .brief { width: 100%; }
   .more { display: block; padding: .4rem 0; font-size: .84rem; }
@@ -248,5 +260,5 @@ code { font-size: .9em; overflow-wrap: anywhere; }
     td::before { content: attr(data-label); color: var(--quiet); text-align: left; }
   }
 }
-@media print { details::details-content { content-visibility: visible; block-size: auto; } summary { list-style: none; } .figures { grid-template-columns: 1fr 1fr; } body { max-width: none; padding: 0; background: #fff; color: #000; font-size: 10pt; } figure, table, tr, dl > div { break-inside: avoid; } h2, h3, summary { break-after: avoid; } table, .first table { font-size: 7.5pt; } th, td { padding: .15rem .35rem; white-space: normal; } .wide { overflow: visible; } table.dense { font-size: 5.5pt; } .dense th, .dense td { padding: .1rem .15rem; } .screen, details:has(> .screen) { display: none; } }
+@media print { details::details-content { content-visibility: visible; block-size: auto; } summary { list-style: none; } .figures { grid-template-columns: 1fr 1fr; } body { max-width: none; padding: 0; background: #fff; color: #000; font-size: 10pt; } figure, table, tr, dl > div { break-inside: avoid; } h2, h3, summary { break-after: avoid; } table, .first table, table.dense, .small { font-size: 7.5pt; } th, td { padding: .15rem .3rem; white-space: normal; font-size: inherit; } td.number, td.value { white-space: nowrap; } .wide { overflow: visible; } .dense th, .dense td { padding: .1rem .15rem; } .screen, details:has(> .screen) { display: none; } }
 `;

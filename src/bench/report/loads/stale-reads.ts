@@ -125,7 +125,8 @@ function comparisonChart(rows: readonly StaleRow[], times: readonly number[]): C
 function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
   const columns: StaleColumn[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
-  if (rows.some(({ measured }) => measured.nodes)) columns.push({ heading: 'read at', value: ({ measured }) => readNodesText(measured) });
+  if (rows.some(({ measured }) => measured.nodes))
+    columns.push({ heading: 'read at', isLabel: true, value: ({ measured }) => readNodesText(measured) });
   const others = differingConditions(rows).filter((name) => name !== 'quorum');
   for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
   return columns;

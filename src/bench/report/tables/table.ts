@@ -32,6 +32,8 @@ export interface TableColumn {
   readonly priority: Priority;
   /** True if a phone shows the column beside the first one, where there is no room for all. */
   readonly isBrief: boolean;
+  /** True if it says which row this is. A phone shows it if the rows cannot be told apart otherwise. */
+  readonly isLabel?: true;
   /** If the table is too wide, a terminal breaks the heading and its unit into lines of at most this many characters. */
   readonly wrapAt?: number;
   /** True for a last column with long texts. If the table is too wide, a terminal breaks them into lines. */
@@ -184,7 +186,7 @@ function selectColumns(table: Table, kept: readonly number[] = [...table.columns
 
 function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
   const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad } = column;
-  let resolved: TableColumn = { heading, unit, isNumber, priority, isBrief };
+  let resolved: TableColumn = { heading, unit, isNumber, priority, isBrief, ...(column.isLabel && { isLabel: true }) };
   if (wrapAt) resolved = { ...resolved, wrapAt };
   if (isWrapped) resolved = { ...resolved, isWrapped };
   if (isBad) resolved = { ...resolved, badRows: rows.flatMap((row, index) => (isBad(row) ? [index] : [])) };
