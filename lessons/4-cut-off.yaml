@@ -10,7 +10,7 @@ steps:
     do: [partition leader]
     pause_after: 3.3s
     look: >-
-      n1 stores the write, but no follower confirms it, so the client gets an error (!). After 2 to 4 seconds the failover begins, and another node becomes leader. Until the network will work again, two nodes
+      n1 stores the write, but no follower confirms it, so the client gets an error (!). After 2 to 4 seconds the failover begins, and another node becomes leader. Until the network works again, two nodes
       act as leader, but only one of them can acknowledge writes.
   - say: The network works again. n1 still has the writes that it stored during the partition, but did not acknowledge.
     ask: What will happen to these writes?

@@ -2,9 +2,11 @@
  * Converts between an action on the dashboard or in the playground and its text, which is a command of kvctl such as `kill n1`. The page
  * shows that text, sends it to the dashboard's server, and puts it into links and lessons.
  */
+
 import { unreachable } from '../../lib/assert.ts';
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
+import type { LessonStep } from '../../store/api/lesson.ts';
 import type { PageAction } from './action.ts';
 
 const EXAMPLE = 'expected a command like `kill n1`, `quorum 4`, `network --delay 0-200` or `promote n2 --force`';
@@ -108,4 +110,10 @@ export function delayAction(text: string, nodes: string): Result<PageAction> {
   if (nodes !== 'followers' && delay.value.perNode.size > 0)
     return fail(`expected one delay for ${nodes}, like 50 or 0-1000, got ${JSON.stringify(text.slice(0, 100))}`);
   return ok({ kind: 'network', change: { nodes, delay: delay.value, loss: null } });
+}
+
+/** Returns the actions of a lesson's step. `leader` is the node that the word `leader` stands for. */
+export function actionsOf(step: LessonStep, leader: string): readonly PageAction[] {
+  const parsed = step.do.map((command) => parseAction(command.replace(/\bleader\b/, leader)));
+  return parsed.flatMap((action) => (action.ok ? action.value : []));
 }

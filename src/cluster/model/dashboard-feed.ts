@@ -18,6 +18,7 @@ import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceRespon
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
+import { keptInLesson } from './lesson-history.ts';
 import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 import { toWriteTrace } from './write-trace.ts';
 
@@ -98,6 +99,16 @@ export class DashboardFeed {
   #headSamples: { readonly atMs: Ms; readonly epoch: number; readonly seq: number }[] = [];
   /** What to add to the clock of the leader's process to get that of this one. */
   #clock: { readonly process: string; readonly offsetMs: Ms } | null = null;
+  readonly #isForLesson: boolean;
+
+  constructor({ isForLesson = false } = {}) {
+    this.#isForLesson = isForLesson;
+  }
+
+  /** The node that leads, or led last; null if none is known. */
+  get lastLeader(): string | null {
+    return this.#lastClusterLine?.cluster?.lastLeader ?? null;
+  }
 
   /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */
   observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
@@ -310,15 +321,18 @@ export class DashboardFeed {
 
   #forgetBefore(fromMs: Ms): void {
     const isKept = ({ atMs }: { readonly atMs: Ms }): boolean => atMs >= fromMs;
-    // The cluster as it was when the minute began is kept, however old it is.
-    const first = this.#clusterLines.findLastIndex((line) => !isKept(line));
+    const all = this.#isForLesson ? [...this.#writes.values()].map(({ write }) => write) : [];
+    const forLesson = new Set(keptInLesson(all, fromMs));
+    for (const [version, { write }] of this.#writes) {
+      if (isKept(write)) break;
+      if (!forLesson.has(write)) this.#writes.delete(version);
+    }
+    // The cluster as it was at the oldest write, or when the minute began, is kept, however old it is.
+    const oldestMs = Math.min(fromMs, forLesson.values().next().value?.atMs ?? fromMs);
+    const first = this.#clusterLines.findLastIndex(({ atMs }) => atMs < oldestMs);
     this.#clusterLines = this.#clusterLines.slice(Math.max(0, first));
     this.#marks = this.#marks.filter(isKept);
     this.#refused = this.#refused.filter(isKept);
-    for (const [version, { write }] of this.#writes) {
-      if (isKept(write)) break;
-      this.#writes.delete(version);
-    }
   }
 }
 

@@ -16,16 +16,38 @@
 import type { Distribution } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
+import type { PageAction } from './action.ts';
 import type { SeenCluster, SeenNode } from './diagnosis.ts';
 import type { WriteTrace } from './write-trace.ts';
 
 export type DashboardLine = ClusterLine | WritesLine | MarkLine | TimeLine | LessonLine;
 
-/** A lesson begins, on a cluster that was made for it; null ends the one before. */
+/** A lesson begins or goes on, on a cluster that was made for it; null ends the one before. */
 export interface LessonLine {
   readonly kind: 'lesson';
   readonly atMs: Ms;
   readonly lesson: Lesson | null;
+  /** Absent without a lesson. */
+  readonly position?: LessonPosition;
+}
+
+export interface LessonPosition {
+  /** The step; the first one is 0. */
+  readonly at: number;
+  /** Number of the answer that the reader has chosen, the first one is 1. */
+  readonly guess: number | null;
+  /** True when the step has run, and its explanation is shown. */
+  readonly isDone: boolean;
+  /** Whether the first answer was right, by the number of the step. */
+  readonly results: Readonly<Record<number, boolean>>;
+  /** When each step so far began. Empty in a simulation, which rebuilds each step and pauses its cluster. */
+  readonly beganMs: readonly Ms[];
+}
+
+/** An action of a lesson's step, and what became of it. */
+export interface StepResponse {
+  readonly action: PageAction;
+  readonly answer: ActionResponse;
 }
 
 /** Comes once a second. A stream that is silent for three seconds is broken. */

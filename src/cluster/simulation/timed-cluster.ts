@@ -31,7 +31,8 @@ export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>>
 
 /** What became of an action. With `ok: false` the error has a code of src/lib/errors.ts, and a sentence. */
 export type ActionOutcome =
-  { readonly ok: true; readonly version: string | null } | { readonly ok: false; readonly error: string; readonly message: string };
+  | { readonly ok: true; readonly version: string | null; readonly written?: Pick<SimulatedWrite, 'key' | 'value'> }
+  | { readonly ok: false; readonly error: string; readonly message: string };
 
 /** The value of a key in the store of a node; null if the node does not have the key. */
 export interface StoredValue {
@@ -96,8 +97,6 @@ export class TimedCluster {
   /** The result of the last action if that was a read; otherwise null. */
   reading: NodeRead | null = null;
   readonly #schedule = new EventQueue();
-  /** The labels of recent writes, like `a = 17`, by version. */
-  readonly #labels = new Map<string, string>();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
   readonly #writes = new Map<number, SimulatedWrite>();
@@ -273,11 +272,6 @@ export class TimedCluster {
     return this.#cut.has(id);
   }
 
-  /** Returns the label of a write, like `a = 17`. */
-  textOf(version: string | null): string {
-    return this.#labels.get(version ?? '') ?? `${version}`;
-  }
-
   /** Tells a node what belongs to the whole cluster: delays, and which links are cut. */
   #sendNetworkSettings(node: CoreNode): void {
     const nodes = new Map<NodeId, Partial<LinkSetting>>();
@@ -341,8 +335,6 @@ export class TimedCluster {
     this.#writes.set(id, { atMs: this.now, at, key, value: `${value}`, done });
     if (!at.isRunning) return this.#failWrite(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
-    this.#labels.set(formatVersion(at.replica.head), `${key} = ${value}`);
-    if (this.#labels.size > RECENT_WRITES) this.#labels.delete(this.#labels.keys().next().value as string);
     this.#after(CLIENT_TIMEOUT_MS, () => this.#failWrite(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
   }
 
@@ -401,7 +393,7 @@ export class TimedCluster {
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
     else this.#acknowledged.push(acknowledged);
     if (this.#acknowledged.length > 2 * RECENT_WRITES) this.#acknowledged = this.#acknowledged.slice(-RECENT_WRITES);
-    write.done({ ok: true, version: formatVersion(result.version) });
+    write.done({ ok: true, version: formatVersion(result.version), written: { key: write.key, value: write.value } });
   }
 
   /** Records which acknowledged writes a new leader does not have: it will never get them. */

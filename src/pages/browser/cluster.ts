@@ -68,19 +68,21 @@ const SAID: Readonly<Record<Fate, string>> = {
   lost: 'acknowledged, and lost',
 };
 
-function squares({ cluster }: ShownWithCluster, { columns }: Matrix, { tell }: Controls): VNode {
+function squares({ cluster }: ShownWithCluster, { columns, kept = 0 }: Matrix, { tell }: Controls): VNode {
   const open = (write: string): void => tell({ kind: 'set', change: { chosen: { write } } });
   return el(
     'div',
     // It changes too often to be read out. The button below opens one write, and the list of quorums says what is lacking.
-    { class: 'matrix', 'aria-hidden': 'true' },
-    ...columns.map(({ write: { version, need }, fate, copies, has }) =>
+    // Only the columns that a lesson keeps stand still, and its text refers to them.
+    { class: 'matrix', 'aria-hidden': kept === 0 ? 'true' : undefined },
+    ...columns.map(({ write: { version, need }, fate, copies, has }, at) =>
       button(
         {
           key: version,
-          class: `column ${fate}${fate === 'failed' && copies < need ? ' few' : ''}`,
+          class: `column ${fate}${fate === 'failed' && copies < need ? ' few' : ''}${at === kept - 1 ? ' kept' : ''}`,
           title: `Write ${version}: ${SAID[fate]}`,
           tabIndex: -1,
+          'aria-hidden': kept > 0 && at >= kept ? 'true' : undefined,
           'data-version': version,
           // The column moves on before a mouse button is released. A finger may be scrolling, so only its tap counts.
           onPointerDown: (event) => {
@@ -154,7 +156,7 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, { write, fa
   );
 }
 
-function legend({ state, cluster }: ShownWithCluster, { stride, columns }: Matrix): VNode {
+function legend({ state, cluster }: ShownWithCluster, { stride, columns, kept = 0 }: Matrix): VNode {
   const key = (kind: string, text: string): VNode => el('span', {}, el('i', { class: `cell ${kind}` }), text);
   const has = (fate: Fate): boolean => columns.some((column) => column.fate === fate);
   const hasGrey = cluster.nodes.some((node, index) => isAway(cluster, node) && columns.some((column) => column.has[index]));
@@ -169,5 +171,6 @@ function legend({ state, cluster }: ShownWithCluster, { stride, columns }: Matri
     has('lost') ? key('lost', 'acknowledged, and lost') : key('full early', 'stored, but on too few nodes yet'),
     hasGrey ? key('full away', 'stored on an unavailable node') : null,
     has('failed') ? el('span', {}, el('b', {}, '!'), 'the client got an error') : null,
+    kept > 0 ? el('span', {}, 'left of the line: earlier writes') : null,
   );
 }

@@ -3,9 +3,8 @@
  * (cluster/model/dashboard-protocol.ts).
  */
 
-import type { PageAction } from '../../cluster/model/action.ts';
 import { formatAction } from '../../cluster/model/action-text.ts';
-import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine, LessonLine, StepResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import type { Ms } from '../../lib/units.ts';
 import { countAgain } from './replay.ts';
@@ -22,20 +21,37 @@ let tell: (event: PageEvent) => void;
 let newestMs: Ms = 0;
 /** What must be added to the clock of this tab to get that of the dashboard; null while it is not known. */
 let offsetMs: Ms | null = null;
+/** The last position of the lesson that the dashboard has confirmed. */
+let lessonLine: LessonLine | null = null;
 
 function headers(): Record<string, string> {
   return { authorization: `Bearer ${sessionStorage.getItem('token') ?? ''}` };
 }
 
-async function act(action: PageAction): Promise<ActionResponse> {
+/** Returns the body of the response, or a failure if there is none. */
+async function post<Success>(path: string, body: object): Promise<Success | Extract<ActionResponse, { ok: false }>> {
   try {
-    const body = JSON.stringify({ command: formatAction(action) });
-    const response = await fetch('/actions', { method: 'POST', headers: { ...headers(), 'content-type': 'application/json' }, body });
-    return (await response.json()) as ActionResponse;
+    const request = { method: 'POST', headers: { ...headers(), 'content-type': 'application/json' }, body: JSON.stringify(body) };
+    return await (await fetch(path, request)).json();
   } catch {
     const message = 'No response from the dashboard. The action may or may not have happened: check the cluster, then try again.';
     return { ok: false, command: null, error: 'unreachable', message };
   }
+}
+
+/** The dashboard runs the step, and the stream tells every tab where the lesson is. */
+async function advanceLesson(request: { readonly at: number; readonly guess?: number }): Promise<void> {
+  const response = await post<{ readonly ok: true; readonly responses: readonly StepResponse[] }>('/lesson', request);
+  if (response.ok) {
+    for (const each of response.responses) tell({ kind: 'answered', ...each });
+    return;
+  }
+  if (lessonLine !== null) tell(lessonLine);
+  tell({ kind: 'set', change: { failure: response.message } });
+}
+
+function shownMs(): Ms {
+  return (offsetMs === null ? newestMs : performance.now() + offsetMs) - BEHIND_MS;
 }
 
 /** Reads the stream for as long as the tab is open. A hidden tab reads nothing, and so leaves its connection to the others. */
@@ -86,6 +102,7 @@ function hear(line: DashboardLine): void {
     const now = line.atMs - performance.now();
     offsetMs = offsetMs === null || Math.abs(now - offsetMs) > 1_000 ? now : Math.max(now, offsetMs - 2);
   }
+  if (line.kind === 'lesson') lessonLine = line;
   newestMs = Math.max(newestMs, line.atMs);
   tell(line);
 }
@@ -106,13 +123,23 @@ export function dashboardMode(): PageMode {
       tell = to;
       void listen();
     },
-    act,
+    act: (action) => post<ActionResponse>('/actions', { command: formatAction(action) }),
     step: null,
     link: null,
     replay: (quorum, feed) => countAgain(feed, quorum),
     showTask: null,
     adopt: null,
-    lesson: null,
-    advance: () => (offsetMs === null ? newestMs : performance.now() + offsetMs) - BEHIND_MS,
+    lesson: {
+      begin: (_lesson, at) => {
+        // Only the picture pauses. Without the load, the followers would catch up, and the next failure would lose nothing.
+        tell({ kind: 'hold', isStill: true, nowMs: shownMs() });
+        void advanceLesson({ at });
+      },
+      play: (_lesson, at, guess) => {
+        tell({ kind: 'follow' });
+        return advanceLesson({ at, guess });
+      },
+    },
+    advance: shownMs,
   };
 }

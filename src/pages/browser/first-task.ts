@@ -11,7 +11,6 @@ const NEXT_TASK = 'Now a ✓ needs only one follower, the fastest. Break n1 and 
 const LAST_TASK = 'Now break n2 as well, then promote n3.';
 /** The same task, done for the reader. */
 export const SHOWN_RUN = `${DEFAULT_RUN}\n500 quorum 1\n3500 kill n1\n4300 kill n2\n6000 promote n3 --force`;
-export const SHOWN_NOTE = 'A ✓ needs only one follower now. In a moment, n1 and n2 fail, and n3 is promoted.';
 
 /** Returns what is left of the task; null if it is done, or if something else was done. */
 export function nextTask(actions: PlaygroundSession['actions']): string | null {

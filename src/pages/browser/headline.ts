@@ -309,7 +309,7 @@ function lossHeadline(
   if (lostWrites.length === 0) return alarm(finding, `The new leader does not have ${them}.`);
   const quorums = [...new Set(lostWrites.map(({ write }) => write.need))].sort();
   const acknowledgement = `${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(quorums.map(String))}.`;
-  const reason = `Only ${holdersOf(lostWrites, began.cluster)} had ${them}. The new leader removes ${them} there after a restart. ${acknowledgement}`;
+  const reason = `Only ${holdersOf(lostWrites, began.cluster)} had ${them}. ${acknowledgement}`;
   const quorum = 1 + Math.max(...quorums, ...lostWrites.map(({ copies }) => copies));
   const isPossible = quorum <= quorumLimit(began.cluster.store, began.cluster.nodes.length - 1).most;
   return { ...alarm(finding, reason), wayOut: { beforeMs: beforeLoss(feed, lostWrites), quorum: isPossible ? quorum : null } };

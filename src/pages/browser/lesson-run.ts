@@ -6,8 +6,8 @@
  */
 
 import type { PageAction } from '../../cluster/model/action.ts';
-import { formatAction, parseAction } from '../../cluster/model/action-text.ts';
-import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
+import { actionsOf, formatAction } from '../../cluster/model/action-text.ts';
+import type { ActionResponse, StepResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { parseRun } from '../../cluster/simulation/session-text.ts';
 import type { ActionOutcome, TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
@@ -28,7 +28,7 @@ export interface StepResult {
   readonly endMs: Ms;
   /** True if time pauses then. */
   readonly isPaused: boolean;
-  readonly responses: readonly { readonly action: PageAction; readonly answer: ActionResponse }[];
+  readonly responses: readonly StepResponse[];
 }
 
 /** Returns a cluster on which the steps before this one were done. */
@@ -45,7 +45,7 @@ export function sessionAt({ cluster, steps }: Lesson, at: number): PlaygroundSes
 export function runStep(session: PlaygroundSession, step: LessonStep): StepResult {
   const { cluster } = session;
   const lostBefore = cluster.lost.length;
-  const responses: StepResult['responses'][number][] = [];
+  const responses: StepResponse[] = [];
   for (const action of actionsOf(step, (cluster.leader ?? cluster.lastLeader).id)) {
     const answer = complete(session, action);
     responses.push({ action, answer });
@@ -78,13 +78,8 @@ function complete(session: PlaygroundSession, action: PageAction): ActionRespons
 /** Adds the command that does the same in a terminal, with the key that the simulation has chosen. */
 export function responseOf(cluster: TimedCluster, action: PageAction, outcome: ActionOutcome): ActionResponse {
   const words = ['kvctl', formatAction(action)];
-  if (action.kind === 'write') words.push(outcome.ok ? cluster.textOf(outcome.version).replace(' = ', ' ') : 'KEY VALUE');
+  if (action.kind === 'write') words.push(outcome.ok && outcome.written ? `${outcome.written.key} ${outcome.written.value}` : 'KEY VALUE');
   if (action.kind === 'read') words.push(cluster.reading?.key ?? 'KEY');
-  return { ...outcome, command: words.join(' ') };
-}
-
-/** @param leader the node that is meant by `leader` */
-export function actionsOf(step: LessonStep, leader: string): readonly PageAction[] {
-  const parsed = step.do.map((command) => parseAction(command.replace(/\bleader\b/, leader)));
-  return parsed.flatMap((action) => (action.ok ? action.value : []));
+  const command = words.join(' ');
+  return outcome.ok ? { ok: true, version: outcome.version, command } : { ...outcome, command };
 }

@@ -16,7 +16,7 @@ const MINUTE_MS: Ms = 60_000;
 /** An embedded run is played from this long before the first action, and for at most this time. */
 const LEAD_IN_MS: Ms = 1_500;
 const LONGEST_PLAY_MS: Ms = 20_000;
-const PAST_NOTE = 'This link shows a run up to this moment. Drag the time back to see how it came to this, or continue.';
+const PAST_NOTE = 'This link shows a run. Drag the time back to see how it came to this.';
 /** Stands for a hash that cannot be decoded. Its text is no valid run. */
 const UNREADABLE = { text: '?', compared: null, isEmbedded: false } as const;
 

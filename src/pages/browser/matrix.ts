@@ -5,6 +5,7 @@
 
 import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
+import { mayBeMarked } from '../../cluster/model/lesson-history.ts';
 import type { Ms } from '../../lib/units.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';
@@ -25,6 +26,8 @@ export interface Matrix {
   /** Every n-th write has a column. */
   readonly stride: number;
   readonly columns: readonly Column[];
+  /** So many columns at the left stay in the picture for a lesson. Writes between them and the others are left out. */
+  readonly kept?: number;
 }
 
 /** An ack may be this much later than its delay. */
@@ -122,25 +125,54 @@ function completeSince(clusters: Feed['clusters'], id: string): Ms {
 interface PageTime {
   readonly nowMs: Ms;
   readonly speed: number;
+  /** When the steps of a lesson on real processes began. */
+  readonly beganMs?: readonly Ms[] | undefined;
 }
 
 /**
  * Returns the last writes, the newest one at the end: all of them, or every 2nd,
  * 4th, … if they would pass too quickly or leave before they arrive.
  */
-export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: PageTime, count: number): Matrix {
+export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed, beganMs = [] }: PageTime, count: number): Matrix {
   const stride = strideOf(feed, cluster, speed, count);
   const columnOf = holdersAt(feed, cluster, nowMs);
-  const columns: Column[] = [];
-  for (let index = feed.writes.length - 1; index >= 0 && columns.length < count; index -= 1) {
-    const write = feed.writes[index] as ShownWrite;
-    if (write.atMs > nowMs || seqOf(write) % stride !== 0) continue;
-    const column = columnOf(write);
-    // Of a write that its leader did not store before it failed, nothing is left.
-    const hasVanished = column.fate === 'failed' && write.storedMs === null && !column.has.includes(true);
-    if (!hasVanished) columns.push(column);
-  }
-  return { stride, columns: columns.reverse() };
+  const newest = (writes: readonly ShownWrite[], most: number, isWanted: (column: Column) => boolean): Column[] => {
+    const columns: Column[] = [];
+    for (let index = writes.length - 1; index >= 0 && columns.length < most; index -= 1) {
+      const write = writes[index] as ShownWrite;
+      if (write.atMs > nowMs || seqOf(write) % stride !== 0) continue;
+      const column = columnOf(write);
+      // Of a write that its leader did not store before it failed, nothing is left.
+      const hasVanished = column.fate === 'failed' && write.storedMs === null && !column.has.includes(true);
+      if (!hasVanished && isWanted(column)) columns.push(column);
+    }
+    return columns.reverse();
+  };
+  const last = newest(feed.writes, count, () => true);
+  if (beganMs.length === 0) return { stride, columns: last };
+  // Marked columns stop at the left edge, where they get up to half of the picture.
+  const marked = newest(feed.writes.filter(mayBeMarked), count / 2, (column) => awaitsExplanation(column, feed, beganMs));
+  const columns = [...marked.filter(({ write }) => write.atMs < (last[0]?.write.atMs ?? 0)), ...last];
+  const isMarked = ({ write }: Column): boolean => marked.some((each) => each.write === write);
+  const dropped = columns.filter((column) => !isMarked(column)).slice(0, Math.max(0, columns.length - count));
+  const shown = columns.filter((column) => !dropped.includes(column));
+  const firstMs = dropped.at(-1)?.write.atMs ?? Number.NEGATIVE_INFINITY;
+  return { stride, columns: shown, kept: shown.filter(({ write }) => write.atMs < firstMs).length };
+}
+
+/**
+ * Returns true for a failed or lost write that the lesson may still explain: in its own step, in the next one, and in each further step
+ * at whose beginning an absent node still has the write, because its rollback is still to come.
+ */
+function awaitsExplanation({ write, fate }: Column, feed: Feed, beganMs: readonly Ms[]): boolean {
+  if (fate !== 'lost' && fate !== 'failed') return false;
+  const [, ...furtherSteps] = beganMs.filter((ms) => ms > write.atMs + (write.lostMs ?? 0));
+  return furtherSteps.every((ms) => {
+    const cluster = feed.clusters.findLast(({ atMs }) => atMs <= ms)?.cluster ?? null;
+    if (cluster === null) return false;
+    const { has } = holdersAt(feed, cluster, ms)(write);
+    return cluster.nodes.some((node, index) => has[index] && isAway(cluster, node));
+  });
 }
 
 /** Returns n if every n-th write gets a column. It is the stride of the feed, times a power of 2. */

@@ -11,7 +11,7 @@ import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
 import { addressOfPage, hasAddress, writeHash } from './address.ts';
-import { nextTask, SHOWN_NOTE, SHOWN_RUN } from './first-task.ts';
+import { nextTask, SHOWN_RUN } from './first-task.ts';
 import { responseOf, runStep, sessionAt } from './lesson-run.ts';
 import { LinkOpener } from './link-opener.ts';
 import { Player, RUN_NAME, SNAPSHOT_INTERVAL_MS } from './player.ts';
@@ -58,7 +58,7 @@ export function playgroundMode(): PageMode {
     showTask: () => {
       const shown = parseRun(SHOWN_RUN);
       if (shown.ok) player.session.plan(shown.value.actions);
-      player.dispatch({ kind: 'set', change: { note: SHOWN_NOTE, hasTask: false } });
+      player.dispatch({ kind: 'set', change: { note: null, hasTask: false } });
       player.dispatch({ kind: 'follow' });
     },
     adopt: (quorum, nowMs) => {

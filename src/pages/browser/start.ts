@@ -9,9 +9,8 @@ import { render } from 'preact';
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
+import type { Lesson } from '../../store/api/lesson.ts';
 import { compare } from './compared.ts';
-import { actionsOf } from './lesson-run.ts';
 import { columnsOf, type Matrix, nearestEvent, ROUNDED_MS } from './matrix.ts';
 import { type Box, type Brush, type Color, type Places, paintLinks, paintMinute } from './paint.ts';
 import type { Replaying } from './replay.ts';
@@ -44,12 +43,12 @@ export interface PageMode {
   readonly showTask: (() => void) | null;
   /** Goes on from this moment of the run with another quorum; null if the cluster's past cannot be changed. */
   readonly adopt: ((quorum: number, nowMs: Ms) => void) | null;
-  /** Null if the cluster cannot be rebuilt, so that the actions of a step are performed on it as it is. */
+  /** Null if no lesson can run. */
   readonly lesson: {
-    /** Rebuilds the beginning of a step, and pauses time. */
+    /** Goes to the beginning of a step, and pauses time. */
     readonly begin: (lesson: Lesson, at: number) => void;
-    /** Rebuilds the beginning of a step, and runs it. Resolves when its explanation is due. */
-    readonly play: (lesson: Lesson, at: number) => Promise<void>;
+    /** Runs a step for this answer. Resolves when its explanation is due. */
+    readonly play: (lesson: Lesson, at: number, guess: number) => Promise<void>;
   } | null;
 }
 
@@ -147,7 +146,7 @@ export function start(to: PageMode): void {
   frame();
 }
 
-async function act(action: PageAction): Promise<boolean> {
+async function act(action: PageAction): Promise<void> {
   dispatch({ kind: 'sent', action });
   // What is done to real processes happens now, whatever the page shows.
   if (mode.source === 'real') dispatch({ kind: 'follow' });
@@ -156,7 +155,6 @@ async function act(action: PageAction): Promise<boolean> {
   const response = await pendingResponse;
   dispatch({ kind: 'answered', action, answer: response });
   showNewest();
-  return response.ok;
 }
 
 async function answer(guess: number): Promise<void> {
@@ -167,24 +165,15 @@ async function answer(guess: number): Promise<void> {
   // What was answered first counts, also if the step is repeated.
   const progress = { ...state.progress, guess, results: { [at]: guess === lessonStep.right, ...results } };
   dispatch({ kind: 'set', change: { progress } });
-  await (mode.lesson === null ? performActions(lessonStep) : mode.lesson.play(lesson, at));
+  await mode.lesson?.play(lesson, at, guess);
   if (state.progress === progress) dispatch({ kind: 'set', change: { progress: { ...progress, isDone: true } } });
-}
-
-async function performActions(lessonStep: LessonStep): Promise<void> {
-  dispatch({ kind: 'follow' });
-  const leader = state.feed.clusters.at(-1)?.cluster?.lastLeader ?? 'leader';
-  // Stop at a refused action: the refusal may be the point of the lesson, and a later action would clear its message.
-  for (const action of actionsOf(lessonStep, leader)) if (!(await act(action))) break;
 }
 
 function begin(at: number): void {
   if (state.progress === null) return;
   const progress = { ...state.progress, at, guess: null, isDone: false };
   dispatch({ kind: 'set', change: { progress, failure: null, question: null } });
-  if (mode.lesson !== null) return mode.lesson.begin(progress.lesson, at);
-  // Pause, because the writes that the question is about would scroll away before a class has voted.
-  dispatch({ kind: 'hold', isStill: true, nowMs: mode.advance(0) });
+  mode.lesson?.begin(progress.lesson, at);
 }
 
 // Time.
@@ -265,7 +254,7 @@ function advanceTime(): void {
   }
   if (lossMs === null || nowMs + ROUNDED_MS < lossMs) return;
   // The lost writes would leave the picture before one has seen them. A simulated step of a lesson has its own pause.
-  const hasOwnPause = mode.lesson !== null && isStepRunning(state);
+  const hasOwnPause = mode.source === 'simulated' && isStepRunning(state);
   if (nowMs - lossMs < RECENT_LOSS_MS && !hasOwnPause) pause();
   lossMs = null;
 }
@@ -298,7 +287,12 @@ function frame(): void {
 function currentMatrix(): Matrix {
   const { cluster, feed } = shown;
   if (cluster === null) return { stride: 1, columns: [] };
-  return columnsOf(feed, cluster, { nowMs, speed: state.speed }, FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS);
+  return columnsOf(
+    feed,
+    cluster,
+    { nowMs, speed: state.speed, beganMs: state.progress?.beganMs },
+    FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS,
+  );
 }
 
 /** An action can remove or move its own button, which drops the focus. The focus then stays in the box of that node. */

@@ -8,12 +8,15 @@ import type {
   ActionResponse,
   ClusterLine,
   DashboardLine,
+  LessonPosition,
   MarkLine,
   ShownCluster,
   ShownNode,
   ShownRefusal,
   ShownWrite,
 } from '../../cluster/model/dashboard-protocol.ts';
+import { isAvailable } from '../../cluster/model/diagnosis.ts';
+import { keptInLesson } from '../../cluster/model/lesson-history.ts';
 import type { NodeRead } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
@@ -40,15 +43,8 @@ export type Source = 'real' | 'simulated' | 'recorded';
 /** `ended`: the dashboard's process does not answer. `refused`: it answers, but does not know this tab. */
 export type PageConnection = 'connecting' | 'live' | 'ended' | 'refused';
 
-export interface LessonProgress {
+export interface LessonProgress extends LessonPosition {
   readonly lesson: Lesson;
-  readonly at: number;
-  /** Number of the answer that the reader has chosen, the first one is 1. */
-  readonly guess: number | null;
-  /** True when the step has run, and its explanation is shown. */
-  readonly isDone: boolean;
-  /** Whether the first answer was right, by the number of the step; the first step is 0. */
-  readonly results: Readonly<Record<number, boolean>>;
 }
 
 /** The run that is shown, once more with another quorum. */
@@ -143,11 +139,14 @@ export const FIRST_STATE: State = {
 
 export function step(state: State, event: PageEvent): State {
   switch (event.kind) {
-    case 'cluster':
+    case 'cluster': {
+      const isSettled = state.question !== null && settlesQuestion(state.feed.clusters.at(-1)?.cluster ?? null, event.cluster);
+      return { ...state, feed: withLine(state, event), question: isSettled ? null : state.question };
+    }
     case 'writes':
     case 'mark':
     case 'time':
-      return { ...state, feed: withLine(state.feed, event) };
+      return { ...state, feed: withLine(state, event) };
     case 'connection':
       return { ...state, connection: event.connection };
     case 'hold':
@@ -181,8 +180,11 @@ export function step(state: State, event: PageEvent): State {
         computed: null,
         replay: null,
       };
-    case 'lesson':
-      return { ...state, progress: event.lesson && progressOf(event.lesson) };
+    case 'lesson': {
+      const next = { ...state, progress: event.lesson && { ...progressOf(event.lesson), ...event.position } };
+      // Another tab may have answered the question.
+      return isStepRunning(next) ? step(next, { kind: 'follow' }) : next;
+    }
     case 'set':
       return { ...state, ...(event.change.isStill === false ? { frame: frameAfterPlay(state) } : {}), ...event.change };
   }
@@ -192,23 +194,33 @@ function frameAfterPlay({ frame }: State): State['frame'] {
   return frame === null ? null : 'running';
 }
 
-function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
+/** The question before an unsafe promotion ends when a leader or another node returns, or the cluster is gone. */
+function settlesQuestion(before: ShownCluster | null, after: ShownCluster | null): boolean {
+  if (before === null || after === null || before.replacedMs !== after.replacedMs) return true;
+  const wasAway = (id: string): boolean => before.nodes.some((node) => node.id === id && !isAvailable(node));
+  return (after.leader !== null && after.leader !== before.leader) || after.nodes.some((node) => isAvailable(node) && wasAway(node.id));
+}
+
+function withLine({ feed, progress }: State, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
   const atMs = Math.max(feed.atMs, line.atMs);
   const windowStartMs = atMs - feed.spanMs;
   const isInWindow = (item: { readonly atMs: Ms }): boolean => item.atMs >= windowStartMs;
+  const isRealLesson = progress !== null && progress.beganMs.length > 0;
   switch (line.kind) {
     case 'cluster': {
       // A line that differs only in volatile members updates the last state, and does not begin a new one.
       const last = feed.clusters.at(-1);
       const isSame = last !== undefined && stableFingerprint(last) === stableFingerprint(line);
       const clusters = isSame ? [...feed.clusters.slice(0, -1), { ...line, atMs: last.atMs }] : [...feed.clusters, line];
-      // The state in which the minute began is kept, however old it is.
-      const lastBeforeWindow = clusters.findLastIndex((each) => !isInWindow(each));
+      // The state in which the minute began is kept, however old it is. So is that of an older write of a lesson.
+      const oldestMs = isRealLesson ? Math.min(windowStartMs, feed.writes[0]?.atMs ?? Number.NEGATIVE_INFINITY) : windowStartMs;
+      const lastBeforeWindow = clusters.findLastIndex((each) => each.atMs < oldestMs);
       return { ...feed, atMs, clusters: clusters.slice(Math.max(0, lastBeforeWindow)) };
     }
     case 'writes': {
       const changed = new Map(line.writes.map((write) => [write.version, write]));
-      const writes = feed.writes.filter(isInWindow).map((write) => {
+      const kept = isRealLesson ? keptInLesson(feed.writes, windowStartMs) : feed.writes.filter(isInWindow);
+      const writes = kept.map((write) => {
         const newer = changed.get(write.version);
         changed.delete(write.version);
         return newer ?? write;
@@ -274,7 +286,7 @@ function withoutEarlierClusters(feed: Feed): Feed {
 
 /** Returns a lesson as it begins, at its first step or a later one. */
 export function progressOf(lesson: Lesson, at = 0): LessonProgress {
-  return { lesson, at, guess: null, isDone: false, results: {} };
+  return { lesson, at, guess: null, isDone: false, results: {}, beganMs: [] };
 }
 
 /** True while a question of a lesson has no answer. What answers it is hidden until then. */

@@ -3,12 +3,14 @@
  * The actions of a page go the other way, to the cluster and the load.
  */
 
+import { formatAction } from '../../cluster/model/action-text.ts';
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import { nodeEntry } from '../../io/installation.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { perform } from './actions.ts';
 import type { ChosenCluster } from './choose-cluster.ts';
+import { LessonRunner } from './lesson-runner.ts';
 import { Load } from './load.ts';
 import { nowMs, Observer } from './observer.ts';
 import { DashboardServer } from './server.ts';
@@ -30,17 +32,16 @@ export class Dashboard {
   readonly observer: Observer;
   readonly server: DashboardServer;
   readonly #setup: DashboardSetup;
-  readonly #feed = new DashboardFeed();
+  readonly #feed: DashboardFeed;
   readonly #closing = new AbortController();
   /** Aborts at Ctrl-C, and at `close`. */
   readonly #signal: AbortSignal;
-  /** It is sent even without a lesson, so that a tab that reconnects ends the lesson of an earlier dashboard. */
-  readonly #lessonLine: DashboardLine;
+  readonly #lesson: LessonRunner;
 
   constructor(setup: DashboardSetup) {
     this.#setup = setup;
     this.#signal = AbortSignal.any([setup.signal, this.#closing.signal]);
-    this.#lessonLine = { kind: 'lesson', atMs: nowMs(), lesson: setup.lesson };
+    this.#feed = new DashboardFeed({ isForLesson: setup.lesson !== null });
     this.load = new Load(setup.rate, {
       leaderUrl: () => this.observer.leaderUrl,
       onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
@@ -63,10 +64,16 @@ export class Dashboard {
       signal: this.#signal,
       entry: nodeEntry(),
     };
+    this.#lesson = new LessonRunner(setup.lesson, {
+      lastLeader: () => this.#feed.lastLeader,
+      perform: (action) => perform({ command: formatAction(action) }, actions),
+      onLine: (line) => this.#send([line]),
+    });
     this.server = new DashboardServer({
       token: setup.token,
       history: (sinceMs) => this.#history(sinceMs),
       act: (body) => perform(body, actions),
+      advanceLesson: (body) => this.#lesson.advance(body),
     });
   }
 
@@ -93,6 +100,8 @@ export class Dashboard {
 
   #history(sinceMs: number): readonly DashboardLine[] {
     const lines = this.#feed.history(sinceMs, nowMs());
-    return this.#lessonLine.atMs > sinceMs ? [this.#lessonLine, ...lines] : lines;
+    const { line } = this.#lesson;
+    // It comes first, because a page keeps older writes only in a lesson.
+    return line.atMs > sinceMs ? [line, ...lines] : lines;
   }
 }

@@ -6,6 +6,7 @@
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
+import { observeNodes } from '../../cluster/drivers/select-driver.ts';
 import { accessTo, type Cluster, failoverMsOf, recordedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { explainMissingFailover, leaderOf, newestOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
 import { dryRunAt, fetchFailures, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
@@ -128,7 +129,7 @@ export class Observer {
     if (cluster === null) this.#processes = [];
     // Inspecting containers is slow, so it is done only in a full poll.
     else if (isFullPollDue || cluster.target !== 'compose') this.#processes = await inspectNodes(cluster);
-    if (cluster === null || this.#processes.every(({ process }) => process === 'stopped')) {
+    if (cluster === null || (this.#processes.every(({ process }) => process === 'stopped') && !(await wasKilled(cluster)))) {
       this.#leader = null;
       return onLines(feed.observe(null, nowMs()));
     }
@@ -311,6 +312,13 @@ export class Observer {
       candidacies.nextPollMs = nowMs() + CANDIDACY_INTERVAL_MS;
     });
   }
+}
+
+/** Returns true if stopped nodes can be restarted one by one. `down` forgets their processes, and removes their containers. */
+async function wasKilled(cluster: Cluster): Promise<boolean> {
+  return (
+    cluster.target !== 'remote' && (await observeNodes(cluster)).some(({ node, container }) => node.pid !== null || container !== null)
+  );
 }
 
 /** Returns the followers from which the leader has an answer to its last request. */

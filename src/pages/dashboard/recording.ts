@@ -20,7 +20,7 @@ export class Recording {
       if (line.kind === 'writes') {
         for (const write of line.writes) this.#writes.set(write.version, write);
         this.#refused.push(...line.refused);
-      } else if (line.kind !== 'time') this.#lines.push(line);
+      } else if (line.kind !== 'time' && line.kind !== 'lesson') this.#lines.push(line);
     }
     const last = lines.at(-1);
     if (last !== undefined) this.#forgetBefore(last.atMs - KEPT_MS);

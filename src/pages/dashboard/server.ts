@@ -6,7 +6,7 @@
  * - `Host` must be an address of this server, on every route. Otherwise any web page could call it by letting its own name point
  *   to 127.0.0.1 (DNS rebinding), and its calls would then be of the same origin.
  * - `Origin`, if there is one, must be this server, too.
- * - The stream and the actions need a token as a header, which no other page can send and no other user of the machine knows. It
+ * - The stream, the actions and the lesson need a token as a header, which no other page can send and no other user of the machine knows. It
  *   is not a cookie, because browsers send those to every port of a machine, and it is never part of an address that is
  *   requested.
  * - `kvctl dashboard --open` gives the browser an address with a code, because all users of the machine see the command line of a
@@ -20,7 +20,7 @@ import { PassThrough } from 'node:stream';
 import Router from '@koa/router';
 import Koa, { type Context } from 'koa';
 import bodyParser from 'koa-bodyparser';
-import type { ActionResponse, DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse, DashboardLine, StepResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { conditionHeaders, refuseConditions } from '../../store/api/misplaced-conditions.ts';
@@ -34,6 +34,8 @@ export interface ServerOptions {
   readonly history: (sinceMs: Ms) => readonly DashboardLine[];
   /** Does what the body of the request asks for. */
   readonly act: (body: unknown) => Promise<ActionResponse>;
+  /** Begins or answers a step of the lesson. */
+  readonly advanceLesson: (body: unknown) => Promise<readonly StepResponse[]>;
 }
 
 const HOST = '127.0.0.1';
@@ -157,19 +159,19 @@ export class DashboardServer {
       context.type = 'application/x-ndjson';
       context.body = reader;
     });
-    router.post(
-      '/actions',
-      needsToken,
-      bodyParser({ enableTypes: ['json'], jsonLimit: '10kb', onerror: throwAsClientError }),
-      async (context) => {
+    const post = (path: string, respond: (body: unknown) => Promise<object>): void => {
+      const parseBody = bodyParser({ enableTypes: ['json'], jsonLimit: '10kb', onerror: throwAsClientError });
+      router.post(path, needsToken, parseBody, async (context) => {
         if (!context.is('application/json')) throw new KvctlError('unsupported_media_type', 'expected application/json');
         const ignored = Object.keys(context.query);
         refuseConditions(new URLSearchParams(context.querystring), 'query');
         refuseConditions(conditionHeaders(context.headers), 'headers');
-        const response = await this.#options.act(context.request.body);
+        const response = await respond(context.request.body);
         context.body = ignored.length === 0 ? response : { ...response, ignored };
-      },
-    );
+      });
+    };
+    post('/actions', this.#options.act);
+    post('/lesson', async (body) => ({ ok: true, responses: await this.#options.advanceLesson(body) }));
     router.get('/open/:code', (context) => {
       const opening = this.#opening;
       if (opening === null || !isSame(`${context.params['code']}`, opening.code) || nowMs() > opening.untilMs) {

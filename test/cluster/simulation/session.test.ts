@@ -80,7 +80,7 @@ function simulate(input: string): string {
       const what = `${action.kind} from ${atMs} to ${Math.round(cluster.now)} ms`;
       if (!outcome.ok) outcomes.push(`${what}: ${outcome.error}, ${outcome.message}`);
       else if (action.kind === 'read') outcomes.push(JSON.stringify(cluster.reading));
-      else if (outcome.version !== null) outcomes.push(`${what}: version ${outcome.version} sets ${cluster.textOf(outcome.version)}`);
+      else if (outcome.written) outcomes.push(`${what}: version ${outcome.version} sets ${outcome.written.key} = ${outcome.written.value}`);
       else if (cluster.now > atMs) outcomes.push(what);
     });
   }

@@ -265,4 +265,18 @@ describe('the dashboard', () => {
     // The page sends no writes, so it cannot know.
     await findNews(tab, new RegExp(`^${heir} leads now, and acknowledged writes may have been lost`));
   });
+
+  test('after the last node is killed, the page can restart them all, and only `down` removes them', async () => {
+    await followAgain(tab);
+    await run('kill', 'all');
+    await expect.poll(() => tab.getByRole('button', { name: /^Restart n/ }).count()).toBe(nodes().length);
+    for (const { id } of nodes()) {
+      await tab.getByRole('button', { name: `Restart ${id}` }).click();
+      await answers(`restart ${id}`);
+    }
+    await tab.locator('.node.leader').waitFor();
+    await run('put', 'after', '1');
+    await run('down');
+    await says(/^The cluster is not running/);
+  });
 });

@@ -79,6 +79,7 @@ describe('the page', () => {
   let state: State = STATES['slow writes'];
   const { newPage } = useBrowser();
   const server = new DashboardServer({
+    advanceLesson: async () => [],
     token: TOKEN,
     history: () => state(performance.timeOrigin + performance.now()),
     act: async () => ({ ok: true, command: null, version: null }),

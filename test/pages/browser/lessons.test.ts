@@ -5,7 +5,7 @@ import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { CoreNode } from '../../../src/cluster/simulation/stepped-cluster.ts';
 import { changeOf } from '../../../src/pages/browser/lesson-change.ts';
-import { runStep, sessionAt } from '../../../src/pages/browser/lesson-run.ts';
+import { responseOf, runStep, sessionAt } from '../../../src/pages/browser/lesson-run.ts';
 import { progressOf } from '../../../src/pages/browser/state.ts';
 import { allLessons, parseLesson, readLesson } from '../../../src/pages/lesson-files.ts';
 import { formatVersion, isNewer } from '../../../src/store/core/version.ts';
@@ -216,4 +216,17 @@ test.each([
   ['look:', 'see:', 'steps.0.see (line 9): expected no field of this name, got "see"'],
 ])('a lesson with a mistake says where it is: %s → %s', (right, wrong, message) => {
   expect(parseLesson('mine', LESSON.replace(right, wrong))).toEqual({ ok: false, message: expect.stringContaining(message) });
+});
+
+test('a write that waits at a paused leader keeps its own key and value, and so does the one before it', () => {
+  const session = sessionAt({ name: '', title: '', cluster: 'followers=2 quorum=1 delay=2000 rate=0', steps: [] }, 0);
+  const commands: (string | null)[] = [];
+  const write = { kind: 'write' } as const;
+  const put = () => session.act(write, (outcome) => commands.push(responseOf(session.cluster, write, outcome).command));
+  put();
+  session.act({ kind: 'pause', nodes: 'n1' }, () => {});
+  put();
+  session.act({ kind: 'resume', nodes: 'n1' }, () => {});
+  session.advanceTo(session.now + 4_000);
+  expect(commands).toEqual(['kvctl put b 1', 'kvctl put c 2']);
 });

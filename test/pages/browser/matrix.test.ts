@@ -101,3 +101,33 @@ test('of more writes than can be followed, every 2nd, 4th, … has a column, and
   const { columns } = columnsOf(feed, makeCluster({ rate: 100 }), { nowMs: 3_000, speed: 1 }, 10);
   expect(columns.map(({ write }) => write.version)).toEqual(Array.from({ length: 10 }, (_, index) => `1.${48 + 16 * index}`));
 });
+
+test('a lesson on real processes keeps lost writes in the picture until the step of their rollback has ended', () => {
+  const lesson = { name: 'mine', title: '', cluster: '', steps: [] };
+  const inStep = (...beganMs: number[]): PageEvent => {
+    const position = { at: beganMs.length - 1, guess: null, isDone: false, results: {}, beganMs };
+    return { kind: 'lesson', atMs: beganMs.at(-1) ?? 0, lesson, position };
+  };
+  const gone = { ...write({ seq: 1, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000 };
+  const led = { leader: 'n4', lastLeader: 'n4', epoch: 2, rate: 1, writesPerSecond: 1 } as const;
+  const later = Array.from({ length: 300 }, (_, seq) => {
+    const atMs = 4_000 + 1_000 * seq;
+    return writesLine(atMs, [{ ...makeWrite(seq, atMs, [5, 5, 5, 5, 5], 1), version: `2.${seq}` }]);
+  });
+  const events = [
+    inStep(0),
+    clusterLine(500),
+    writesLine(2_500, [gone]),
+    clusterLine(3_000, { ...led, away: { n2: 'stopped' } }),
+    ...later,
+  ];
+  const firstAt = (beganMs: readonly number[], ...more: readonly PageEvent[]) => {
+    const { feed } = after(...events, ...more);
+    const { columns, kept } = columnsOf(feed, feed.clusters.at(-1)?.cluster ?? makeCluster(), { nowMs: 310_000, speed: 1, beganMs }, 20);
+    return [columns.length, kept, columns[0]?.fate, NODES.filter((_, index) => columns[0]?.has[index]).length];
+  };
+  const restarted = clusterLine(305_000, led);
+  expect(firstAt([0, 10_000, 20_000, 30_000])).toEqual([20, 1, 'lost', 1]);
+  expect(firstAt([0, 10_000, 20_000, 30_000], restarted)).toEqual([20, 1, 'lost', 0]);
+  expect(firstAt([0, 10_000, 20_000, 30_000, 306_000], restarted)).toEqual([20, 0, 'acknowledged', 6]);
+});

@@ -82,3 +82,16 @@ test('the last ten commands are kept, the newest first', () => {
   const { commands } = after(...clicks);
   expect([commands.length, commands[0], commands[9]]).toEqual([10, 'kvctl quorum 11', 'kvctl quorum 2']);
 });
+
+test.for([
+  ['another node fails', { leader: null, away: { n1: 'stopped', n2: 'stopped', n5: 'stopped' } }, 'n4'],
+  ['a follower returns', { leader: null, away: { n1: 'stopped' } }, null],
+  ['another node leads', { leader: 'n3', away: { n1: 'stopped', n2: 'stopped' } }, null],
+  ['the cluster is gone', null, null],
+] as const)('the question before an unsafe promotion, when %s', ([, changes, question]) => {
+  const asked = after(clusterLine(1_000, { leader: null, away: { n1: 'stopped', n2: 'stopped' } }), {
+    kind: 'set',
+    change: { question: 'n4' },
+  });
+  expect(step(asked, clusterLine(2_000, changes)).question).toBe(question);
+});

@@ -14,6 +14,7 @@ describe('the dashboard', () => {
   let port = 0;
   let acted: unknown[] = [];
   const server = new DashboardServer({
+    advanceLesson: async () => [],
     token: TOKEN,
     history: () => [LINE],
     act: async (body) => {
