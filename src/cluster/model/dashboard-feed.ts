@@ -105,9 +105,9 @@ export class DashboardFeed {
     this.#isForLesson = isForLesson;
   }
 
-  /** The node that leads, or led last; null if none is known. */
-  get lastLeader(): string | null {
-    return this.#lastClusterLine?.cluster?.lastLeader ?? null;
+  /** The cluster as pages show it now. */
+  get cluster(): ShownCluster | null {
+    return this.#lastClusterLine?.cluster ?? null;
   }
 
   /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */

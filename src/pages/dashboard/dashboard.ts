@@ -60,12 +60,13 @@ export class Dashboard {
       find: setup.cluster.find,
       load: this.load,
       look: () => this.observer.refresh(),
+      shown: () => this.#feed.cluster,
       warn: setup.warn,
       signal: this.#signal,
       entry: nodeEntry(),
     };
     this.#lesson = new LessonRunner(setup.lesson, {
-      lastLeader: () => this.#feed.lastLeader,
+      lastLeader: () => this.#feed.cluster?.lastLeader ?? null,
       perform: (action) => perform({ command: formatAction(action) }, actions),
       onLine: (line) => this.#send([line]),
     });

@@ -270,11 +270,13 @@ describe('the dashboard', () => {
     await followAgain(tab);
     await run('kill', 'all');
     await expect.poll(() => tab.getByRole('button', { name: /^Restart n/ }).count()).toBe(nodes().length);
-    for (const { id } of nodes()) {
+    for (const { id } of nodes().toReversed()) {
       await tab.getByRole('button', { name: `Restart ${id}` }).click();
-      await answers(`restart ${id}`);
+      await tab.getByRole('button', { name: `Kill ${id}` }).waitFor();
+      expect(await tab.getByRole('alert').allInnerTexts()).toEqual([]);
     }
     await tab.locator('.node.leader').waitFor();
+    await says(/^(?!No leader|Every write fails)/);
     await run('put', 'after', '1');
     await run('down');
     await says(/^The cluster is not running/);
