@@ -355,6 +355,8 @@ export interface Engine {
   isServerError(error: unknown): boolean;
   /** Returns what an error of the server says about its role, its state or its load; null for any other error. */
   refusalIn?(error: unknown): Refusal | null;
+  /** Does what makes the first write of a connection slower than the others, but writes nothing. Absent if there is no such work. */
+  prepareWrites?(node: number): Promise<void>;
   /** Makes a request that needs a sign-in, and signs in if necessary. Absent if a connection signs in when it is opened. */
   signIn?(node: number): Promise<void>;
   /**

@@ -156,15 +156,17 @@ class DatabaseConnection implements LoadClient {
 
   /**
    * Prepares the connection, so that the first measured request is not slower than the others. An engine with `signIn` signs in. Any other
-   * engine deletes and reads a key that cannot exist, so that PostgreSQL, for example, reads its catalogues and prepares the statements. A
-   * failure is ignored here, because the measured requests will show it.
+   * engine prepares its statements, and reads a key that cannot exist. Nothing is written, because a follower that lacks such a write would
+   * count as lagging. A failure is ignored here, because the measured requests will show it.
    */
   async open(): Promise<void> {
     if (this.#engine.signIn !== undefined) return this.#signIn();
     if (!this.#settings.onlyReads) {
-      // A value of null deletes the key, and quorum 0 waits for no replica.
-      const deleted = await this.put('', null, 0);
-      if (!deleted.ok) return;
+      const prepared = await this.#timeRequest(async () => {
+        await this.#engine.prepareWrites?.(this.#server);
+        return { error: null, ...NO_RESULT };
+      });
+      if (!prepared.ok) return;
     }
     await this.get('');
   }

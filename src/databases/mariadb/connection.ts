@@ -89,6 +89,11 @@ export class Connection {
     return this.#call((done) => this.#driver.execute(text, [...values], done));
   }
 
+  /** Prepares a statement, so that its first `execute` needs no further round trip. */
+  async prepare(text: string): Promise<void> {
+    await this.#call((done) => this.#driver.prepare(text, done));
+  }
+
   /** Returns the variables or counters that a `show` statement lists, by their names in lower case. */
   async show(what: string): Promise<ReadonlyMap<string, string>> {
     const rows = await this.query<{ Variable_name: string; Value: string }>(`show ${what}`);

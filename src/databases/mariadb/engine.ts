@@ -246,6 +246,10 @@ export class MariadbEngine implements Engine {
     return (await within(timeoutMs, written)) ?? unknownOutcome(timeoutReason);
   }
 
+  async prepareWrites(node: number): Promise<void> {
+    await this.#connections.use(node, (client) => client.prepare(WRITE));
+  }
+
   async read(node: number, key: string): Promise<EngineRow | null> {
     const [row] = await this.#connections.use(node, (client) => client.execute<StoredRow>(READ, [Buffer.from(key)]));
     return row === undefined || row.value === null ? null : toEngineRow(row);

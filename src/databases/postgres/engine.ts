@@ -339,6 +339,11 @@ export class PostgresEngine implements Engine {
     return (await within(timeoutMs, written)) ?? { ...unknownOutcome(timeoutReason), hiddenUntil: written };
   }
 
+  /** Planning the statement makes the session read the catalogues. */
+  async prepareWrites(node: number): Promise<void> {
+    await this.#connections.use(node, ({ client }) => client.query(`explain ${WRITE}`, ['', null, false]));
+  }
+
   async read(node: number, key: string): Promise<EngineRow | null> {
     rejectNul(key);
     return this.#connections.use(node, async ({ client }) => {
