@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
 import { csvCells, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
+import { withoutTimes } from '../../../src/bench/testbeds/database/estimate.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
+import { Prng } from '../../../src/lib/prng.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
 function sample(index: number, fields: Partial<Sample> = {}): Sample {
@@ -157,7 +159,7 @@ test('the floor is that of the followers that were up, if these stayed the same'
 
 test('waiting for a row lock does not count as a cost of the machine', () => {
   const load = { ...run, distributions: [{ kind: 'constant' as const, value: 40 }], samples: [0, 1].map((index) => lockedSample(index)) };
-  const summary = summarizeRow({ ...load, lockedInFlight: 2 });
+  const summary = summarizeRow({ ...load, locksRows: true });
   // Both wrote key0 at once: one took the delay of 40 ms and a cost of 4, the other waited for it first.
   expect(summary).toMatchObject({ overhead_ms: { mean: 26 }, row_locks_ms: 22, verdict: 'ok', reasons: [] });
   expect(summarizeRow(load)).toMatchObject({ verdict: 'inconclusive' });
@@ -166,3 +168,52 @@ test('waiting for a row lock does not count as a cost of the machine', () => {
 function lockedSample(index: number): Sample {
   return sample(index, { intendedMs: 0, endMs: 44 * (index + 1), floorMs: 40 });
 }
+
+/** Simulates clients that lock the row of their key for a delay and a cost of 3 ms. Returns their writes, and their true mean wait. */
+function contend(clients: number, keys: number, delayOf: () => number): { samples: Sample[]; waitMs: number } {
+  const prng = new Prng(1);
+  const freeAt = new Array<number>(clients).fill(0);
+  const unlockedAt = new Map<string, number>();
+  let waitedMs = 0;
+  const samples = Array.from({ length: 400 }, (_, index) => {
+    const startMs = Math.min(...freeAt);
+    const key = `key${prng.int(keys)}`;
+    const lockedMs = Math.max(startMs, unlockedAt.get(key) ?? 0);
+    const endMs = lockedMs + delayOf() + 3;
+    waitedMs += lockedMs - startMs;
+    freeAt[freeAt.indexOf(startMs)] = endMs;
+    unlockedAt.set(key, endMs);
+    return sample(index, { key, intendedMs: startMs, startMs, endMs, floorMs: 100 });
+  });
+  return { samples, waitMs: waitedMs / samples.length };
+}
+
+test.each([
+  [1, 1],
+  [10, 1_000_000],
+  [10, 100],
+  [10, 10],
+  [40, 3],
+  [8, 1],
+])('%i clients on %i keys: the wait for locks is the true one, and the row stays reliable', (clients, keys) => {
+  const prng = new Prng(2);
+  for (const delayOf of [() => 100, () => 50 + 100 * prng.next()]) {
+    const { samples, waitMs } = contend(clients, keys, delayOf);
+    const row = summarizeRow({ ...run, distributions: [{ kind: 'constant', value: 100 }], samples, locksRows: true });
+    expect(row.row_locks_ms).toBeCloseTo(waitMs);
+    expect(row.caveats).toEqual([]);
+  }
+});
+
+test('contention does not hide a high overhead', () => {
+  const { samples } = contend(8, 1, () => 150);
+  const row = summarizeRow({ ...run, distributions: [{ kind: 'constant', value: 100 }], samples, locksRows: true });
+  expect(row.caveats).toEqual([{ code: 'short_delays' }]);
+});
+
+test('an untimed row keeps its counts, and no latency, not even one that is added later', () => {
+  const row = { ...summarizeRow({ ...run, samples: [sample(0), sample(1)], locksRows: true }), stddev_ms: 24.8 };
+  const untimed = withoutTimes(row);
+  expect(untimed).toMatchObject({ requests: 2, successes: 2, verdict: row.verdict, avg_latency_ms: null, max_latency_ms: null });
+  expect(Object.keys(row).filter((field) => !(field in untimed))).toEqual(['row_locks_ms', 'stddev_ms']);
+});

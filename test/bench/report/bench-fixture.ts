@@ -43,6 +43,8 @@ export interface Lab {
   readonly rate?: number | null;
   readonly readShare?: number;
   readonly store?: StoreName;
+  /** True if the writes of a key wait for each other, provided that the store is PostgreSQL. */
+  readonly hasRowLocks?: boolean;
   /** Mean time in ms that each write takes beyond its delay. */
   readonly overheadMs?: number;
   /** Number of requests that were never sent. */
@@ -217,6 +219,8 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
   const noise = new Prng(seed).fork(`overhead ${quorum}`);
   const isBeyondModel = (lab.loss ?? 0) > 0 || lab.slowDisks !== undefined;
   const freeAt = new Array<number>(concurrency).fill(0);
+  const locksRows = lab.store === 'postgres' && lab.hasRowLocks === true;
+  const unlockedAt = new Map<string, number>();
   const samples: Sample[] = [];
   const trace: WriteTrace[] = [];
   for (let index = 0; index < writes; index++) {
@@ -237,7 +241,9 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     const overhead = (lab.overheadMs ?? 1.8) * (0.6 - 0.4 * Math.log(1 - noise.next()));
     const timeoutMs = lab.timeoutMs ?? 5000;
     const isFailed = noise.next() < (lab.failShare?.(quorum) ?? 0) || kth(quorum) > timeoutMs;
-    const endMs = startMs + (isFailed ? timeoutMs : kth(lab.waitsFor?.(quorum) ?? quorum) + overhead);
+    const lockedMs = locksRows ? Math.max(startMs, unlockedAt.get(key) ?? 0) : startMs;
+    const endMs = isFailed ? startMs + timeoutMs : lockedMs + (kth(lab.waitsFor?.(quorum) ?? quorum) + overhead);
+    unlockedAt.set(key, endMs);
     const version = `1.${index + 1}`;
     freeAt[client] = endMs;
     samples.push({
@@ -288,7 +294,7 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
     elapsedMs,
     offeredMs: lab.rate == null ? null : (writes * 1000) / lab.rate,
     dropped: lab.dropped ?? 0,
-    ...(lab.store === 'postgres' ? { lockedInFlight: concurrency } : {}),
+    locksRows,
   });
   const latencies = measured(samples, 'put')
     .filter((sample) => sample.ok)

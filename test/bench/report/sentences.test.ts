@@ -130,7 +130,7 @@ function sweepOf(options: Experiment): MadeBench {
 }
 
 function simulated(options: Experiment): MadeBench {
-  const lab = labOf(options);
+  const lab = { ...labOf(options), hasRowLocks: true };
   const { by: parameter = 'quorum', quorums = [1, 2, 3, 4, 5] } = options;
   if ((options.by === undefined) !== (options.values === undefined)) throw new Error('by= and values= belong together');
   const each = (value: string): Lab =>

@@ -13,11 +13,10 @@ import type { ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { replicationTimes, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
-import { percentile } from '../../../lib/quantile.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
-import { lockWait } from '../../stats/row-locks.ts';
+import { observedLockWait } from '../../stats/row-locks.ts';
 import { type LatencySummary, mean, summarise } from '../../stats/statistics.ts';
 import { type LagSample, peakLags } from '../followers/lag.ts';
 import { reorderingOf } from '../followers/reordering.ts';
@@ -81,8 +80,8 @@ interface RowInput {
   readonly elapsedMs: Ms;
   /** Time during which an open loop sent requests; null for a closed loop. */
   readonly offeredMs: Ms | null;
-  /** Number of writes in flight on a database that locks rows; absent without locks, and where that number changes. */
-  readonly lockedInFlight?: number;
+  /** True if the store keeps a row locked until its commit is acknowledged. */
+  readonly locksRows?: boolean;
   /** The leaders during the load, in order; absent if it had neither actions nor a new leader. */
   readonly leaders?: readonly string[] | undefined;
   readonly hasNewLeader?: boolean;
@@ -116,7 +115,7 @@ export function summarizeRow(input: RowInput): RowValues {
     dropped: input.dropped,
     model_ms: modelLatencyMs(input),
     overhead_ms: overhead === null ? null : { mean: overhead.mean, p99: overhead.p99 },
-    ...estimateRowLockWait(input, writes, floors),
+    ...(input.locksRows && overhead !== null && { row_locks_ms: observedLockWait(acknowledged) }),
     generator_busy: input.generatorBusy,
     leader_busy: input.leaderBusy,
     others_busy: input.othersBusy,
@@ -298,22 +297,6 @@ function latencyFields(latency: LatencySummary | null): Record<keyof typeof LATE
     p99_latency_ms: latency?.p99 ?? null,
     p999_latency_ms: latency?.p999 ?? null,
   };
-}
-
-/**
- * Estimates how long writes waited for row locks. A write without contention takes the simulated delays plus the database's overhead,
- * for which the 10th percentile of all overheads is used.
- */
-function estimateRowLockWait(
-  input: RowInput,
-  writes: readonly Sample[],
-  floors: readonly WriteWithFloor[],
-): Pick<RowValues, 'row_locks_ms'> {
-  const modelMs = modelLatencyMs(input);
-  if (input.lockedInFlight === undefined || modelMs === null || floors.length === 0) return {};
-  const overheads = floors.map(overheadMs).sort((a, b) => a - b);
-  const keys = writes.toSorted((a, b) => a.startMs - b.startMs).map(({ key }) => key);
-  return { row_locks_ms: lockWait({ keys, inFlight: input.lockedInFlight, writeMs: modelMs + percentile(overheads, 10) }) };
 }
 
 /** Returns the mean latency that the delays predict; null if the model does not apply. */

@@ -132,7 +132,7 @@ const row = requests.extend({
   floor_ms: numberOrNull,
   /** Latency minus that smallest possible latency, write by write; null with simulated loss. */
   overhead_ms: z.object({ mean: number, p99: number }).nullable(),
-  /** How much of the overhead is waiting for other writes of the same key, by the model of stats/row-locks.ts; absent without row locks. */
+  /** How much of the overhead is waiting for other writes of the same key (stats/row-locks.ts); absent without row locks. */
   row_locks_ms: number.optional(),
   /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. Null if the leader changed. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),

@@ -85,7 +85,7 @@ function percentileCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
 }
 
 export function modelCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
-  // A database may keep a table row locked while a commit waits. `row_locks_ms` is the predicted wait for such locks.
+  // A database may keep a table row locked while a commit waits. `row_locks_ms` is the estimated wait for such locks.
   const withLocks = latencyPoints(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
   return [
     { label: 'model', color: COLORS.model, style: 'dashed', points: latencyPoints(rows, (row) => row.model_ms) },

@@ -1,7 +1,7 @@
 /**
  * Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store.
  *
- * The *model* (`model_ms`) is the latency that the simulated delays alone predict. `row_locks_ms` is the predicted wait of a write for a
+ * The *model* (`model_ms`) is the latency that the simulated delays alone predict. `row_locks_ms` is the estimated wait of a write for a
  * locked table row. A measured row whose `verdict` is not `ok` has an unreliable mean.
  */
 
@@ -15,10 +15,13 @@ import type { SweepFacts } from '../sweep-analysis.ts';
 const NOTABLE_WAIT = 0.05;
 
 export function explainRowLocks({ measured, result, name }: SweepFacts): string | null {
-  const notable = measured.filter(({ row_locks_ms: waitMs = 0, model_ms: modelMs }) => modelMs !== null && waitMs > NOTABLE_WAIT * modelMs);
+  // A commit at quorum 0 waits for no replica.
+  const notable = measured.filter(
+    ({ quorum, row_locks_ms: waitMs = 0, model_ms: modelMs }) => quorum > 0 && modelMs !== null && waitMs > NOTABLE_WAIT * modelMs,
+  );
   if (notable.length === 0) return null;
   return (
-    `${traitsOf(result.cluster.store).title} keeps a row locked while its commit waits for replicas. By the model, that adds ` +
+    `${traitsOf(result.cluster.store).title} keeps a row locked while its commit waits for replicas. That adds about ` +
     `${msRange(notable.map(({ row_locks_ms: waitMs = 0 }) => waitMs))} at ${name(notable)}; more --keys reduce it.`
   );
 }

@@ -21,7 +21,6 @@ import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import { cutLoad, shiftTimes } from '../../analysis/timeline.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
 import type { RowMeasurements } from '../../execute/recorder.ts';
-import { isOpenLoop } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, nameSegment } from '../../plan/plan.ts';
 import { lateFaultCaveats } from './late-actions.ts';
 import type { RowParity } from './row-parity.ts';
@@ -166,7 +165,7 @@ function commonInput(context: StepContext, step: MeasureStep, { settings, leader
     leaderBusy: after.busy.leaderBusy,
     othersBusy: after.busy.othersBusy,
     slowDisk: after.slowDisk,
-    ...rowLocking(context, step),
+    locksRows: traitsOf(context.cluster.store).locksRows,
     parityAtLastAck: parity.totals,
     // The number of followers that responded to kvctl, but were partitioned from the leader.
     cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
@@ -178,12 +177,6 @@ function commonInput(context: StepContext, step: MeasureStep, { settings, leader
     hasNewLeader,
     leaders: step.during.length > 0 || hasNewLeader ? [...leaders] : undefined,
   };
-}
-
-/** An SQL database locks a row until its commit is acknowledged. The model then needs the number of writes in flight. */
-function rowLocking({ cluster }: StepContext, { load }: MeasureStep): { readonly lockedInFlight?: number } {
-  const isConcurrencyConstant = !isOpenLoop(load) && load.stages.length === 0;
-  return traitsOf(cluster.store).locksRows && isConcurrencyConstant ? { lockedInFlight: load.concurrency } : {};
 }
 
 function writeLatencies(samples: readonly Sample[]): Pick<RowEvidence, 'latencies' | 'failures'> {

@@ -79,10 +79,21 @@ function doubtAboutReplica(id: string, { database, writes, isConcurrent }: Estim
   return database.doubtAbout?.(id, shortestLagMs, isConcurrent) ?? stalling;
 }
 
+/** The fields of a row that do not follow from the latencies of its writes. A field that is not listed is left out of an untimed row. */
+const UNTIMED_FIELDS = [
+  ...(['row', 'quorum', 'quorum_from', 'delay', 'began_ms', 'ended_ms', 'leaders', 'not_set'] as const),
+  ...(['requests', 'successes', 'fails', 'suspended_fails', 'fails_before_change', 'dropped', 'unreplicated'] as const),
+  ...(['errors', 'server_messages', 'quorum_timeout', 'lost', 'lost_unprotected', 'lost_writes', 'reads', 'reads_by_node'] as const),
+  ...(['parity_at_last_ack', 'parity_method', 'cut_off', 'may_be_away', 'settle_ms', 'reachable_settle_ms', 'lag'] as const),
+  ...(['waited_for', 'reordering', 'replication_samples', 'replication_unacked'] as const),
+  ...(['verdict', 'reasons', 'caveats', 'generator_busy', 'leader_busy', 'others_busy', 'still_ms'] as const),
+] satisfies (keyof RowValues)[];
+
 /** Returns the row with its numbers of requests, and without any value that follows from their times (`isUntimed`). */
-export function withoutTimes({ batch_ci95_ms: _interval, is_ramp_down: _isRampDown, ...row }: RowValues): RowValues {
+export function withoutTimes(row: RowValues): RowValues {
+  const kept = Object.fromEntries(UNTIMED_FIELDS.filter((field) => field in row).map((field) => [field, row[field]]));
   return {
-    ...row,
+    ...(kept as Pick<RowValues, (typeof UNTIMED_FIELDS)[number]>),
     ...NO_PERCENTILES,
     avg_latency_ms: null,
     max_latency_ms: null,

@@ -68,7 +68,7 @@ export function withDatabase(result: RunResult, plan: DatabasePlan, observed: Da
     const values = isEstimateWithheld ? withoutTimes(row) : row;
     // This many replicas may fail before writes stop: with 3 working replicas at quorum 1, that is 2.
     const mayBeAway = Math.max(0, workingReplicas - row.quorum);
-    // The result type of `withoutTimes` lacks `value`, `load` and `conditions`, so they are taken from the row again.
+    // The result of `withoutTimes` lacks `value`, `load` and `conditions`, so they are taken from the row again.
     return { ...values, value: row.value, load: row.load, conditions: row.conditions, may_be_away: mayBeAway };
   };
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(revised) }));
