@@ -143,6 +143,11 @@ function describeDelay(value: string): string {
 }
 
 function readsAt(selector: string): string {
-  if (selector === 'all') return 'reads at all nodes';
-  return selector === 'leader' || selector === 'followers' ? `reads at the ${selector}` : `reads at ${selector}`;
+  return `reads at ${readPlaceText(selector)}`;
+}
+
+/** Words a value of `read_from`, like `the leader` or `n2`. */
+export function readPlaceText(selector: string): string {
+  if (selector === 'all') return 'all nodes';
+  return selector === 'leader' || selector === 'followers' ? `the ${selector}` : selector;
 }

@@ -11,17 +11,22 @@
  * write is the least latency that its simulated delays allow, and its *overhead* is the rest of its latency.
  */
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { traitsOf } from '../../databases/traits.ts';
+import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
-import { meanInterval95, summarise } from '../stats/statistics.ts';
+import { expectedKth } from '../stats/order-statistic.ts';
+import { observedLockWait } from '../stats/row-locks.ts';
+import { mean, meanInterval95, summarise } from '../stats/statistics.ts';
 import { partAt } from './boundary.ts';
 import { withAwayReason } from './followers/away-followers.ts';
 import { greatestLag, type LagSamples, lagInPart, peakLags } from './followers/lag.ts';
 import { countStale, countUnjudged } from './followers/staleness.ts';
 import { type Load, withLoads } from './loads.ts';
+import { longFailures } from './rows/long-failures.ts';
 import { judgePhase } from './rows/row-reliability.ts';
-import type { Mark, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
+import type { Mark, Outage, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
 import { outagesOf } from './write-outage.ts';
 
 type RequestsByRow = ReadonlyMap<string, readonly Sample[]>;
@@ -88,10 +93,10 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   const writes = requests.filter(({ op }) => op === 'put');
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
   const writesBeforeFirstEvent = writes.filter(({ ok, endMs }) => ok && partAt(startsMs, endMs) === 0);
-  // `judgePhase` marks the mean of a phase as unreliable if too much of it is overhead. Under a fault, a write may wait for a slower
-  // follower than its floor assumes. So the overhead of a load that begins under a fault is unknown, and 0 leaves its phases unmarked.
-  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent) : 0;
-  const phases = cutLoad(requests, boundaries).map((cut, index) => {
+  // Under a fault, a write may wait for a slower follower than its floor assumes, so the overhead of such a load is unknown.
+  const overheadMs = faultsAt(marks, originMs).length === 0 ? meanOverhead(writesBeforeFirstEvent, load) : null;
+  const cuts = cutLoad(requests, boundaries);
+  const phases = cuts.map((cut, index) => {
     const pastMarks = boundaries.slice(0, index + 1).flatMap((boundary) => boundary.marks);
     const phase = { from_ms: cut.fromMs, events: eventsOf(cut.marks), done_ms: cut.doneMs };
     const state = {
@@ -106,11 +111,25 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
     const phaseEndMs = Math.min(originMs + untilMs, load.lastRow.ended_ms);
     const period = { fromMs: originMs + cut.fromMs, toMs: phaseEndMs, leader: state.leader };
     const values = { ...phase, ...state, ...summarizePhase(cut.requests, untilMs) };
-    if (greatest === undefined) return judgePhase(values, overheadMs);
-    return judgePhase({ ...values, lag: withAwayReason(greatest, marks, period) }, overheadMs);
+    const withLag = greatest === undefined ? values : { ...values, lag: withAwayReason(greatest, marks, period) };
+    return overheadMs === null ? withLag : judgePhase(withLag, overheadMs);
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
-  return { load: load.name, ended_ms: endedMs, phases, outages: outagesOf(writes, phases) };
+  const outages = outagesOf(writes, phases);
+  const withOutages = phases.map((phase, index) => {
+    const laterOutages = outages.filter(({ began_in: beganIn }) => beganIn > index);
+    return { ...phase, ...beforeOutage(cuts[index]?.requests ?? [], laterOutages) };
+  });
+  return { load: load.name, ended_ms: endedMs, ...(overheadMs !== null && { overhead_ms: overheadMs }), phases: withOutages, outages };
+}
+
+/** A write that is due just before `pause n1` waits through the pause, and so raises the mean of the phase before it. */
+function beforeOutage(requests: readonly Sample[], laterOutages: readonly Outage[]): Pick<Phase, 'before_outage'> {
+  const outageMs = Math.min(...laterOutages.map(({ from_ms: fromMs }) => fromMs));
+  const successes = requests.filter(({ op, ok }) => op === 'put' && ok);
+  const latencies = successes.filter(({ endMs }) => endMs <= outageMs).map(latencyOf);
+  if (latencies.length === successes.length) return {};
+  return { before_outage: { writes: latencies.length, mean_ms: summarise(latencies)?.mean ?? null, ci95_ms: meanInterval95(latencies) } };
 }
 
 /** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
@@ -149,9 +168,22 @@ function downAfter(pastMarks: readonly Mark[], marks: readonly Mark[], originMs:
   return downNodes([...beforeLoad, ...pastMarks].filter(isInForce));
 }
 
-function meanOverhead(writes: readonly Sample[]): Ms {
-  const overheads = writes.flatMap((write) => (write.floorMs === null ? [] : latencyOf(write) - write.floorMs));
-  return summarise(overheads)?.mean ?? 0;
+/** Returns null if no write has a known floor. Waiting for a row lock grows with the delays, and so is no overhead. */
+function meanOverhead(writes: readonly Sample[], load: Load): Ms | null {
+  const { hasGateway, locksRows } = traitsOf(load.sweep.cluster.store);
+  // A database reports no floor of a single write, so the mean wait for its quorum stands for it.
+  const usualFloorMs = hasGateway ? initialWaitMs(load) : null;
+  const overheads = writes.flatMap((write) => {
+    const floorMs = write.floorMs ?? usualFloorMs;
+    return floorMs === null ? [] : latencyOf(write) - floorMs;
+  });
+  return overheads.length === 0 ? null : mean(overheads) - (locksRows ? observedLockWait(writes) : 0);
+}
+
+/** Returns the mean wait for the quorum by the delays with which the load began; null if the delays do not predict it. */
+function initialWaitMs({ rows: [{ delay, quorum, conditions }], sweep }: Load): Ms | null {
+  const delays = listDelays(recordedDelays(delay), sweep.cluster.followers);
+  return conditions.loss != null || quorum > delays.length ? null : expectedKth(delays, quorum);
 }
 
 /** The mark `quorum 3 → 5` becomes the event `quorum 5`, because the previous quorum differs between the rows of a sweep. */
@@ -193,8 +225,8 @@ function summarizePhase(
   const latency = summarise(latencies);
   // The mean leaves out failed writes. If a write fails after a longer time than the mean, as at a timeout, the mean is too low. A write
   // that fails only after the phase has ended does not count, because the next event, such as a kill, may have caused its failure.
-  const longFailures = writes.filter((write) => !write.ok && latency !== null && latencyOf(write) > latency.mean);
-  const timedOut = longFailures.filter(({ endMs }) => endMs < untilMs).length;
+  const timedOut = latency === null ? 0 : longFailures(writes).filter(({ endMs }) => endMs < untilMs).length;
+  const failedLater = requests.filter(({ ok, endMs }) => !ok && endMs >= untilMs).length;
   const stale = countStale(reads);
   const unjudged = countUnjudged(reads);
   const unreplicated = writes.filter(({ isUnreplicated }) => isUnreplicated).length;
@@ -203,6 +235,7 @@ function summarizePhase(
     failed: writes.length - (latency?.n ?? 0),
     ...(unreplicated > 0 && { unreplicated }),
     ...(timedOut > 0 && { timed_out: timedOut }),
+    ...(failedLater > 0 && { failed_later: failedLater }),
     mean_ms: latency?.mean ?? null,
     ci95_ms: meanInterval95(latencies),
     p95_ms: latency?.p95 ?? null,

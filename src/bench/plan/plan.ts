@@ -318,13 +318,20 @@ export interface Expectation {
 }
 
 /** Returns one line about the cluster, and what the run does to it in the end. */
-export function describeCluster({ testbed: cluster, seed, delay: delayForRun }: ClusterExperiment): string {
+export function describeCluster(plan: ClusterExperiment): string {
+  const { testbed: cluster, seed, delay: delayForRun } = plan;
   if (cluster.kind === 'temporary') {
     const { followers, delay, target, port } = cluster.spec;
-    const targetText = target === 'local' ? '' : `, in ${target}`;
-    const portText = port === null ? '' : `, from port ${port}`;
-    const nodes = `1 leader, ${count(followers, 'follower')}, ${describeStore(cluster.spec)}`;
-    return `temporary, removed after the run: ${nodes}, delay ${delay} ms, seed ${seed}${targetText}${portText}`;
+    const facts = [
+      '1 leader',
+      ...(isAlwaysSwept(plan, 'followers') ? [] : [count(followers, 'follower')]),
+      ...(isAlwaysSwept(plan, 'store') ? [] : [describeStore(cluster.spec)]),
+      ...(isAlwaysSwept(plan, 'delay') ? [] : [`delay ${delay} ms`]),
+      `seed ${seed}`,
+      ...(target === 'local' ? [] : [`in ${target}`]),
+      ...(port === null ? [] : [`from port ${port}`]),
+    ];
+    return `temporary, removed after the run: ${facts.join(', ')}`;
   }
   const { view } = cluster;
   const restored = delayForRun === null ? 'quorum and seed' : 'quorum, delays and seed';
@@ -332,6 +339,12 @@ export function describeCluster({ testbed: cluster, seed, delay: delayForRun }: 
   const settings = [`delay ${delay} ms`, ...describeDeviations(view.settings)].join(', ');
   const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, ${settings}, seed ${seed}`;
   return `"${view.name}", running: ${facts}. Afterwards its ${restored} are restored, and the keys of the run are deleted`;
+}
+
+/** Returns true if the sweeps replace the cluster's own value of this parameter in all that the plan measures. */
+function isAlwaysSwept({ sweeps, steps }: ClusterExperiment, name: Parameter): boolean {
+  if (sweeps.length === 0 || steps.some(({ kind }) => kind === 'stale-reads')) return false;
+  return sweeps.every(({ parameter, fixed = {} }) => parameter === name || name in fixed);
 }
 
 /** Returns each threshold once, with its rows unless it applies to all. */

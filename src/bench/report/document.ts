@@ -71,14 +71,24 @@ export type Terms = Readonly<Record<string, string>>;
 export type Block =
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'list'; readonly title?: string; readonly lines: readonly TonedLine[] }
-  /** `isWhole`: a narrow terminal splits the table instead of leaving out columns. */
-  | { readonly kind: 'table'; readonly table: Table; readonly title: string; readonly isTitleShown: boolean; readonly isWhole?: boolean }
+  | TableBlock
   | ChartBlock
   | { readonly kind: 'terms'; readonly terms: Terms }
   | { readonly kind: 'command'; readonly label: string; readonly command: string }
   /** Lines of configuration. A terminal shows `text`, in which nothing else is on the lines that are copied. */
   | { readonly kind: 'configuration'; readonly text: string; readonly title: string; readonly table: Table }
   | { readonly kind: 'judgement'; readonly title: string; readonly judgement: Judgement };
+
+interface TableBlock {
+  readonly kind: 'table';
+  readonly table: Table;
+  readonly title: string;
+  readonly isTitleShown: boolean;
+  /** True if a narrow terminal splits the table instead of leaving out columns. */
+  readonly isWhole?: boolean;
+  /** The line that a terminal shows in place of the table, unless it has --wide. */
+  readonly line?: string;
+}
 
 export interface ChartBlock {
   readonly kind: 'charts';

@@ -4,13 +4,13 @@
  *
  * A rise or a fall from the first row to the last is claimed only if it is larger than the noise of these two means.
  *
- * A *sweep* has one row for each value of a parameter, usually the quorum. The *noise* is the 95 % interval of a difference. The *model* is
+ * A *sweep* has one row for each value of a parameter, usually the quorum. The *model* is
  * the mean latency that the simulated delays predict. A row whose `verdict` is not `ok` has an unreliable mean.
  */
 
-import { NEARLY_EQUAL } from '../analysis/metrics/noise.ts';
-import { withBatchInterval } from '../analysis/rows/method-limits.ts';
-import { followersOf, halfInterval } from '../analysis/rows/row-values.ts';
+import { toMeasurement } from '../analysis/metrics/measurement.ts';
+import { latencyNoiseMs, SAME_MODEL, zForAllPairs } from '../analysis/metrics/noise.ts';
+import { followersOf } from '../analysis/rows/row-values.ts';
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
 
@@ -52,7 +52,7 @@ export interface SweepFacts {
   readonly exception: readonly [from: MeasuredRow, to: MeasuredRow] | null;
   /** Mean latency of the second of `ends` minus that of the first; 0 without ends. */
   readonly changeMs: number;
-  /** Half width of the 95 % interval of `changeMs`; Infinity if one of the two means has no interval, and without ends. */
+  /** The `latencyNoiseMs` of `changeMs`; Infinity if one of the two means has no interval, and without ends. */
   readonly noiseMs: number;
   /** The change that the model predicts; null where the model does not apply, as with simulated loss. */
   readonly expectedChangeMs: number | null;
@@ -62,8 +62,6 @@ export interface SweepFacts {
 
 /** A smaller fraction of the predicted change counts as flat, even if it is significant, as 2 ms are with 10,000 writes. */
 const MIN_FRACTION_OF_EXPECTED = 0.1;
-/** Predicted means that differ by less than this fraction count as equal, as with constant delays. */
-const SAME_MODEL = 0.01;
 /** A change between two neighbouring rows is an exception to the trend only if it exceeds this fraction of the first mean. */
 const MIN_EXCEPTION = 0.02;
 
@@ -139,13 +137,11 @@ function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
   if (trend === 'rising') return changeMs < 0;
   if (trend === 'falling') return changeMs > 0;
   if (trend !== 'flat') return false;
-  // A flat trend claims that the latency hardly changes. A step contradicts that only if it exceeds the noise, and the means are not nearly equal.
-  return Math.abs(changeMs) > Math.max(noiseBetween(from, to), NEARLY_EQUAL * from.avg_latency_ms);
+  return Math.abs(changeMs) > noiseBetween(from, to);
 }
 
-/** Treats the two means as independent. This overestimates the noise, because both rows drew the same delays. */
 function noiseBetween(first: Row, last: Row): number {
-  return Math.hypot(...[first, last].map((row) => halfInterval(withBatchInterval(row)) ?? Number.POSITIVE_INFINITY));
+  return latencyNoiseMs(toMeasurement(first), toMeasurement(last), zForAllPairs(2));
 }
 
 function outerRows(rows: readonly MeasuredRow[]): SweepFacts['ends'] {

@@ -43,6 +43,7 @@ export function blockText(out: Output, block: Block): string | null {
     case 'list':
       return titled(block.title, block.lines.map((line) => lineText(out, line)).join('\n'));
     case 'table':
+      if (block.line !== undefined && !out.isWide) return block.line;
       return titled(
         block.isTitleShown ? block.title : undefined,
         block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table),

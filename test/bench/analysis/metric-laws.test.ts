@@ -49,7 +49,8 @@ test.each(named(ROW_METRICS.filter(({ bound, column }) => bound && column)))(
 
     const kill = { kind: 'kill', nodes: ['n2'], text: 'kill n2', step: EXACT.row, at_ms: EXACT.began_ms, until_ms: EXACT.ended_ms };
     const report = JSON.stringify(documentOf({ ...BENCH.input, result: { ...runWith(BOUNDED), marks: [kill] } }));
-    expect(report).toMatch(new RegExp(`"[≥>≤] ?${value}\\b`));
+    // A table gives no length of an outage that did not end.
+    expect(report).toMatch(name === 'gap' ? /"to the end"/ : new RegExp(`"[≥>≤] ?${value}\\b`));
     expect(report).not.toMatch(new RegExp(`"${value} (%|ms)`));
 
     const threshold = thresholdOf(`${name}==${value}`);

@@ -367,13 +367,15 @@ function shownWithLosses(sweeps: readonly SweptLab[], losses: Readonly<Record<st
 
 test('a loss is followed by what avoiding it costs', () => {
   const { headline } = shownWithLosses([quorumSweep({ values: ['0', '1'] })], { 0: { own: { lost: 2, is_exact: true } } });
-  expect(headline).toMatch(/: 2 at quorum 0\. The mean latency rises from 1\.\d+ ms at quorum 0 to \d+ ms at quorum 1\.$/);
+  expect(headline).toMatch(
+    /^Lost: 2 of 100 writes at quorum 0, none at quorum 1\. The mean latency rises from 1\.\d+ ms at quorum 0 to \d+ ms at quorum 1\.$/,
+  );
 });
 
 test('a row whose loss is unknown does not read as one without a loss', () => {
   const losses = { 2: { own: { lost: 0, is_exact: false } }, 5000: { own: { lost: 9, is_exact: true } } };
   const { headline } = shownWithLosses([sweep('keys', [2, 50, 5000])], losses);
-  expect(headline).toContain(': 9 at 5000 keys. The run does not show whether writes were lost at 2 keys.');
+  expect(headline).toContain('Lost: an unknown number at 2 keys, none at 50 keys, 9 of 60 writes at 5000 keys. The mean');
 });
 
 test('the plot of single loads shows the writes that a later step has lost', () => {

@@ -165,10 +165,12 @@ function valuesIn({ headline }: ReportDocument): string[] {
   return [...measured].flatMap(([, from, value]) => (from === undefined ? [value!] : [from, value!]));
 }
 
-/** Returns the numbers in the rows of the first table, as a terminal of 80 columns prints it. */
+/** Returns the numbers in the rows of the first table, as a terminal of 80 columns prints it, and in the phases to which its note points. */
 function printedCells(document: ReportDocument): string[] {
   const [printed = ''] = documentText(NARROW_OUTPUT, document, []).split('\n\n');
   const rows = printed.split('\n').filter((line) => line.includes('  '));
+  const phases = document.sections.flatMap(({ blocks }) => blocks).find((block) => block.kind === 'table' && block.title === 'Phases');
+  if (phases?.kind === 'table' && printed.includes('The phases of ')) rows.push(...phases.table.rows.flat());
   return rows.flatMap((row) => row.match(/[\d.]+/g) ?? []);
 }
 

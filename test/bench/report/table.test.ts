@@ -37,8 +37,7 @@ test('how long no write succeeded is a column where something was broken meanwhi
   const [first, last] = result.results;
   const kill = (at_ms: number): Mark => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
   const during = benchTable(result, [kill(last!.began_ms + 1)]);
-  expect([cell(during, 0, 'longest outage'), cell(during, 1, 'longest outage')]).toEqual([first!.gap!.ms.toFixed(0), '≥4980']);
-  expect(during.notes).toContain('≥ marks what the run can prove; the true value may be greater.');
+  expect([cell(during, 0, 'longest outage'), cell(during, 1, 'longest outage')]).toEqual([first!.gap!.ms.toFixed(0), 'to the end']);
   expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('longest outage');
   for (const marks of [[], [kill(last!.ended_ms + 1)], [{ ...kill(last!.began_ms + 1), kind: 'quorum', until_ms: null }]]) {
     expect(benchTable(result, marks)).toEqual(benchTable(result));

@@ -8,29 +8,46 @@ import { freePorts } from '../../cluster/sandbox.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
-async function run(text: string): Promise<RunResult> {
+async function run(text: string): Promise<RunResult & { readonly stderr: string }> {
   const home = homeOfTest();
   const file = join(home.path, 'rows.yaml');
   writeFileSync(file, `name: rows\naccept_inconclusive: true\n${text}`);
   const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report', '-o', 'json']);
   expect(exitCode, stderr).toBe(0);
-  return JSON.parse(stdout);
+  return { ...JSON.parse(stdout), stderr };
 }
 
 test('the second row on PostgreSQL begins with the old primary and both standbys', { timeout: 300_000 }, async (context) => {
   requireEngine(context, 'postgres');
-  const { sweeps, steps } = await run(`cluster: { store: postgres, followers: 2, delay: 5 }
+  const { sweeps, steps, stderr } = await run(`cluster: { store: postgres, followers: 2, delay: 5 }
 steps:
   - sweep: { quorum: [1, 2] }
     load: { rate: 20, duration: 1s }
     during: [{ at: 2s, promote: n2 }]
 `);
   expect(steps.find(({ kind }) => kind === 'undo')?.detail).toBe('restart n1; promote n1; restart n2');
+  // Only the scenario's own promotion is warned of, and not that of the undo.
+  expect([...new Set(stderr.match(/`restart: n\d`/g))]).toEqual(['`restart: n1`']);
   expect(sweeps[0]?.results.map(({ leaders = [], successes }) => [leaders[0], successes > 0])).toEqual([
     ['n1', true],
     ['n1', true],
   ]);
 });
+
+test.for(['postgres', 'mariadb', 'redis'] as const)(
+  'the connections of a load on %s write nothing by themselves',
+  async (engine, context) => {
+    requireEngine(context, engine);
+    const { parity } = await run(`cluster: { store: ${engine}, followers: 2, quorum: 1, delay: 5 }
+steps:
+  - partition: n3
+  - { name: reads, load: { rate: 20, duration: 500ms, keys: 2, read_share: 1 } }
+  - { name: writes, load: { writes: 30, keys: 2 } }
+`);
+    const ofCutOff = parity.filter(({ moment }) => moment === 'settled').map(({ rows }) => rows.find(({ node }) => node === 'n3'));
+    expect(ofCutOff.map((row) => row && row.missing + row.stale + row.extra)).toEqual([0, 2]);
+  },
+);
 
 test('a load on Redis asks for the quorum that an action has set', async (context) => {
   requireEngine(context, 'redis');

@@ -81,6 +81,8 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
       );
       expectCells(latencies, loads.map(latencyCells));
     }
+    // The terminal has one line instead if the load had a fault.
+    if (text === stdout && /^Parity: .* matched the leader/m.test(text)) continue;
     expectCells(printedRows(text, 'Parity: keys that were out of date at the last acknowledgement'), loads.map(parityCells));
   }
   const [, late = '0'] = /so (\S+) of \S+ messages reached/.exec(markdown) ?? [];
@@ -155,6 +157,7 @@ test(`a follower that is killed during the load is down at the last acknowledgem
 test(`a follower that is killed after the last acknowledgement was in sync at that moment (seed ${seed})`, async () => {
   const steps = [{ load: { duration: '5s', concurrency: 2 }, during: [{ at: '4s', kill: 'n4' }] }];
   const cluster = { followers: 3, quorum: 3, delay: '0-50' };
-  const { stdout } = await checkedRun(['run'], { seed, cluster, steps });
-  expect(stdout).toMatch(/^ +3 +✓ +✓ +✓→down +3 of 3 /m);
+  const { stdout, folder } = await checkedRun(['run'], { seed, cluster, steps });
+  expect(stdout).toContain('\nParity: the reachable followers matched the leader after the load.\n');
+  expect(readFileSync(join(folder, 'summary.md'), 'utf8')).toContain('| 3 | ✓ | ✓ | ✓→down | 3 of 3 |');
 });

@@ -98,7 +98,7 @@ expect: { all: [lost_total>0] }`;
   const { result, screen } = await run('1', scenario);
   const losses = result.sweeps[0]?.results.map((row) => row.lost_writes?.own.lost);
   expect(losses).toEqual([4, 4]);
-  expect(screen).toContain('Writes lost during their own load: 4 at');
+  expect(screen).toMatch(/Lost: 4 of 4 writes at .*16.*, 4 of 4 at .*32/);
 }, 120_000);
 
 test('`lost_total` under the name of a step is refused', async () => {

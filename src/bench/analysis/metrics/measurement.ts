@@ -12,7 +12,9 @@ import type { Bound } from './bound.ts';
 
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 
-export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
+export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag' | 'before_outage'>> {
+  /** The mean latency beyond the simulated delays, without waits for row locks; absent if it is not known. */
+  readonly overheadMs?: number | undefined;
   readonly isMeanUnreliable?: boolean;
   /** The longest time without an acknowledged write, or the one that had not ended. */
   readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
@@ -49,6 +51,7 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     // A row with correlated latencies has no `ci95_ms`, and without an interval it would never count as slower than another row. So the
     // interval of its batch means is used.
     ci95_ms: withBatchInterval(row).ci95_ms,
+    overheadMs: row.overhead_ms === null ? undefined : row.overhead_ms.mean - (row.row_locks_ms ?? 0),
     isMeanUnreliable: row.verdict !== 'ok',
     ...readCounts(row.reads),
     lag: greatestLag(row.lag),

@@ -7,8 +7,12 @@ import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
 import { BATCHES } from '../../stats/statistics.ts';
 import type { Measurement, MetricValue } from './measurement.ts';
 
-/** Means and rates that differ by less than this fraction count as equal. */
+/** Means and rates that differ by less than this fraction are nearly equal. */
 export const NEARLY_EQUAL = 0.1;
+/** Nearly equal latencies may differ only because the machine has drifted. It adds time, so even long ones drift by at most this much. */
+const MAX_DRIFT_MS = 20;
+/** Predicted means that differ by less than this fraction count as equal, as with constant delays. */
+export const SAME_MODEL = 0.01;
 
 /** The greatest lags of two equal runs differ by the scheduling of their processes. A real difference reaches both of these. */
 const MIN_LAG_RATIO = 1.5;
@@ -46,13 +50,28 @@ export function isHigherFraction({ counts: high }: MetricValue, { counts: low }:
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
 }
 
-/** Treats the two means as independent, and allows for an overhead that varies by itself. */
 export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
-  const noiseMs = Math.hypot(marginOfErrorMs(high.measurement, z), marginOfErrorMs(low.measurement, z));
-  // Only the part of the overhead that exceeds `noiseMs` widens the margin. With an overhead of 10 ms and 4 ms of noise, the means must
+  return high.value - low.value > latencyNoiseMs(high.measurement, low.measurement, z);
+}
+
+/**
+ * Returns by how much two mean latencies of a run can differ without a cause; Infinity if one of them has no interval. The reports of
+ * `bench` and of scenarios both decide with it. It treats the means as independent, and allows for an overhead that varies by itself.
+ */
+export function latencyNoiseMs(first: Measurement, second: Measurement, z: number): number {
+  const [low, high] = (first.mean_ms ?? 0) <= (second.mean_ms ?? 0) ? [first, second] : [second, first];
+  const chanceMs = Math.hypot(marginOfErrorMs(high, z), marginOfErrorMs(low, z));
+  // The rest allows for the machine, which is not the cause of a rise that the simulated delays predict.
+  if (predictsRise(low, high)) return chanceMs;
+  // Only the part of the overhead that exceeds `chanceMs` widens the margin. With an overhead of 10 ms and 4 ms of chance, the means must
   // differ by more than 4 + 0.5 * (10 - 4) = 7 ms.
-  const varyingMs = VARYING_FRACTION * Math.max(0, overheadMs(high.measurement) - noiseMs);
-  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, noiseMs + varyingMs);
+  const varyingMs = VARYING_FRACTION * Math.max(0, overheadMs(high) - chanceMs);
+  const driftMs = Math.min(NEARLY_EQUAL * (low.mean_ms ?? 0), MAX_DRIFT_MS);
+  return Math.max(driftMs, chanceMs + varyingMs);
+}
+
+function predictsRise({ wholeRow: from }: Measurement, { wholeRow: to }: Measurement): boolean {
+  return from?.model_ms != null && to?.model_ms != null && to.model_ms - from.model_ms > SAME_MODEL * to.model_ms;
 }
 
 /** The latency of a read is all overhead, so the higher value must still exceed the lower one without the part that varies. */
@@ -100,6 +119,6 @@ function studentQuantile(z: number, freedom: number): number {
  * Returns the mean latency without the simulated delays. At quorum 0, that is all of it. An unknown overhead, as under a fault, counts as
  * 0, because it is small beside the waits.
  */
-function overheadMs({ quorum, mean_ms: meanMs, wholeRow }: Measurement): number {
-  return quorum === 0 ? (meanMs ?? 0) : Math.max(0, wholeRow?.overhead_ms?.mean ?? 0);
+function overheadMs({ quorum, mean_ms: meanMs, overheadMs: knownMs = 0 }: Measurement): number {
+  return quorum === 0 ? (meanMs ?? 0) : Math.max(0, knownMs);
 }

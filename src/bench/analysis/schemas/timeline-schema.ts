@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { peakLagSchema } from '../followers/lag.ts';
 
 const count = z.int().min(0);
+const interval = z.tuple([z.number(), z.number()]).readonly();
 const events = z.array(z.object({ kind: z.string(), text: z.string() }));
 
 /** The time between two actions or changes of leader. A request belongs to the phase in which it was due. */
@@ -26,11 +27,18 @@ const phase = z.object({
    * write that failed only after the phase does not count, because the next event may have caused its failure.
    */
   timed_out: count.optional(),
+  /** The requests that failed only after the next event had begun; absent if there are none. */
+  failed_later: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
   /** The 95 % interval of the mean; null with fewer than two writes, and absent in runs of older versions. */
-  ci95_ms: z.tuple([z.number(), z.number()]).readonly().nullable().optional(),
+  ci95_ms: interval.nullable().optional(),
   p95_ms: z.number().nullable(),
+  /**
+   * Present if successful writes of this phase waited through an outage that began in a later phase. It describes the other successful
+   * writes, whose latency that outage cannot have raised.
+   */
+  before_outage: z.object({ writes: count, mean_ms: z.number().nullable(), ci95_ms: interval.nullable() }).optional(),
   /** Present if too much of the mean is overhead, which is latency beyond the simulated delays. It has no effect on the verdict. */
   is_unreliable: z.literal(true).optional(),
   reads: count,
@@ -59,6 +67,8 @@ export const timelineSchema = z.object({
   load: z.string(),
   /** When its last request ended. */
   ended_ms: z.number(),
+  /** The mean overhead of the writes before the first event, without their waits for row locks; absent if it is not known. */
+  overhead_ms: z.number().optional(),
   phases: z.array(phase),
   /** If several outages began in the same phase and ended in the same phase, only the longest is listed. */
   outages: z.array(outage),

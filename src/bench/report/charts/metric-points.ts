@@ -12,9 +12,15 @@ export function metricPoint(row: SweptRow, metric: ReportedMetric): ChartPoint |
   const measured = metric.read(toMeasurement(row));
   if (measured === null) return null;
   // The unit `share` is a fraction from 0 to 1.
-  const y = metric.unit === 'share' ? 100 * measured.value : measured.value;
+  const value = metric.unit === 'share' ? 100 * measured.value : measured.value;
+  const y = metric === REPORTED_METRICS.outage ? Math.min(value, longestUnendedOutageMs(row)) : value;
   // `isOpen` says that the value is only a lower bound.
   return { x: row.x, y, isOpen: measured.bound !== null, mark: measured.isUnreliable ? CAVEAT_MARK : '' };
+}
+
+/** The stored length of an outage that did not end includes the wait for the last timeouts. A chart shows only its part of the load. */
+function longestUnendedOutageMs({ gap, began_ms: beganMs, conditions: { duration_s: durationS } }: SweptRow): number {
+  return gap?.is_over === false && durationS != null ? Math.max(0, beganMs + 1000 * Number(durationS) - gap.at_ms) : Infinity;
 }
 
 /** Returns a note like `n4, down` if the metric is the lag, and the slowest follower was down or cut off; otherwise null. */

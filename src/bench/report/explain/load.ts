@@ -16,7 +16,8 @@ import { CAVEAT_MARK } from '../tables/table.ts';
 
 /** `storage_failed` has no entry, because a database gets this code for every error that kvctl cannot classify. */
 const WHY_WRITES_FAIL: Readonly<Record<string, string>> = {
-  quorum_not_met: 'too few nodes stored them in time',
+  // A database also gets this code if its primary died while the write was under way.
+  quorum_not_met: 'they were not acknowledged, but may have been stored',
   unreachable: 'the leader did not respond',
   not_leader: 'the node was no longer the leader',
   not_open: 'the leader did not take writes yet',

@@ -21,7 +21,6 @@ import type { MeasurementPlace } from '../loads/placed-measurement.ts';
 import { valueText } from '../metric-text.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import {
-  findDifferences,
   findTrend,
   type Levels,
   type MeasuredValue,
@@ -29,7 +28,7 @@ import {
   type ParallelDifferences,
   type SeriesDifference,
 } from './differences.ts';
-import { chooseMetrics, type NamedMetric } from './named-metrics.ts';
+import { chooseMetrics, type NamedMetric, nameMetric } from './named-metrics.ts';
 import { describePlace, describeRows, joinWords, MAX_LISTED, sharedPlace } from './places.ts';
 import type { MeasurementSeries } from './series.ts';
 
@@ -50,14 +49,14 @@ export function explainExperiment(experiment: LoadExperiment): string[] {
 
 /** Returns the sentences about one metric, whether or not it is notable; none if it was not measured. */
 export function explainMetric(name: ReportedMetricName, experiment: LoadExperiment): string[] {
-  const { measurements } = experiment;
-  const metric = { ...compareMeasurements(name, measurements), differences: findDifferences(name, measurements) };
+  const metric = nameMetric(compareMeasurements(name, experiment.measurements), experiment);
   return metric.values.length === 0 ? [] : explainMetrics([metric], experiment);
 }
 
 function explainMetrics(metrics: readonly NamedMetric[], experiment: LoadExperiment): string[] {
   const statements = metrics.flatMap((metric): Statement[] => {
-    if (metric.differences.length === 0) return [{ context: '', clause: describeValues(metric, experiment) }];
+    const { measurements } = metric;
+    if (metric.differences.length === 0) return [{ context: '', clause: describeValues(metric, { ...experiment, measurements }) }];
     return metric.differences.flatMap((parallel) => describeDifferences(metric.name, parallel, experiment));
   });
   const steps = stepNames(experiment);
@@ -164,14 +163,17 @@ function describeValues(metric: NamedMetric, experiment: LoadExperiment): string
   const subject = describeSubject(name, experiment);
   const { lowest, highest } = findExtremes(values);
   const [lowText, highText] = [describeValue(name, lowest), describeValue(name, highest)];
-  if (values.length === 1) return joinWords([subject, 'is', highText, describePlaceIn(experiment, highest.measurement.place)]);
+  const placeOfHighest = describePlaceIn(experiment, highest.measurement.place);
+  if (values.length === 1) return joinWords([subject, 'is', highText, placeOfHighest]);
   const scope = describeScope(values, experiment);
   if (values.every((value) => describeValue(name, value) === highText)) return `${subject} is ${highText} ${scope}`;
   // If a value is only a limit, the true range is unknown, so the sentence gives only the highest value.
-  if (values.some(({ bound }) => bound !== null)) return `${subject} reaches ${highText} ${scope}`;
+  if (values.some(({ bound }) => bound !== null)) return joinWords([subject, 'reaches', highText, placeOfHighest]);
   const range = `between ${lowText} and ${highText} ${scope}`;
-  if (highest.value <= (1 + NEARLY_EQUAL) * lowest.value) return `${subject} stays ${range}`;
-  return isDiffering ? `${subject} varies ${range}` : `${subject} varies ${range}, which may be noise`;
+  if (isDiffering) return `${subject} varies ${range}`;
+  return highest.value <= (1 + NEARLY_EQUAL) * lowest.value
+    ? `${subject} stays ${range}`
+    : `${subject} varies ${range}, which may be noise`;
 }
 
 /** Says which measurements have these values, like `in the 3 phases` or `in "near" and "far"`. */

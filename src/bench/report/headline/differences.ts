@@ -59,20 +59,27 @@ export function findDifferences(name: ReportedMetricName, measurements: readonly
 function findDifference(name: ReportedMetricName, series: MeasurementSeries, exceeds: NoiseTest): SeriesDifference | null {
   const values = readMetricValues(REPORTED_METRICS[name], series.measurements);
   const isSequence = series.variable.kind === 'phase' || series.variable.kind === 'step';
-  return isSequence ? findChanges(series, values, exceeds) : findLevels(series, values, exceeds);
+  if (!isSequence) return findLevels(series, values, exceeds);
+  const exceedsByItself: NoiseTest = (high, low) => exceeds(high, low) && exceeds(withoutLaterOutage(high), low);
+  return findChanges(series, values, name === 'latency' ? exceedsByItself : exceeds);
+}
+
+/** Leaves out the writes that waited through an outage of a later phase. Their wait is no effect of the event that began their own. */
+function withoutLaterOutage(latency: MeasuredValue): MeasuredValue {
+  const { measurement } = latency;
+  const others = measurement.before_outage;
+  if (others === undefined) return latency;
+  return { ...latency, value: others.mean_ms ?? 0, measurement: { ...measurement, ...others, failed: 0 } };
 }
 
 function findChanges(series: MeasurementSeries, values: readonly MeasuredValue[], exceeds: NoiseTest): SeriesDifference | null {
-  // A write belongs to the phase in which it was due. A write that is due just before `pause n1` waits through the pause, and so raises the
-  // mean of the phase before the pause. That high mean is no effect of the event that began its phase, so it never counts as higher.
-  const isHigher: NoiseTest = (high, low) => !high.measurement.precedesOutage && exceeds(high, low);
   const changes: MetricChange[] = [];
   for (const after of values) {
     const previous = series.measurements[series.measurements.indexOf(after.measurement) - 1];
     // A phase in which every write failed has no latency. The phases around it are no neighbours, so they are not compared.
     const before = values.find(({ measurement }) => measurement === previous);
     if (before === undefined) continue;
-    if (isHigher(after, before) || isHigher(before, after)) changes.push({ before, after });
+    if (exceeds(after, before) || exceeds(before, after)) changes.push({ before, after });
   }
   return changes.length === 0 ? null : { kind: 'changes', series, changes };
 }

@@ -41,7 +41,7 @@ export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: LoadE
 /** Returns the sentences about lost writes and outages. */
 export function explainLossesAndOutages(result: Run, loads: LabelledLoads): string[] {
   const losses = lossSentences(result, loads);
-  const unknownLosses = explainUnknownLosses(loads);
+  const unknownLosses = explainUnknownLosses(result, loads);
   const outages = explainOutages(loads);
   // The first sentence becomes the headline. Unless a loss is proven, an outage matters more than the remark that losses are unknown.
   return losses.length > 0 ? [...losses, ...unknownLosses, ...outages] : [...outages, ...unknownLosses];
@@ -49,7 +49,7 @@ export function explainLossesAndOutages(result: Run, loads: LabelledLoads): stri
 
 /** Returns the sentences of a headline that states the claim of the file (`shows`). Only lost writes come before the claim. */
 function withClaim(claim: string, result: Run, loads: LabelledLoads): string[] {
-  return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(loads)];
+  return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(result, loads)];
 }
 
 function explainFocus(focus: LoadExperiment | null, all: LabelledLoads): string[] {

@@ -12,9 +12,9 @@ import {
   type ReportedMetricName,
   readMetricValues,
 } from '../../analysis/metrics/reported-metrics.ts';
-import { areSteady, type LoadExperiment } from '../loads/experiments.ts';
+import { areSteady, hiddenPhases, type LoadExperiment } from '../loads/experiments.ts';
 import { lostInAllSteps } from '../loads/losses.ts';
-import { type ComparedMetric, isUnendedOutage, notableMetrics } from '../loads/notable-metrics.ts';
+import { type ComparedMetric, compareMeasurements, isUnendedOutage, notableMetrics } from '../loads/notable-metrics.ts';
 import type { PlacedMeasurement } from '../loads/placed-measurement.ts';
 import { isSwept } from '../sweep.ts';
 import { findDifferences, type ParallelDifferences } from './differences.ts';
@@ -22,6 +22,8 @@ import { findDifferences, type ParallelDifferences } from './differences.ts';
 export interface NamedMetric extends ComparedMetric<PlacedMeasurement> {
   /** The headline has a sentence for each of these. Without any, it has one sentence that gives the values. */
   readonly differences: readonly ParallelDifferences[];
+  /** The rows or phases from which its values come. */
+  readonly measurements: readonly PlacedMeasurement[];
 }
 
 /** Besides failed requests and stale reads, a headline names at most this many metrics that differ. */
@@ -31,11 +33,11 @@ const MAX_METRICS = 3;
 const MAX_COMPARISONS = 4;
 
 /** Returns failed requests and stale reads, then the metrics that differ, and then those that do not. */
-export function chooseMetrics({ measurements }: LoadExperiment): NamedMetric[] {
-  const notable = notableMetrics(measurements);
+export function chooseMetrics(experiment: LoadExperiment): NamedMetric[] {
+  const notable = notableMetrics(experiment.measurements);
   // Lost writes and outages have their own sentences, which cover the whole run.
   const comparable = notable.filter((metric) => metric.name !== 'lost' && metric.name !== 'outage' && !isElapsedTime(metric));
-  const metrics = comparable.map((metric) => ({ ...metric, differences: findDifferences(metric.name, measurements) }));
+  const metrics = comparable.map((metric) => nameMetric(metric, experiment));
   const failedOrStale = metrics.filter(({ hasBadValue }) => hasBadValue);
   const differing = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length > 0);
   const unchanged = metrics.filter(({ hasBadValue, differences }) => !hasBadValue && differences.length === 0);
@@ -43,6 +45,20 @@ export function chooseMetrics({ measurements }: LoadExperiment): NamedMetric[] {
   // writes did succeed, so the latency includes them, and is still named.
   const shownUnchanged = notable.some(showsFailedRequests) ? [] : unchanged;
   return limitComparisons([...failedOrStale, ...differing.slice(0, MAX_DIFFERING), ...shownUnchanged].slice(0, MAX_METRICS));
+}
+
+/**
+ * Finds how a metric differs. The rows of a long sweep can be equal although each of them changes on the way, so the metric is then taken
+ * from their phases.
+ */
+export function nameMetric(metric: ComparedMetric<PlacedMeasurement>, experiment: LoadExperiment): NamedMetric {
+  const { name } = metric;
+  const { measurements } = experiment;
+  const ofRows = { ...metric, measurements, differences: findDifferences(name, measurements) };
+  if (ofRows.differences.length > 0) return ofRows;
+  const phases = hiddenPhases(experiment);
+  const ofPhases = compareMeasurements(name, phases);
+  return ofPhases.isDiffering ? { ...ofPhases, measurements: phases, differences: findDifferences(name, phases) } : ofRows;
 }
 
 function limitComparisons(metrics: readonly NamedMetric[]): NamedMetric[] {

@@ -7,7 +7,7 @@
  */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
-import type { Run } from '../../analysis/loads.ts';
+import type { Load, Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
@@ -43,6 +43,7 @@ import { clusterMethod, scenarioTerms } from '../method.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { loadsTable } from '../tables/latency-tables.ts';
+import { parityLine } from '../tables/parity-notes.ts';
 import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
@@ -140,12 +141,23 @@ function generalLayout(input: RunInput, firstScreen: readonly Block[], isOneSwee
   const responses = result.loads.length === 0 ? responseBlocks(result) : [];
   // The full parity table appears once: in the summary of a single steady sweep, and otherwise in its own section.
   const parity = isOneSweep ? parityTable(result) : briefParityTable(result);
+  const line = isParityIncidental(result) ? parityLine(result) : null;
+  const ofParity = parityBlocks(result, parity).map((block) => (line === null ? block : { ...block, line }));
   const sweeps = measuredSweeps(result).map((sweep) => detailsSection(input, sweep, firstScreen, explainLatency(sweep)));
   return {
     parts: [],
-    summary: [...firstScreen, ...responses, ...parityBlocks(result, parity), ...titledBlocks(mismatchTable(result))],
+    summary: [...firstScreen, ...responses, ...ofParity, ...titledBlocks(mismatchTable(result))],
     sections: [paritySection(isOneSweep ? null : parityTable(result), result), outOfOrderSection(result), ...sweeps],
   };
+}
+
+/** Returns true for a scenario about faults, unless it asks for the parity: with a `parity` step, or a sweep of the quorum without actions. */
+function isParityIncidental({ marks, steps, loads }: Run): boolean {
+  // A fault is a mark with an end, or a change of the leader.
+  const hasFaults = marks.some(({ kind, until_ms: untilMs }) => untilMs !== null || kind === 'promote' || kind === 'takeover');
+  const sweepsQuorum = ({ sweep }: Load): boolean =>
+    isSwept(sweep) && (sweep.sweep.parameter === 'quorum' || 'quorum' in (sweep.sweep.fixed ?? {}));
+  return hasFaults && !steps.some(({ kind }) => kind === 'parity') && !loads.some((load) => sweepsQuorum(load) && !load.has_actions);
 }
 
 /** Returns the section of one sweep, without the charts that the first screen already shows. */

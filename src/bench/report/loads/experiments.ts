@@ -14,7 +14,7 @@ import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { isSwept } from '../sweep.ts';
 import { distinctSweeps, eventsText, type LabelledLoad } from './labels.ts';
-import { type LoadMeasurement, loadMeasurements } from './load-measurements.ts';
+import { type LoadMeasurement, loadMeasurements, phaseMeasurements } from './load-measurements.ts';
 import type { PlacedMeasurement } from './placed-measurement.ts';
 import { staleMeasurements } from './stale-reads.ts';
 
@@ -92,14 +92,7 @@ function measurePhase(measurement: LoadMeasurement, index: number): PlacedMeasur
   const { sweep, swept, timeline } = measurement.load;
   // The events that have led to this phase, one text for each phase so far. Phase 0 is skipped, because it begins with the load.
   const events = timeline?.phases.slice(1, index + 1).map(eventsText) ?? [];
-  // If an outage began with the next phase, the last writes of this phase may have waited through it.
-  const precedesOutage = timeline?.outages.some(({ began_in: beganIn }) => beganIn === index + 1) ?? false;
-  return {
-    ...measurement,
-    place: { step: sweep.step, swept, events, afterMs: null },
-    event: events.at(-1),
-    precedesOutage,
-  };
+  return { ...measurement, place: { step: sweep.step, swept, events, afterMs: null }, event: events.at(-1) };
 }
 
 /**
@@ -121,6 +114,12 @@ function explainsCondition(event: Mark, name: ConditionName, next: LabelledLoad)
   if (event.kind === 'quorum') return name === 'quorum' && event.quorum === next.row.quorum;
   if (event.kind === 'network') return name === 'delay' || name === 'loss';
   return name === 'down' || name === 'faults';
+}
+
+/** Returns the phases of a sweep that has only its rows as `measurements`; none for any other experiment. */
+export function hiddenPhases({ loads, measurements }: LoadExperiment): PlacedMeasurement[] {
+  if (measurements.some(({ place }) => place.events !== null)) return [];
+  return loads.flatMap(phaseMeasurements).flatMap((each) => (each.phase === null ? [] : measurePhase(each, each.phase)));
 }
 
 export function isSingleLoad({ sweep, timeline }: LabelledLoad): boolean {

@@ -52,8 +52,9 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
       ...phase,
       ...loadFields(load, outages),
       phase: index,
+      overheadMs: timeline.overhead_ms,
       down: downCondition(phase.down),
-      // Lost writes are counted for the whole load, and shown with its last phase.
+      // Lost writes are counted for the whole load, so only one of its phases may have them.
       lost: isLastPhase ? lostIn(load.lastRow) : undefined,
       // A phase is stored as unreliable if too much of its mean is kvctl's own overhead.
       isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
@@ -105,7 +106,7 @@ export function timeoutsIn({ phases }: Timeline): number {
   return phases.reduce((sum, phase) => sum + (phase.timed_out ?? 0), 0);
 }
 
-/** Returns true if so many writes timed out that the mean of the others is too low. */
+/** Returns true if so many writes failed after a long wait that the mean of the others is too low. */
 export function omitsTimeouts({ timed_out: timedOut = 0, writes }: Pick<Phase, 'timed_out' | 'writes'>): boolean {
   return timedOut > MAX_FAILED_SHARE * writes;
 }

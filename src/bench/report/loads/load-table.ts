@@ -7,20 +7,21 @@
  * what the run was set up to measure. An *unreplicated* write was committed without its copies.
  */
 
-import { type ConditionName, sharedConditions } from '../../analysis/conditions.ts';
-import { hasLost, lostIn } from '../../analysis/loads.ts';
-import { withBound } from '../../analysis/metrics/bound.ts';
+import { list } from '../../../lib/text.ts';
+import { type ConditionName, readPlaceText, sharedConditions } from '../../analysis/conditions.ts';
+import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
 import type { LossCount, Outage, Row, RowValues } from '../../analysis/schemas/result-schema.ts';
+import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { conditionColumn, titleWithCluster } from '../captions.ts';
 import { BOUND_NOTE, durationText, latencyCell, numberText, secondsText, short } from '../format.ts';
 import { metricCell } from '../metric-text.ts';
-import { lostCell } from '../tables/columns.ts';
+import { lostCell, UNENDED_OUTAGE } from '../tables/columns.ts';
 import { loadNotes } from '../tables/latency-tables.ts';
 import { lagCellNotes } from '../tables/metric-notes.ts';
-import { CAVEAT_MARK, type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
+import { CAVEAT_MARK, type ColumnDefinition, type ColumnNote, type Table, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
 import { areSteady, isQuorumSweep } from './experiments.ts';
 import { conditionIn, conditionPriority, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, startNote } from './labels.ts';
 import {
@@ -34,7 +35,13 @@ import {
 } from './load-measurements.ts';
 import { notableMetrics } from './notable-metrics.ts';
 
-type LoadColumn = ColumnDefinition<LoadMeasurement>;
+interface LoadColumn extends ColumnDefinition<LoadMeasurement> {
+  /** The cell in the line `whole load` of a load with phases; empty by default. */
+  readonly total?: (load: LabelledLoad) => string;
+  /** True if only a whole load has a value. A load with phases then gets the line `whole load`. */
+  readonly isOfWholeLoad?: true;
+}
+
 type MeasurementsTest = (measurements: readonly LoadMeasurement[]) => boolean;
 
 /** A column that appears if at least one of `isShown`, `metric` and `neededBy` asks for it. */
@@ -53,10 +60,10 @@ const SLOW_ACTION_MS = 500;
 /** The table of all phases has the whole text of longer events. */
 const MAX_EVENTS_LENGTH = 28;
 
-const DUE_NOTE = 'A write counts for the time at which it started, even if a later event hit it.';
+const DUE_NOTE = 'A request counts in the phase of its start, even if a later event hit it.';
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
-const TIMEOUT_NOTE = `${CAVEAT_MARK} Writes that timed out are not in this mean, so it is too low.`;
+const LONG_FAILURES_NOTE = `${CAVEAT_MARK} This mean leaves out writes that waited longer than it, and then failed.`;
 
 const NUMBER = { isNumber: true, wrapAt: 6 } as const;
 const FAILURE_COLUMN = { ...NUMBER, isBrief: true } as const;
@@ -71,13 +78,20 @@ const COLUMNS: readonly OptionalColumn[] = [
     value: (measurement) => (beginsLoad(measurement) ? null : secondsText(measurement.done_ms)),
   },
   { heading: 'leader', isDetail: true, isShown: varies(({ leader }) => leader), value: ({ leader }) => leader },
-  { heading: 'writes', ...NUMBER, isShown: inAnyMeasurement(({ writes }) => writes), value: ({ writes }) => `${writes}` },
+  {
+    heading: 'writes',
+    ...NUMBER,
+    isShown: inAnyMeasurement(({ writes }) => writes),
+    value: ({ writes }) => `${writes}`,
+    total: ({ rows }) => `${totalOf(rows, 'requests')}`,
+  },
   {
     heading: 'failed',
     ...FAILURE_COLUMN,
     isShown: inAnyMeasurement(({ failed }) => failed),
     isBad: ({ failed }) => failed > 0,
     value: ({ failed }) => `${failed}`,
+    total: ({ rows }) => `${totalOf(rows, 'fails')}`,
   },
   {
     heading: 'unreplicated',
@@ -182,12 +196,13 @@ export function loadTable(loads: readonly LabelledLoad[], named: readonly Report
   const measurements = loadMeasurements(loads);
   const values = shownColumns(measurements, named).filter(({ isDetail }) => !isDetail);
   const columns = [nameColumn(MAX_EVENTS_LENGTH), ...conditionColumns(measurements), ...values];
-  const ofLag = values.some(({ metric }) => metric === 'lag') ? lagCellNotes(measurements.map(({ lag }) => lag)) : [];
-  const notes = [...actionNotes(measurements), ...cellNotes(measurements), ...ofLag, ...rowNotes(loads), ...servedReadsNotes(measurements)];
+  const ofLag = lagCellNotes(measurements.map(({ lag }) => lag));
+  const ofReads = [...readPlaceNotes(loads), ...servedReadsNotes(measurements)];
+  const notes = [...actionNotes(measurements), ...cellNotes(measurements), ...ofLag, ...rowNotes(loads), ...ofReads];
   const atStart = sharedConditions(loads);
   const hasQuorumColumn = columns.some(({ heading }) => heading === 'quorum');
   const title = titleWithCluster(hasQuorumColumn ? 'Loads' : `Loads at quorum ${atStart.quorum}`, atStart);
-  return { title, table: tableOf(columns, measurements, notes) };
+  return { title, table: tableWithTotals(columns, measurements, notes) };
 }
 
 /** Returns the same table with every phase and every column; null if no load has phases. */
@@ -196,7 +211,39 @@ export function phasesTable(all: readonly LabelledLoad[]): TitledTable | null {
   if (loads.length === 0) return null;
   const measurements = loads.flatMap(phaseMeasurements);
   const columns = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(measurements), ...shownColumns(measurements)];
-  return { title: 'Phases', table: tableOf(columns, measurements, [startNote(loads), ...cellNotes(measurements), THIN_NOTE]) };
+  return { title: 'Phases', table: tableWithTotals(columns, measurements, [startNote(loads), ...cellNotes(measurements), THIN_NOTE]) };
+}
+
+/** A line of the table. The line `whole load` has the last phase of its load as its `measurement`. */
+interface Line {
+  readonly measurement: LoadMeasurement;
+  readonly isTotal: boolean;
+}
+
+function tableWithTotals(
+  columns: readonly LoadColumn[],
+  measurements: readonly LoadMeasurement[],
+  notes: readonly (string | ColumnNote)[],
+): Table {
+  const needsTotals = columns.some(({ isOfWholeLoad }) => isOfWholeLoad);
+  const lines = measurements.flatMap((measurement): Line[] => {
+    const hasTotal = needsTotals && measurement.phase !== null && endsLoad(measurement);
+    return [{ measurement, isTotal: false }, ...(hasTotal ? [{ measurement, isTotal: true }] : [])];
+  });
+  return tableOf(columns.map(toColumnOfLines), lines, notes);
+}
+
+function toColumnOfLines({ value, total, isOfWholeLoad, isBad, isThin, isUnreliable, ...column }: LoadColumn): ColumnDefinition<Line> {
+  const hasValue = ({ measurement, isTotal }: Line): boolean => (isOfWholeLoad ? isTotal || measurement.phase === null : !isTotal);
+  const ofLine = (test: LoadColumn['isBad']) => (line: Line) => hasValue(line) && (test?.(line.measurement) ?? false);
+  const otherCell = ({ measurement, isTotal }: Line): string => (isTotal && total !== undefined ? total(measurement.load) : '');
+  return {
+    ...column,
+    value: (line) => (hasValue(line) ? value(line.measurement) : otherCell(line)),
+    isThin: ofLine(isThin),
+    isUnreliable: ofLine(isUnreliable),
+    ...(isBad && { isBad: ofLine(isBad) }),
+  };
 }
 
 /**
@@ -220,15 +267,15 @@ function shownColumns(measurements: readonly LoadMeasurement[], named: readonly 
   return shown;
 }
 
-/** Returns a column of lost writes. They are counted for a whole load, so only the last line of a load shows them. */
 function lossColumn(heading: string, countIn: (row: RowValues) => LossCount | undefined): OptionalColumn {
   const hasLoss = ({ load }: LoadMeasurement): boolean => Boolean(countIn(load.lastRow)?.lost);
   return {
     heading,
     ...FAILURE_COLUMN,
     isShown: inAnyMeasurement(hasLoss),
-    isBad: (measurement) => endsLoad(measurement) && hasLoss(measurement),
-    value: (measurement) => (endsLoad(measurement) ? lostCell(countIn(measurement.load.lastRow)) : ''),
+    isOfWholeLoad: true,
+    isBad: hasLoss,
+    value: ({ load }) => lostCell(countIn(load.lastRow)),
   };
 }
 
@@ -244,7 +291,8 @@ function rateCell(name: ReportedMetricName): LoadColumn['value'] {
 function nameColumn(maxEventsLength: number): LoadColumn {
   const eventsCell = (measurement: LoadMeasurement): string =>
     `+${secondsText(measurement.from_ms)} s ${short(eventsText(measurement), maxEventsLength)}`;
-  return { heading: 'load', value: (measurement) => (beginsLoad(measurement) ? measurement.load.sweep.step : eventsCell(measurement)) };
+  const value = (measurement: LoadMeasurement): string => (beginsLoad(measurement) ? measurement.load.sweep.step : eventsCell(measurement));
+  return { heading: 'load', value, total: () => 'whole load' };
 }
 
 /**
@@ -268,8 +316,7 @@ function conditionColumns(measurements: readonly LoadMeasurement[]): LoadColumn[
 
 /** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */
 function outagesCell({ outages, phase, load }: LoadMeasurement): string | null {
-  // An outage that never ended has no `ended_in`, so its length is only a lower bound.
-  const lengths = outages.map((outage) => withBound(durationText(outage.ms), outage.ended_in === null ? { side: 'lower' } : null));
+  const lengths = outages.map(({ ms, ended_in: endedIn }) => (endedIn === null ? UNENDED_OUTAGE : durationText(ms)));
   if (lengths.length > 0) return lengths.join(', ');
   // `began_in` and `ended_in` are indexes of phases.
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
@@ -293,7 +340,7 @@ function actionNotes(measurements: readonly LoadMeasurement[]): string[] {
   });
 }
 
-/** Explains failed writes and unreliable means. For a load with phases, `cellNotes` explains the timeouts instead. */
+/** Explains failed writes and unreliable means. For a load with phases, `cellNotes` explains the long failures instead. */
 function rowNotes(loads: readonly LabelledLoad[]): string[] {
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
   const withoutRepeatedNote = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
@@ -303,17 +350,27 @@ function rowNotes(loads: readonly LabelledLoad[]): string[] {
 /** Returns the notes that explain the signs in the cells, such as `≥` and `?`, and the lines that could be misread. */
 function cellNotes(measurements: readonly LoadMeasurement[]): string[] {
   const notes = [BOUND_NOTE];
-  // Phase 0 is the time before the first event. A write that started then is counted there, even if that event made it fail.
-  const isFirstPhasePartlyFailed = measurements.some(({ phase, failed, writes }) => phase === 0 && failed > 0 && failed < writes);
-  if (isFirstPhasePartlyFailed) notes.push(DUE_NOTE);
+  if (measurements.some(({ failed_later: failed }) => failed)) notes.push(DUE_NOTE);
   // A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `rowNotes` explains the mark instead.
   const needsOverheadNote = (measurement: LoadMeasurement) =>
     measurement.is_unreliable && isRowReliable(measurement.load, measurement.from_ms);
   if (measurements.some(needsOverheadNote)) notes.push(OVERHEAD_NOTE);
-  if (measurements.some(omitsTimeouts)) notes.push(TIMEOUT_NOTE);
+  if (measurements.some(omitsTimeouts)) notes.push(LONG_FAILURES_NOTE);
   const timelines = measurements.flatMap(({ load }) => load.timeline ?? []);
   if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
   return notes;
+}
+
+/** Says where the reads went, unless the table has a column for that in every terminal. */
+function readPlaceNotes(loads: readonly LabelledLoad[]): string[] {
+  const reading = loads.filter(({ rows, swept }) => rows.some(({ reads }) => reads !== null) && !('read_from' in swept));
+  const byPlace = Map.groupBy(reading, ({ conditions }) => conditions.read_from ?? AT_LEADER);
+  const isOnlyPlace = byPlace.size === 1 && !loads.some(({ swept }) => 'read_from' in swept);
+  const clauses = [...byPlace].map(([selector, group]) => {
+    const steps = list([...new Set(group.map(({ sweep }) => `"${sweep.step}"`))]);
+    return `to ${readPlaceText(selector)}${isOnlyPlace ? '' : ` in ${steps}`}`;
+  });
+  return clauses.length === 0 ? [] : [`The reads went ${clauses.join('; ')}.`];
 }
 
 /** Returns "No read failed." if writes failed while all reads succeeded. Without the note, a reader would assume that reads failed, too. */

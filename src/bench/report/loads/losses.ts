@@ -5,10 +5,10 @@
  * `later` steps lost, and the writes `of_earlier_rows` that it destroyed. A count that is not exact is a lower bound.
  */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { lostIn } from '../../analysis/loads.ts';
+import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { lostText } from '../format.ts';
-import { type LabelledLoad, whereClause } from './labels.ts';
+import { inStep, type LabelledLoad, whereClause } from './labels.ts';
 
 /** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
@@ -24,33 +24,56 @@ export function describeLosses({ lost_writes: losses }: RunResult): string | nul
   return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
 }
 
-/**
- * Returns a sentence about the total, one about the loads that lost their own writes, and one about rows that destroyed writes of earlier
- * rows.
- */
+/** Returns a sentence about the lost writes, and one about rows that destroyed writes of earlier rows. */
 export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
   const total = describeLosses(result);
-  const describeByLoad = (countIn: (row: RowValues) => LossCount | undefined): string[] =>
-    loads.flatMap((load) => {
-      const losses = countIn(load.lastRow);
-      return losses?.lost ? lostText(losses) + whereClause(load) : [];
-    });
-  const lostInOwnLoad = describeByLoad(lostIn);
-  const destroyed = describeByLoad((row) => row.lost_writes?.of_earlier_rows);
-  const sentences = total === null ? [] : [`${capitalised(total)}.`];
-  // With a single load, the total is enough. But a run of an older version has no total, and only the counts of its loads.
-  const needsCountsByLoad = loads.length > 1 || total === null;
-  if (lostInOwnLoad.length > 0 && needsCountsByLoad)
-    sentences.push(`Writes lost during their own load: ${shortList(lostInOwnLoad, 'more load')}.`);
+  const named = namedLoads(result, loads);
+  const sentences = named.length > 0 ? [describeByLoad(result, named, loads)] : [];
+  if (named.length === 0 && total !== null) sentences.push(`${capitalised(total)}.`);
+  const destroyed = loads.flatMap((load) => {
+    const losses = load.lastRow.lost_writes?.of_earlier_rows;
+    return losses?.lost ? lostText(losses) + whereClause(load) : [];
+  });
   if (destroyed.length > 0) sentences.push(`Writes of earlier rows that a row destroyed: ${shortList(destroyed, 'more row')}.`);
   return sentences;
 }
 
-/** Names the loads whose count is a lower bound of 0. A headline that listed only the proven losses would imply that these lost nothing. */
-export function explainUnknownLosses(loads: readonly LabelledLoad[]): string[] {
-  const unknown = loads.filter(({ lastRow }) => {
-    const losses = lostIn(lastRow);
-    return losses?.lost === 0 && !losses.is_exact;
+/**
+ * Returns the loads whose losses are named one by one: all rows of a step that lost writes, and any other load in which the leader changed.
+ * Returns none if the total says enough: the run has only one load, or its writes were lost only after their loads.
+ */
+function namedLoads({ lost_writes: total }: RunResult, loads: readonly LabelledLoad[]): LabelledLoad[] {
+  // A run of an older version has no total.
+  if (!loads.some(hasLost) || (loads.length === 1 && total?.lost)) return [];
+  const steps = new Set(loads.filter((load) => load.has_new_leader || lostInAllSteps(load.lastRow)?.lost).map(({ step }) => step));
+  return loads.filter(({ step }) => steps.has(step));
+}
+
+/** Returns a sentence like `Lost: 20 of 73 writes at quorum 0, none at quorum 1.` */
+function describeByLoad({ lost_writes: total }: RunResult, named: readonly LabelledLoad[], all: readonly LabelledLoad[]): string {
+  const commonStep = inStep(named);
+  const firstWithLoss = named.find(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
+  const clauses = named.map((load) => {
+    const place = whereClause(commonStep === '' ? load : { ...load, step: '' });
+    const losses = lostInAllSteps(load.lastRow);
+    if (!losses?.lost) return `${losses?.is_exact ? 'none' : 'an unknown number'}${place}`;
+    // The lost writes can include those of the load's `warmup`, which its rows do not count.
+    const acknowledged = Math.max(losses.lost, totalOf(load.rows, 'successes'));
+    return `${lostText(losses)} of ${load === firstWithLoss ? count(acknowledged, 'write') : acknowledged}${place}`;
+  });
+  // The other writes are those of steps such as `put`. Writes that a later row destroyed have their own sentence.
+  const counted = all.flatMap(({ lastRow }) => [lostInAllSteps(lastRow), lastRow.lost_writes?.of_earlier_rows]);
+  const others = (total?.lost ?? 0) - counted.reduce((sum, losses) => sum + (losses?.lost ?? 0), 0);
+  if (others > 0) clauses.push(`${lostText({ lost: others, is_exact: total?.is_exact === true })} of other steps`);
+  return `Lost${commonStep}: ${clauses.join(', ')}.`;
+}
+
+/** Names the loads whose count is a lower bound of 0, unless the sentence about the losses does. They would seem to have lost nothing. */
+export function explainUnknownLosses(result: RunResult, loads: readonly LabelledLoad[]): string[] {
+  const named = namedLoads(result, loads);
+  const unknown = loads.filter((load) => {
+    const losses = lostIn(load.lastRow);
+    return losses?.lost === 0 && !losses.is_exact && !named.includes(load);
   });
   if (unknown.length === 0) return [];
   if (loads.length === 1) return ['The run does not show whether writes were lost during the load.'];

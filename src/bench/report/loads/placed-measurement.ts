@@ -22,8 +22,6 @@ export interface PlacedMeasurement extends Measurement {
   readonly place: MeasurementPlace;
   /** The event that alone distinguishes it from the previous phase or load; absent if there is none, or if several things changed. */
   readonly event?: string | undefined;
-  /** True for a phase whose last writes may have waited through an outage that began in the next phase. */
-  readonly precedesOutage?: boolean;
 }
 
 /** Returns the value as the scenario file has it; empty if the step does not sweep this parameter. */

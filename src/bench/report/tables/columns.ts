@@ -19,7 +19,7 @@ import { lagWithNode, latencyCell, signed } from '../format.ts';
 import { metricCell, stalePercentageCell } from '../metric-text.ts';
 import type { SweptRow } from '../sweep.ts';
 import { lagCellNotes } from './metric-notes.ts';
-import type { ColumnDefinition } from './table.ts';
+import type { ColumnDefinition, ColumnNote } from './table.ts';
 
 /**
  * What one line of a table is made from: the measured `row`, and what its quorum costs and protects (`tradeoff`). The forecast of --dry-run
@@ -324,8 +324,8 @@ function hasReads(holds: (row: SweptRow) => boolean = () => true): (facts: Table
 }
 
 /** Returns the notes that the column of the lag needs; none if the table lacks it. */
-export function lagNotes(facts: TableFacts): string[] {
-  return showsLag(facts) ? lagCellNotes(facts.entries.map(({ row }) => greatestLag(row?.lag))) : [];
+export function lagNotes({ entries }: TableFacts): ColumnNote[] {
+  return lagCellNotes(entries.map(({ row }) => greatestLag(row?.lag)));
 }
 
 function showsLag(facts: TableFacts): boolean {
@@ -372,10 +372,13 @@ export function lostCell(losses: LossCount | undefined): string | null {
   return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
 }
 
-/** `gap` is the stored name of the longest outage. One that lasted until the end of the load is shown as a lower bound. */
+/** The stored length of such an outage includes the wait for the last timeouts, and so can exceed the duration of its load. */
+export const UNENDED_OUTAGE = 'to the end';
+
+/** `gap` is the stored name of the longest outage. */
 function outageCell({ gap = null }: SweptRow): number | string | null {
   if (gap === null) return null;
-  return gap.is_over ? gap.ms : withBound(`${Math.floor(gap.ms)}`, { side: 'lower' });
+  return gap.is_over ? gap.ms : UNENDED_OUTAGE;
 }
 
 /** Without an acknowledged write there is no copy to count. */

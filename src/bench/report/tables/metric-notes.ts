@@ -6,6 +6,7 @@ import { list } from '../../../lib/text.ts';
 import type { PeakLag } from '../../analysis/followers/lag.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { lagText } from '../format.ts';
+import type { ColumnNote } from './table.ts';
 
 const UNSEEN_LAG = '≥0 ms';
 
@@ -14,10 +15,11 @@ const MAX_LISTED = 3;
 /**
  * At the end of a load, fewer and fewer clients still wait for a response. If this *ramp-down* was most of the load, the rate is too low.
  */
-export function rampDownNotes(rows: readonly Row[]): string[] {
+export function rampDownNotes(rows: readonly Row[]): ColumnNote[] {
   const marked = rows.filter((row) => row.is_ramp_down);
   if (marked.length === 0) return [];
-  return [`writes/s is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
+  const text = `writes/s is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`;
+  return [{ column: 'writes/s', text }];
 }
 
 /** The analysis stores `batch_ci95_ms` in place of the usual interval if slow writes followed each other. */
@@ -28,10 +30,10 @@ export function correlationNotes(rows: readonly Row[]): string[] {
 }
 
 /** Returns the notes that explain the cells of the column `max lag`. */
-export function lagCellNotes(peaks: readonly (PeakLag | undefined)[]): string[] {
+export function lagCellNotes(peaks: readonly (PeakLag | undefined)[]): ColumnNote[] {
   const hasUnseenLag = peaks.some((peak) => peak !== undefined && lagText(peak) === UNSEEN_LAG);
   const unseen = `A lag of ${UNSEEN_LAG} means that no poll saw a lag. A follower may have lagged between two polls.`;
-  return [...awayNotes(peaks), ...(hasUnseenLag ? [unseen] : [])];
+  return [...awayNotes(peaks), ...(hasUnseenLag ? [unseen] : [])].map((text) => ({ column: 'max lag', text }));
 }
 
 /**

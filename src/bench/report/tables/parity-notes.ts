@@ -120,6 +120,16 @@ export function outcomeNotes(run: Run): string[] {
   return [matchNote(run, sent), ...limits];
 }
 
+/** Returns the parity of all loads in one line; null unless every reachable follower had the leader's data after each of them. */
+export function parityLine({ loads }: Run): string | null {
+  const reachedByLoad = loads.map(({ settled }) => reachableRows(settled));
+  const isFullyCompared = (row: ParityRow): boolean => !isUnread(row) && !row.unverified_keys && row.compared_keys !== 0;
+  const haveAllMatched = reachedByLoad.every((rows) => areInSync(rows) && rows.every(isFullyCompared));
+  if (loads.length === 0 || !haveAllMatched) return null;
+  const who = loads.every(({ settled }) => areInSync(settled)) ? 'all followers' : 'the reachable followers';
+  return `Parity: ${who} matched the leader after ${loads.length === 1 ? 'the' : 'each'} load.`;
+}
+
 /** Says which followers matched the leader after the loads that were `sent`, and when. */
 function matchNote(run: Run, sent: readonly Load[]): string {
   const who = matchingFollowers(sent);

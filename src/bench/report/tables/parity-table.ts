@@ -304,6 +304,11 @@ function stayedDifferent({ settled, isInterrupted }: Load): boolean {
   return settled.some(({ status }) => status === 'mismatch' || (status === 'lag' && !isInterrupted));
 }
 
+/** Returns true if the followers that still lag are those that a partition keeps from the leader. kvctl does not wait for them. */
+function isOnlyCutOff({ settled, lastRow: { cut_off: cutOff = 0 } }: Load): boolean {
+  return settled.every(({ status }) => status !== 'mismatch') && settled.filter(({ status }) => status === 'lag').length <= cutOff;
+}
+
 /** Returns null for a node that was not compared, such as the leader. */
 function stateText(row: ParityRow | undefined, absence: string): string | null {
   if (row === undefined) return null;
@@ -342,7 +347,7 @@ function inSyncAfterText(load: Load): string | null {
   const { lastRow, atLastAck, settled } = load;
   const { parity_method: method, settle_ms: allMs, reachable_settle_ms: reachableMs = null } = lastRow;
   const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
-  if (stayedDifferent(load)) return `never${waited}`;
+  if (stayedDifferent(load)) return isOnlyCutOff(load) ? 'cut off' : `never${waited}`;
   if (!hasAcknowledgedWrite(load)) return null;
   if (!areInSync(reachableRows(settled)) || method === undefined) return 'unknown';
   // If some followers were unreachable, the time of the reachable ones is shown.

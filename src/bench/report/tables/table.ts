@@ -11,6 +11,8 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
   /** Lines below the table. They explain its marks, and why a row cannot be trusted. */
   readonly notes: readonly string[];
+  /** For each of `notes` that is about one column, the `headingOf` that column. A table without the column loses the note, too. */
+  readonly columnsOfNotes?: ReadonlyMap<string, string>;
   /** The one of `notes` that is the result of the table. A page shows it before the table. */
   readonly answer?: string | undefined;
   /** Index of the row that a page highlights. */
@@ -63,9 +65,25 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   readonly isBad?: (row: Row) => boolean;
 }
 
+/** A note about the cells of one column, such as `max lag`. */
+export interface ColumnNote {
+  readonly column: string;
+  readonly text: string;
+}
+
 /** Returns a table with one row for each of `rows`. */
-export function tableOf<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[], notes: readonly string[] = []): Table {
-  return selectColumns({ columns: columns.map((column) => resolveColumn(column, rows)), rows: formatCells(columns, rows), notes });
+export function tableOf<Row>(
+  columns: readonly ColumnDefinition<Row>[],
+  rows: readonly Row[],
+  notes: readonly (string | ColumnNote)[] = [],
+): Table {
+  const ofColumns = notes.filter((note) => typeof note !== 'string');
+  return selectColumns({
+    columns: columns.map((column) => resolveColumn(column, rows)),
+    rows: formatCells(columns, rows),
+    notes: notes.map((note) => (typeof note === 'string' ? note : note.text)),
+    ...(ofColumns.length > 0 && { columnsOfNotes: new Map(ofColumns.map(({ text, column }) => [text, column])) }),
+  });
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
@@ -172,16 +190,17 @@ function columnWidths({ columns, rows }: Table, gap: number): number[] {
   });
 }
 
-/** Returns the table with only the `kept` columns. It removes a note that explains `*` or `≥` if no remaining cell has that sign. */
+/** Returns the table with only the `kept` columns, and without the notes about other columns, or about a sign that no cell has any more. */
 function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
+  const columns = kept.map((i) => table.columns[i] as TableColumn);
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
   const unused = [THIN_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
-  return {
-    ...table,
-    columns: kept.map((i) => table.columns[i] as TableColumn),
-    rows,
-    notes: table.notes.filter((note) => !unused.some((mark) => note.startsWith(mark))),
+  const isNeeded = (note: string): boolean => {
+    const heading = table.columnsOfNotes?.get(note);
+    if (heading !== undefined) return columns.some((column) => headingOf(column) === heading);
+    return !unused.some((mark) => note.startsWith(mark));
   };
+  return { ...table, columns, rows, notes: table.notes.filter(isNeeded) };
 }
 
 function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {

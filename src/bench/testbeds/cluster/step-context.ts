@@ -83,7 +83,11 @@ async function attempt(context: StepContext, planned: Action, retryMs: Ms, began
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   const doneMs = nowMs();
   recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, doneMs);
-  if (stoppedPrimary !== undefined) recordStoppedPrimary(context, stoppedPrimary, beganMs, doneMs);
+  if (stoppedPrimary !== undefined) {
+    // A promotion can stop the old primary of a database. That node is then down until a restart, so it is recorded like a kill.
+    recorder.marks.add({ kind: 'kill', text: `${stoppedPrimary} stopped`, nodes: [stoppedPrimary], beganMs }, doneMs);
+    warnOfStoppedPrimary(context, planned, stoppedPrimary);
+  }
   return { detail };
 }
 
@@ -93,11 +97,14 @@ async function explainRefusal({ cluster, control }: StepContext, { nodes: [candi
   return control.faults.explainRefusal(candidate, refusal);
 }
 
-/** A promotion can stop the old primary of a database. That node is then down until a restart, so it is recorded like a kill. */
-function recordStoppedPrimary({ plan, recorder, warn }: StepContext, id: string, beganMs: Ms, doneMs: Ms): void {
-  recorder.marks.add({ kind: 'kill', text: `${id} stopped`, nodes: [id], beganMs }, doneMs);
-  const actions = plan.steps.flatMap((step) => (step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : step.kind));
-  if (!actions.includes('restart')) warn(`the promotion has stopped the old primary, which follows again only after \`restart: ${id}\``);
+/** Only a promotion of the scenario gets the warning. When kvctl promotes a node to undo a row, it restarts the old primary itself. */
+function warnOfStoppedPrimary({ plan, warn }: StepContext, promotion: Action, id: string): void {
+  const actions = plan.steps.flatMap((step) => {
+    if (step.kind === 'measure') return step.during.map(({ action }) => action);
+    return 'action' in step ? step.action : [];
+  });
+  if (actions.includes(promotion) && !actions.some(({ kind }) => kind === 'restart'))
+    warn(`the promotion has stopped the old primary, which follows again only after \`restart: ${id}\``);
 }
 
 /** The models have one network delay for each follower, and know neither lost messages nor slow disks. */

@@ -15,19 +15,21 @@ interface RawValue extends Place {
   readonly isSaid: (text: string) => boolean;
   /** The requests behind a share. */
   readonly counts?: Counts;
+  readonly isLatency?: boolean;
 }
 
 const OPENING = /^(?:in "([\w-]+)")? ?((?:at|after|in) .*?)?, (?=the |no read|at least|\d+ of )/;
 const METRIC =
   /^the (percentage of (?:stale reads|failed writes|failed reads)|throughput|mean latency of a read|mean latency of a write|mean latency|greatest lag) (.*)$/;
+const STEADY = / stays between |which may be noise/;
 /** Follows a comparison, and names the other series in which the metric differs. */
 const ELSEWHERE = /^it also changes (?:at|after|in) /;
 const COUNT = /^(?:at least )?(\d+) of (\d+) (?:(write|read)s? failed|reads? w(?:as|ere) stale)(.*)$/;
 const VALUE = String.raw`\d+ of \d+|[≥<>]?[\d.]+ (?:m?s|%|writes/s|requests/s)`;
 const SUMMARY = new RegExp(
-  String.raw`^(is|reaches|stays between|varies between) (${VALUE})(?: and (${VALUE}))? in (?:both|the \d+|\d+ of \d+|"[\w-]+")`,
+  String.raw`^(is|stays between|varies between) (${VALUE})(?: and (${VALUE}))? in (?:both|the \d+|\d+ of \d+|"[\w-]+")`,
 );
-const ONLY_VALUE = new RegExp(`^is (${VALUE})(?: ([^,]*))?$`);
+const ONLY_VALUE = new RegExp(`^(is|reaches) (${VALUE})(?: ([^,]*))?$`);
 const TREND = new RegExp(`^(rises|falls) from (${VALUE}) (at .*) to (${VALUE}) (at .*)$`);
 const CHANGE = new RegExp(String.raw`^(rises|falls)(?: from (${VALUE})(?: in "[\w-]+")?)? to (${VALUE}) (.*)$`);
 const LEVEL = new RegExp(String.raw`^(?:(≥?[\d.]+(?: m?s)?) to )?(${VALUE}) (at .*)$`);
@@ -40,8 +42,12 @@ export function checkChanges(run: RawRun, sentences: readonly string[], hasHarm:
   if (sentences.length === 0) return hasHarm ? [] : ['the headline names no metric'];
   const texts = sentences.map((sentence) => sentence.replace(/\.$| \(\?\)/g, '').replace(/^\w/, (letter) => letter.toLowerCase()));
   const [, step] = OPENING.exec(texts[0] ?? '') ?? [];
-  const lines = tableLines(run).filter((line) => step === undefined || line.step === step);
-  const holds = (text: string): boolean => {
+  const linesOf = (hasAllPhases: boolean): TableLine[] =>
+    tableLines(run, hasAllPhases).filter((line) => step === undefined || line.step === step);
+  // If the rows of a long sweep are equal, a sentence can be about their phases.
+  const [shownLines, allPhases] = [linesOf(false), linesOf(true)];
+  const holds = (text: string): boolean => holdsIn(text, shownLines) || (!STEADY.test(text) && holdsIn(text, allPhases));
+  const holdsIn = (text: string, lines: readonly TableLine[]): boolean => {
     const [opening = '', , context = ''] = OPENING.exec(text) ?? [];
     const valuesOf = (subject: string): RawValue[] => {
       const all = lines.length === 0 ? staleStepValues(run) : loadValues(subject, lines, run);
@@ -52,7 +58,7 @@ export function checkChanges(run: RawRun, sentences: readonly string[], hasHarm:
   const comparisons = texts.filter((text, index) => index === 0 || !ELSEWHERE.test(text));
   const wrong = comparisons.filter((text) => !holds(text)).map((text) => `"${text}" is false, or has no check`);
   const namesDifference = texts.some((text) => / (?:rises|falls) from |, and /.test(text));
-  if (!hasHarm && !namesDifference && hasClearChange(lines)) wrong.push('the means of two neighbours differ, and no metric is named');
+  if (!hasHarm && !namesDifference && hasClearChange(allPhases)) wrong.push('the means of two neighbours differ, and no metric is named');
   return wrong;
 }
 
@@ -97,7 +103,8 @@ function loadValues(subject: string, lines: readonly TableLine[], run: RawRun): 
       'mean latency of a read': () => meanOf(reads),
     };
     const value = metrics[subject]?.() ?? Number.NaN;
-    return { ...place, index, value, isSaid: (text) => isFigure(text.replace(/^≥| (?:writes|requests)\/s$/g, ''), value) };
+    const isLatency = /^mean latency(?: of a write)?$/.test(subject);
+    return { ...place, index, value, isLatency, isSaid: (text) => isFigure(text.replace(/^≥| (?:writes|requests)\/s$/g, ''), value) };
   });
   return values.filter(({ value }) => !Number.isNaN(value));
 }
@@ -119,7 +126,9 @@ function isTrue(clause: string, valuesOf: (subject: string) => RawValue[]): bool
   if (predicate === undefined) return false;
   const values = valuesOf(predicate.includes('requests/s') ? 'requests' : subject);
   if (SUMMARY.test(predicate)) return isTrueSummary(predicate, values);
-  const [, only, onlyPlace = ''] = ONLY_VALUE.exec(predicate) ?? [];
+  const [, verb, only, onlyPlace = ''] = ONLY_VALUE.exec(predicate) ?? [];
+  const highest = Math.max(...values.map(({ value }) => value));
+  if (verb === 'reaches') return findValues(values, only ?? '', onlyPlace).some(({ value }) => value === highest);
   if (only !== undefined) return values.length === 1 && findValues(values, only, onlyPlace).length === 1;
   if (predicate.startsWith('is ')) return areTrueLevels(predicate.slice(3), values);
   return TREND.test(predicate) ? isTrueTrend(predicate, values) : areTrueChanges(predicate, values);
@@ -141,14 +150,13 @@ function isTrueSummary(predicate: string, all: readonly RawValue[]): boolean {
   const [least, most] = [ascending[0], ascending.at(-1)];
   if (least === undefined || most === undefined) return false;
   if (verb === 'is') return values.every(({ isSaid }) => isSaid(first));
-  if (verb === 'reaches') return values.some(({ value, isSaid }) => value === most.value && isSaid(first));
-  return least.isSaid(first) && most.isSaid(second) && most.value <= 1.1 * least.value === (verb === 'stays between');
+  return least.isSaid(first) && most.isSaid(second) && (verb !== 'stays between' || most.value <= 1.1 * least.value);
 }
 
-/** Values within a tenth of each other are never ranked. */
+/** Values within a tenth of each other are ranked only if they are fractions or latencies. */
 function isTrueDirection(verb: string, from: RawValue, to: RawValue): boolean {
   const [low, high] = verb === 'rises' ? [from, to] : [to, from];
-  return high.value > 1.1 * low.value || (high.counts !== undefined && high.value > low.value);
+  return high.value > 1.1 * low.value || ((high.counts !== undefined || high.isLatency === true) && high.value > low.value);
 }
 
 function isTrueTrend(predicate: string, values: readonly RawValue[]): boolean {

@@ -27,10 +27,16 @@ export async function checkLosses(seed: number, store: string): Promise<string> 
   const screen = stdout.replaceAll('\n', ' ');
   const lost = judge.losses.length;
   const story = `the judge has found ${lost} of ${judge.acknowledged} lost\n${text}\n${stdout}`;
-  const [, bound, named = '0', total] = /(At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after "/.exec(screen) ?? [];
+  const [, boundOfTotal, ofTotal = '0', total] =
+    /(At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after "/.exec(screen) ?? [];
+  // If loads have lost their own writes, a sentence has their counts instead of the total.
+  const [byLoad] = /^Lost\b.*/m.exec(stdout)?.[0].split(/\.(?: |$)/) ?? [];
+  const counts = [...(byLoad ?? '').matchAll(/(\d+) of /g)].map(([, lostWrites]) => Number(lostWrites));
+  const named = byLoad === undefined ? Number(ofTotal) : counts.reduce((sum, each) => sum + each, 0);
+  const bound = boundOfTotal ?? /at least|unknown/.exec(byLoad ?? '')?.[0];
   const isUnchecked = /Not checked .*whether [^:]*\blost/.test(screen);
   if (total !== undefined) expect(Number(total), story).toBe(judge.acknowledged);
-  if (lost > 0) expect(total !== undefined || isUnchecked, story).toBe(true);
+  if (lost > 0) expect(named > 0 || isUnchecked, story).toBe(true);
   if (lost > 0 || !judge.hasLeader) expect(screen, story).not.toContain('no acknowledged write was lost');
   if (!judge.hasLeader) expect(isUnchecked, story).toBe(true);
 
@@ -45,8 +51,8 @@ export async function checkLosses(seed: number, store: string): Promise<string> 
     else expect(losses?.own, story).toEqual({ lost: own, is_exact: true });
   }
   if (!judge.mayMissLosses && destroyed === 0) {
-    expect(Number(named), story).toBeLessThanOrEqual(lost);
-    if (judge.hasLeader) expect({ bound, named: Number(named), isUnchecked }, story).toEqual({ named: lost, isUnchecked: false });
+    expect(named, story).toBeLessThanOrEqual(lost);
+    if (judge.hasLeader) expect({ bound, named, isUnchecked }, story).toEqual({ named: lost, isUnchecked: false });
   }
   return `lost ${lost}, named ${named}, ${isUnchecked ? 'not checked' : 'checked'}, leader ${judge.hasLeader}`;
 }

@@ -16,16 +16,18 @@ export type TableLine = Place & Pick<RawLoad, 'writes' | 'reads' | 'lag'> & { re
 
 const MAX_PHASES_OF_SWEEP = 9;
 
-/** The table has no lines for the phases of a long sweep, so the headline must not use them. */
+/** The first table has no lines for the phases of a long sweep. */
 export function showsPhases(load: RawLoad, run: RawRun): boolean {
   const loadsOfStep = run.loads.filter(({ step }) => step === load.step);
   return hasPhases(load) && (loadsOfStep.length === 1 || loadsOfStep.flatMap(phasesOf).length <= MAX_PHASES_OF_SWEEP);
 }
 
-export function tableLines(run: RawRun): TableLine[] {
+/** @param hasAllPhases true for the phases of long sweeps, too */
+export function tableLines(run: RawRun, hasAllPhases = false): TableLine[] {
   return run.loads.flatMap((load) => {
     const place = { load, step: load.step, values: labelOf(load, run).values };
-    if (!showsPhases(load, run)) return { ...place, writes: load.writes, reads: load.reads, lag: load.lag, time: '' };
+    if (hasAllPhases ? !hasPhases(load) : !showsPhases(load, run))
+      return { ...place, writes: load.writes, reads: load.reads, lag: load.lag, time: '' };
     return phasesOf(load).map(({ events, writes, reads, lag }) => {
       const after = [...new Set(events.map(({ text }) => text))].join(' + ');
       return { ...place, writes, reads, lag, time: after === '' ? 'at the start' : `after "${after}"` };

@@ -10,19 +10,20 @@ import { failuresIn, type RawLoad, type RawRun } from './raw-run.ts';
 
 /** `words` is how the headline must name the count of a load, with # in place of the number. */
 interface Reading {
+  readonly load: RawLoad;
   readonly value: number;
   readonly words: string;
   readonly step: string | undefined;
   readonly where: string;
 }
 
-const LOSS = /^(?:At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after [^.]+\.(.*)$/;
+const LOSS = /^(?:At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after [^.]+\.$/;
 /** What `bench` adds to a trend. test/bench/report/audit.ts checks these sentences. */
 const LIMITS_OF_TREND = /^However, |waits? for n\d/;
 
-const OF_LOSSES = /acknowledged writes? w(?:as|ere) lost|^Writes lost during their own load/;
+const OF_LOSSES = /acknowledged writes? w(?:as|ere) lost|^Lost\b/;
 const OF_UNKNOWN_LOSSES = /^The run does not show whether writes were lost/;
-const OF_OUTAGES = /did not resume|outage/;
+const OF_OUTAGES = /did not resume|outage/i;
 
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
@@ -34,8 +35,8 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   const hasLoss = losses.some(({ value }) => value > 0);
   return [
     ...checkLosses(run, about(OF_LOSSES).join(' '), losses),
-    ...checkUnknownLosses(run, about(OF_UNKNOWN_LOSSES).join(' '), losses),
-    ...(hasLoss && !LOSS.test(conclusion) ? [`"${conclusion}" does not begin with the lost writes`] : []),
+    ...checkUnknownLosses(run, [...about(OF_LOSSES), ...about(OF_UNKNOWN_LOSSES)].join(' '), losses),
+    ...(hasLoss && !OF_LOSSES.test(sentences[0] ?? '') ? [`"${conclusion}" does not begin with the lost writes`] : []),
     ...checkOutages(about(OF_OUTAGES), outages, run),
     ...checkMetrics(run, others, hasLoss ? ANY : gravestHarm(run, outages)),
   ];
@@ -68,18 +69,26 @@ function checkUnknownLosses(run: RawRun, sentence: string, counted: readonly Rea
 /** `counted` are the counts of the loads. The faults of these scenarios happen within loads, so later steps lose nothing more. */
 function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): string[] {
   if (text === '') return [];
-  const [sentence = text, lost, total, rest = ''] = LOSS.exec(text) ?? [];
-  const writes = run.loads.flatMap((load) => load.writes);
-  const sum = counted.reduce((all, { value }) => all + value, 0);
-  if (Number(lost) !== sum || Number(total) !== writes.length - failuresIn(writes)) return [`"${sentence}" has wrong counts`];
-  if (run.loads.length === 1) return rest === '' ? [] : [`"${rest}" has no check`];
-  const places = counted
-    .filter(({ value }) => value > 0)
-    .map(({ value, words, where, step }) => {
-      return `${words.replace('#', `${value}`)}${where}${step === undefined ? '' : ` in "${step}"`}`;
+  const acknowledgedIn = ({ writes }: RawLoad): number => writes.length - failuresIn(writes);
+  if (run.loads.length === 1) {
+    const [, lost, total] = LOSS.exec(text) ?? [];
+    const isTrueTotal = Number(lost) === counted[0]?.value && Number(total) === acknowledgedIn(run.loads[0] as RawLoad);
+    return isTrueTotal ? [] : [`"${text}" has wrong counts`];
+  }
+  // The sentence names each row of a step that lost writes or changed its leader.
+  const mayLose = ({ value, load }: Reading): boolean =>
+    value > 0 || load.events.some(({ kind }) => kind === 'promote' || kind === 'takeover');
+  const steps = new Set(counted.filter(mayLose).map(({ step }) => step));
+  const inStep = (step: string | undefined): string => (step === undefined ? '' : ` in "${step}"`);
+  const clauses = counted
+    .filter(({ step }) => steps.has(step))
+    .map(({ value, words, where, step, load }) => {
+      const zero = words === '#' ? 'none' : 'an unknown number';
+      const number = value === 0 ? zero : `${words.replace('#', `${value}`)} of ${acknowledgedIn(load)}`;
+      return number + where + (steps.size > 1 ? inStep(step) : '');
     });
-  const listed = [places.slice(0, -1).join(', '), places.at(-1)].filter(Boolean).join(' and ');
-  return rest === ` Writes lost during their own load: ${listed}.` ? [] : [`"${rest}" does not list ${listed}`];
+  const wanted = `Lost${steps.size > 1 ? '' : inStep([...steps][0])}: ${clauses.join(', ')}.`;
+  return text.replace(/(?<=\d) writes?\b/, '') === wanted ? [] : [`"${text}" is not "${wanted}"`];
 }
 
 const STALE = /stale/;
@@ -103,7 +112,7 @@ function lossesIn(run: RawRun, tables: readonly PrintedTable[]): Reading[] {
   return phased.flatMap((load) => {
     const cell = rows.find((row) => loadOf(row, phased) === load)?.['lost'];
     const value = Number(cell?.replace('≥', ''));
-    return Number.isNaN(value) ? [] : { value, words: cell?.startsWith('≥') ? 'at least #' : '#', ...placeOf(load, run) };
+    return Number.isNaN(value) ? [] : { load, value, words: cell?.startsWith('≥') ? 'at least #' : '#', ...placeOf(load, run) };
   });
 }
 

@@ -199,9 +199,9 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
   };
 }
 
-/** Accepts a text like `≥2.9 s`. */
+/** Accepts a text like `2.9 s`. An outage that did not end has no length. */
 export function isLength(text: string, { fromMs, toMs, isOpen }: Silence): boolean {
-  return text.startsWith('≥') === isOpen && isFigure(text.replace('≥', ''), toMs - fromMs);
+  return isOpen ? text === 'to the end' : isFigure(text, toMs - fromMs);
 }
 
 function isLostCell(cell: string, load: RawLoad): boolean {
@@ -215,9 +215,17 @@ function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
   return { ...latencyCells(load, run), ...(hasPhases(load) && NO_RATES), lost: (cell) => isLostCell(cell, load) };
 }
 
-function phaseCells(load: RawLoad, run: RawRun): Cells[] {
+/** In a table with the column `lost`, a load with phases ends with a line of its totals. */
+function phaseCells(load: RawLoad, run: RawRun, { rows: [row = {}] }: PrintedTable): Cells[] {
   if (!hasPhases(load)) return [wholeLoadCells(load, run)];
-  return phasesOf(load).map((phase, index, phases): Cells => {
+  const total: Cells = {
+    ...Object.fromEntries(Object.keys(row).map((heading) => [heading, ''])),
+    load: 'whole load',
+    writes: load.writes.length,
+    failed: failuresIn(load.writes),
+    lost: (cell) => isLostCell(cell, load),
+  };
+  const lines = phasesOf(load).map((phase, index): Cells => {
     const past = eventsUntil(load, index);
     const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
     const labels = index === 0 ? labelsOf(load) : { ...blanks, load: (cell: string) => namesPhase(cell, phase) };
@@ -229,9 +237,10 @@ function phaseCells(load: RawLoad, run: RawRun): Cells[] {
       quorum: Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum),
       leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
       'nodes down': downIn(load, index).join(' and ') || '-',
-      lost: (cell) => (index === phases.length - 1 ? isLostCell(cell, load) : cell === ''),
+      lost: '',
     };
   });
+  return 'lost' in row ? [...lines, total] : lines;
 }
 
 /** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut. */
@@ -242,10 +251,10 @@ function namesPhase(cell: string, { fromMs, events }: RawPhase): boolean {
 }
 
 /** The first table has the loads in the order of the file. A sweep with more than nine phases has one line for each row. */
-function firstTableCells(run: RawRun): Cells[] {
+function firstTableCells(run: RawRun, table: PrintedTable): Cells[] {
   return [...Map.groupBy(run.loads, ({ step }) => step).values()].flatMap((loads) => {
-    const phases = loads.flatMap((load) => phaseCells(load, run));
-    return loads.length > 1 && phases.length > 9 ? loads.map((load) => wholeLoadCells(load, run)) : phases;
+    const isLong = loads.length > 1 && loads.flatMap(phasesOf).length > 9;
+    return loads.flatMap((load) => (isLong ? wholeLoadCells(load, run) : phaseCells(load, run, table)));
   });
 }
 
@@ -309,11 +318,11 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
   const titled = (start: string): PrintedTable => tables.find(({ title }) => title.startsWith(start)) ?? { title: start, rows: [] };
   const first = firstTableOf(tables);
   const phased = run.loads.filter(hasPhases);
-  const phases = phased.flatMap((load) => phaseCells(load, run));
+  const phases = phased.flatMap((load) => phaseCells(load, run, titled('Phases')));
   const staleLines = run.staleQuorums.map((quorum) => staleCells(run, quorum));
   return [
     ...unsharedParts(first.title.split(': ')[1] ?? '', run.loads, run),
-    ...checkLines(first, firstTableCells(run)),
+    ...checkLines(first, firstTableCells(run, first)),
     ...checkLines(titled('Phases'), phases),
     ...checkLines(titled('Stale reads:'), staleLines),
     ...checkOutages(titled('Outages'), phased),

@@ -44,7 +44,7 @@ function hiddenFindings(stdout: string, { expectations, findings, parity }: Stor
   const unchecked = findings.filter(({ kind }) => kind === 'unchecked').map(({ text }) => text);
   const required = [...missed, ...unchecked];
   const finalStates = parity.filter(({ moment }) => moment === 'settled').flatMap(({ rows }) => rows.map(({ status }) => status));
-  if (finalStates.includes('lag')) required.push('never (waited');
+  if (finalStates.includes('lag')) required.push(stdout.includes(' cut off\n') ? ' cut off\n' : 'never (waited');
   if (finalStates.includes('mismatch')) required.push('Mismatch: ');
   if (findings.some(({ kind }) => kind === 'unreliable_mean')) required.push('\n? ');
   return required.filter((text) => !stdout.includes(text)).map((text) => JSON.stringify(text));

@@ -11,6 +11,7 @@ import { selectedSeeds } from '../../../support/seeds.ts';
 import { homeOfTest } from '../../home-per-test.ts';
 import { checkCharts } from './check-charts.ts';
 import { checkFollowers } from './check-followers.ts';
+import { checkNotes } from './check-notes.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
 import { checkTables, firstTableOf, tablesOf } from './check-tables.ts';
@@ -45,6 +46,7 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkCharts(run, folder, markdown),
     ...checkTables(run, tables),
     ...checkTerminal(stdout, run, firstTableOf(tables), JSON.parse(read('summary.json'))),
+    ...checkNotes(stdout, run, JSON.parse(read('summary.json'))),
     ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),
   ];
   expect(problems, [...problems, account].join('\n')).toEqual([]);

@@ -62,7 +62,7 @@ export interface RawLoad extends WrittenLoad {
 
 export interface RawRun extends Omit<DrawnScenario, 'loads'> {
   readonly loads: readonly RawLoad[];
-  readonly staleReads: readonly { readonly row: string; readonly isStale: boolean | null }[];
+  readonly staleReads: readonly { readonly row: string; readonly afterMs: number; readonly isStale: boolean | null }[];
 }
 
 interface Recorded {
