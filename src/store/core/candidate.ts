@@ -38,11 +38,37 @@ interface PendingPromotion {
   rival: { readonly node: NodeId; readonly epoch: number } | null;
 }
 
+/**
+ * An election and a promotion request begin and end independently:
+ *
+ *   idle             ── #beginElection ──▶  campaigning
+ *    │ ▲             ◀── #forgetElection ──  │ ▲
+ *    │ │                                     │ │          down: #accept
+ *    ▼ │             ── #beginElection ──▶   ▼ │          up: #respond
+ *   awaiting leader  ◀── #forgetElection ── promoting
+ */
+type CandidateState =
+  /** This node follows or leads. */
+  | { readonly name: 'idle' }
+  /** No request waits for the election. It began after a restart or a handover, or has outlasted its request. */
+  | { readonly name: 'campaigning'; readonly election: Election }
+  | Promoting
+  /** The election is won or abandoned. The request gets its response when the epoch of this node or of a rival opens, or at its timeout. */
+  | { readonly name: 'awaiting leader'; readonly request: PendingPromotion };
+
+/** The election runs for a request of an operator or of the automatic failover. */
+interface Promoting {
+  readonly name: 'promoting';
+  readonly request: PendingPromotion;
+  readonly election: Election;
+}
+
+const IDLE: CandidateState = { name: 'idle' };
+
 export class Candidate {
   readonly #parts: CandidateParts;
   readonly #dryRuns: DryRuns;
-  #election: Election | null = null;
-  #request: PendingPromotion | null = null;
+  #state: CandidateState = IDLE;
 
   constructor(parts: CandidateParts) {
     this.#parts = parts;
@@ -56,12 +82,12 @@ export class Candidate {
 
   /** Returns true if there is no election or promotion request. */
   get isIdle(): boolean {
-    return this.#request === null && this.#election === null;
+    return this.#state.name === 'idle';
   }
 
-  /** Returns the election; null if there is none, or during the pre-vote of a promotion request, in which this node is still a follower. */
+  /** Returns the election; null if there is none, or during the pre-vote of a promotion request. */
   get current(): Election | null {
-    return this.#request !== null && this.#election?.phase === 'looking' ? null : this.#election;
+    return this.#preVote === null ? this.#election : null;
   }
 
   /** Says why the `current` election does not proceed; null if there is none. */
@@ -74,6 +100,22 @@ export class Candidate {
     return this.#election?.promisedEpoch ?? 0;
   }
 
+  get #election(): Election | null {
+    const state = this.#state;
+    return state.name === 'campaigning' || state.name === 'promoting' ? state.election : null;
+  }
+
+  get #request(): PendingPromotion | null {
+    const state = this.#state;
+    return state.name === 'promoting' || state.name === 'awaiting leader' ? state.request : null;
+  }
+
+  /** The state `promoting` while its election is in the pre-vote. This node is then still a follower, and the request can be refused. */
+  get #preVote(): Promoting | null {
+    const state = this.#state;
+    return state.name === 'promoting' && state.election.phase === 'looking' ? state : null;
+  }
+
   nextTimerDeadline(now: Ms): Ms {
     return Math.min(
       this.#dryRuns.nextTimerDeadline(now),
@@ -84,7 +126,7 @@ export class Candidate {
 
   /** Campaigns because this node was the leader when it stopped, or is the initial leader. */
   resumeAfterRestart(): void {
-    this.#election = this.#newElection(electionOptionsFor('start'));
+    this.#beginElection(electionOptionsFor('start'));
   }
 
   /**
@@ -102,11 +144,11 @@ export class Candidate {
     const refusal = this.#checkPromotion(options, whyIneligible);
     if (refusal !== null) return respond(refusal);
     if (options.isDryRun) return this.#dryRuns.start(options, options.timeoutMs, respond);
-    this.#request = { options, respond, deadlineAt: this.#parts.host.now() + options.timeoutMs, won: null, rival: null };
+    this.#accept({ options, respond, deadlineAt: this.#parts.host.now() + options.timeoutMs, won: null, rival: null });
     // This node has won an election already, and `onEpochOpen` will respond to the request.
     if (leader !== null) return;
     this.abandon();
-    this.#election = this.#newElection(options);
+    this.#beginElection(options);
   }
 
   /**
@@ -115,7 +157,7 @@ export class Candidate {
    */
   onHandoverRequest(from: NodeId): void {
     const { hard, position } = this.#parts.follower;
-    if (this.#election !== null || hard === null || hard.blank || hard.promisedTo !== from) return;
+    if (this.isActive || hard === null || hard.blank || hard.promisedTo !== from) return;
     // The request is stale: the other candidate has led the epoch since it was sent.
     if (position.watermark.epoch === hard.promisedEpoch) return;
     this.#campaignFor(from, this.#request?.options ?? electionOptionsFor('handover'));
@@ -123,7 +165,7 @@ export class Candidate {
 
   /** The leader of this node shuts down, and named it as the next one. */
   onLeadershipTransfer(leader: NodeId): void {
-    if (this.#election === null && this.#request === null) this.#campaignFor(leader, electionOptionsFor('handover'));
+    if (this.isIdle) this.#campaignFor(leader, electionOptionsFor('handover'));
   }
 
   /** This node has voted for another candidate in a newer epoch. The promotion request gets its response when it is known who leads. */
@@ -137,7 +179,8 @@ export class Candidate {
 
   /** Cancels an automatic failover whose vote has not begun. */
   cancelPreVote(why: string): void {
-    if (this.#request?.options.reason !== 'failover' || this.#election?.phase !== 'looking' || this.#election.hasRequestedVotes) return;
+    const preVote = this.#preVote;
+    if (preVote?.request.options.reason !== 'failover' || preVote.election.hasRequestedVotes) return;
     this.#fail(why);
     this.abandon();
   }
@@ -157,13 +200,13 @@ export class Candidate {
     this.#dryRuns.turn(now);
     if (this.#request !== null && now >= this.#request.deadlineAt) this.#expire(this.#request);
     if (isDraining) return null;
-    if (this.#request !== null && this.#election?.phase === 'looking') this.#refuseIfStuck(this.#request, this.#election, false);
+    if (this.#preVote !== null) this.#refuseIfStuck(this.#preVote, false);
     this.#election?.turn(now);
     // The check must not wait for the next turn, which may never come, because every node has responded already.
     if (!this.#election?.isOvertaken || !this.#parts.host.isStoreFree()) return null;
     const why = explainWait(this.#election).message;
     this.#parts.host.emit({ t: 'note', level: 'warn', event: 'overtaken', data: { why } });
-    this.#election = null;
+    this.#forgetElection();
     return why;
   }
 
@@ -196,27 +239,25 @@ export class Candidate {
 
   abandon(): void {
     this.#election?.abandon();
-    this.#election = null;
+    this.#forgetElection();
   }
 
   /** Refuses a promotion that cannot succeed according to the pre-vote. Returns true if it has responded. */
-  #refuseIfStuck({ options }: PendingPromotion, election: Election, hasTimedOut: boolean): boolean {
+  #refuseIfStuck({ request, election }: Promoting, hasTimedOut: boolean): boolean {
     const preVote = election.preVoteResult(hasTimedOut);
     if (preVote.t !== 'stuck') return false;
     this.#respond(refusalOfElection(election, preVote.obstacle));
-    this.#endElection(options);
+    this.#endElection(request.options);
     return true;
   }
 
   /** Responds to a request whose timeout has expired. The election is ended if it is in the pre-vote, and otherwise continues. */
-  #expire(request: PendingPromotion): void {
-    const { options, rival } = request;
-    const election = this.#election;
-    const isInPreVote = election?.phase === 'looking';
-    if (isInPreVote && this.#refuseIfStuck(request, election, true)) return;
+  #expire({ options, rival }: PendingPromotion): void {
+    const preVote = this.#preVote;
+    if (preVote !== null && this.#refuseIfStuck(preVote, true)) return;
     const reason = rival === null ? undefined : `epoch ${rival.epoch} of ${rival.node} came first, and is not open yet`;
-    this.#respond(timeoutOfElection(election, options.timeoutMs, reason));
-    if (isInPreVote) this.#endElection(options);
+    this.#respond(timeoutOfElection(this.#election, options.timeoutMs, reason));
+    if (preVote !== null) this.#endElection(options);
   }
 
   /** Returns why the request is refused at once, or null if an election can begin. */
@@ -254,23 +295,36 @@ export class Candidate {
 
   #campaignFor(node: NodeId, options: ElectionOptions): void {
     this.#parts.host.emit({ t: 'note', level: 'info', event: 'asked to lead', data: { by: node } });
-    this.#election = this.#newElection(options);
+    this.#beginElection(options);
   }
 
-  #newElection(options: ElectionOptions): Election {
+  #beginElection(options: ElectionOptions): void {
     const onElectionWon = (settings: LeaderSettings) => {
       if (this.#request !== null) this.#request.won = summaryOfElection(election);
-      this.#election = null;
+      this.#forgetElection();
       this.#parts.onWon(settings);
     };
     const election: Election = new Election({ ...this.#parts, options, onWon: onElectionWon });
-    return election;
+    const request = this.#request;
+    this.#state = request === null ? { name: 'campaigning', election } : { name: 'promoting', request, election };
+  }
+
+  #forgetElection(): void {
+    const state = this.#state;
+    if (state.name === 'campaigning') this.#state = IDLE;
+    if (state.name === 'promoting') this.#state = { name: 'awaiting leader', request: state.request };
+  }
+
+  #accept(request: PendingPromotion): void {
+    const election = this.#election;
+    this.#state = election === null ? { name: 'awaiting leader', request } : { name: 'promoting', request, election };
   }
 
   #respond(result: PromoteResult): void {
-    const request = this.#request;
-    this.#request = null;
-    request?.respond(result);
+    const state = this.#state;
+    if (state.name === 'idle' || state.name === 'campaigning') return;
+    this.#state = state.name === 'promoting' ? { name: 'campaigning', election: state.election } : IDLE;
+    state.request.respond(result);
   }
 }
 
