@@ -223,8 +223,11 @@ const INTERFACES = {
     'testbeds/cluster/benchmark-keys.ts',
     'testbeds/cluster/open-cluster.ts',
     'testbeds/cluster/testbed.ts',
+    'testbeds/database/describe-plan.ts',
     'testbeds/database/plan.ts',
+    'testbeds/database/space.ts',
     'testbeds/database/testbed.ts',
+    'testbeds/database/threshold-subjects.ts',
     'testbeds/program/',
   ],
   cli: [

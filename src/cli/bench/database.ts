@@ -2,8 +2,11 @@
 
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
-import { describeDatabase, isOneByOne, planDatabase, spaceProblem, subjectsOf } from '../../bench/testbeds/database/plan.ts';
+import { describeDatabase } from '../../bench/testbeds/database/describe-plan.ts';
+import { isOneByOne, planDatabase } from '../../bench/testbeds/database/plan.ts';
+import { spaceProblem } from '../../bench/testbeds/database/space.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
+import { subjectsOf } from '../../bench/testbeds/database/threshold-subjects.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { parseAddress } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';

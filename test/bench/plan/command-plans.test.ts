@@ -12,7 +12,9 @@ import {
 } from '../../../src/bench/plan/command-plans.ts';
 import { executorOf, LAB_LOAD, type LoadOptions } from '../../../src/bench/plan/load.ts';
 import { type ClusterView, type DurabilityStep, rowsOf } from '../../../src/bench/plan/plan.ts';
-import { describeDatabase, planDatabase, spaceProblem } from '../../../src/bench/testbeds/database/plan.ts';
+import { describeDatabase } from '../../../src/bench/testbeds/database/describe-plan.ts';
+import { planDatabase } from '../../../src/bench/testbeds/database/plan.ts';
+import { spaceProblem } from '../../../src/bench/testbeds/database/space.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { FaultKind } from '../../../src/cluster/model/action.ts';
 import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../../src/cluster/spec/spec.ts';

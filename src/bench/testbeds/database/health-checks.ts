@@ -4,7 +4,7 @@
 import type { ExternalDatabase, ServerStatus } from '../../../databases/existing.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { count } from '../../../lib/text.ts';
-import { MAX_SPACE } from './plan.ts';
+import { MAX_SPACE } from './space.ts';
 
 /** How much further a replica may fall behind during a load, because other clients need it, too. */
 const MAX_BEHIND_BYTES = 16 * 1024 * 1024;

@@ -20,8 +20,9 @@ import { LAB_LOAD } from '../../plan/load.ts';
 import { keyOf } from '../../plan/mix.ts';
 import { lockWait } from '../../stats/row-locks.ts';
 import { summarise } from '../../stats/statistics.ts';
+import { remarksOf } from './describe-plan.ts';
 import { type EstimateInput, estimate, withoutTimes } from './estimate.ts';
-import { type DatabasePlan, remarksOf } from './plan.ts';
+import type { DatabasePlan } from './plan.ts';
 
 export type CommitLevelResult = DatabaseResult['commit_levels'][number];
 
