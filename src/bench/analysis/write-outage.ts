@@ -24,7 +24,7 @@ interface Gap {
    * True if the cluster refused writes during the gap: a write that was due in the gap failed, and the write that ends the gap was not
    * already waiting when the gap began. For a gap from 100 to 900 ms, in which a write was due at 200 ms and failed:
    * - True if the write that succeeds at 900 ms was due at 850 ms.
-   * - False if that write was due at 50 ms. The cluster was working on it during the whole gap, and was only slow.
+   * - False if that write was due at 50 ms. The cluster was working on it during the whole gap, so it did not refuse all writes.
    */
   readonly isFailing: boolean;
   /** Of the writes that succeeded before the gap, the latest time at which one was due. The cluster still worked at that time. */

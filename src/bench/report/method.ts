@@ -108,7 +108,7 @@ const OUTAGE: Terms = {
     'the time from the beginning of an action, or a change of leader, to the next one. A request counts in the phase in which it was due.',
   Outage:
     'a time in which writes were due and none succeeded. It counts if one of these writes failed, but not if it ends with the success of a ' +
-    'write that was already waiting when it began: the cluster was then only slow. ' +
+    'write that was already waiting when it began. ' +
     `It also counts if it has an event and an acknowledgement was ${STALL_MS} ms overdue. ` +
     'A write is expected to take its simulated delay, or else the median latency. The report lists the events of an outage, and names no cause.',
   'Longest outage':

@@ -1,5 +1,5 @@
 /**
- * Arranges the measurements of an experiment in series. The measurements of a series differ in one thing, and a sentence compares only
+ * Arranges the measurements of an experiment in series. The places of a series differ in one variable, and a sentence compares only
  * within a series. In this sweep, each line and each column is a series, and a diagonal is none:
  *
  *               start    kill n2    kill n4
