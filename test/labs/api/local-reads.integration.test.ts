@@ -105,7 +105,7 @@ test.for(['bench', 'parity'] as const)('%s says that parity was not checked, and
   const load = ['--quorums', '2', '--writes', '10', '--out', join(home.path, 'run')];
   const { exitCode, stdout, stderr } = await runHere(home, [command, ...nodes, ...(command === 'bench' ? load : [])]);
   expect(`${stdout}${stderr}`.replace(/\s+/g, ' ')).toMatch(/not checked.*forward reads to the leader/i);
-  expect(stdout).not.toMatch(/matched|are in sync/);
+  expect(stdout).not.toMatch(/matched|are in sync|was read|read at/);
   // 5: the machine was too busy for a reliable mean.
   expect(command === 'bench' ? [0, 5] : [0]).toContain(exitCode);
 });

@@ -80,6 +80,11 @@ function doTextsFit(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, siz
   return areApart(boxes) && boxes.every(isRightOfAxis);
 }
 
+function inSyncText(row: Parameters<typeof followersOf>[0]): string {
+  const { match, unknown } = row.parity_at_last_ack;
+  return unknown === followersOf(row) ? 'unknown' : `${match} of ${followersOf(row)}`;
+}
+
 /** Draws for each row a stacked bar of its followers: in sync, behind, wrong or unknown. */
 export function parityAtLastAck(facts: SweepFacts): Panel {
   const kinds = [
@@ -107,7 +112,7 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
     title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${describeWhenCompared(facts)}`,
     subtitle: [sweepCaption(facts.result)],
     alt: altText(`Followers in sync ${describeWhenCompared(facts)}`, facts, (row) =>
-      row.successes === 0 ? 'no write succeeded' : `${row.parity_at_last_ack.match} of ${followersOf(row)}`,
+      row.successes === 0 ? 'no write succeeded' : inSyncText(row),
     ),
     draw: (width, height) => {
       const hasWords = width / facts.rows.length >= MIN_BAR_WIDTH_FOR_WORDS;

@@ -37,12 +37,20 @@ export function reachableRows(rows: readonly ParityRow[]): ParityRow[] {
 /** `isByPosition` is true for an existing database, whose replicas are compared by their replication positions. */
 export function parityTitle(loads: readonly Load[], isByPosition: boolean): string {
   if (isByPosition) return 'Parity: replicas that were in sync when the last write was acknowledged';
+  if (wasNeverRead(loads)) return 'Parity: not checked';
   const what = 'Parity: keys that were out of date';
   const acknowledged = loads.filter(hasAcknowledgedWrite);
   if (acknowledged.length === 0) return `${what}; no write was acknowledged`;
   if (acknowledged.every(isParityFromTrace)) return `${what} at the last acknowledgement (${IN_SYNC} = none)`;
   if (acknowledged.some(isParityFromTrace)) return `${what} at the last acknowledgement, or when read`;
   return `${what}, ${readDelayText(acknowledged)}`;
+}
+
+/** True if the followers responded, but kvctl did not read the data of any, as with followers that forward reads to the leader. */
+function wasNeverRead(loads: readonly Load[]): boolean {
+  const rows = loads.flatMap(({ atLastAck }) => atLastAck);
+  const hasNoMethod = loads.every(({ lastRow }) => lastRow.parity_method === undefined);
+  return hasNoMethod && rows.length > 0 && rows.every(({ status, compared_by: by }) => status === 'unknown' && by === null);
 }
 
 /** Says how late the replicas were read. Runs of older versions did not record that. */
@@ -69,7 +77,9 @@ function describeChange(cell: string): string {
 
 export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): string[] {
   if (isByPosition) return ['This is from replication positions and acknowledgements. The data of the replicas were not compared.'];
-  return loads.filter(hasAcknowledgedWrite).every(isParityFromTrace) ? [] : ['A follower may have caught up before it was read.'];
+  return wasNeverRead(loads) || loads.filter(hasAcknowledgedWrite).every(isParityFromTrace)
+    ? []
+    : ['A follower may have caught up before it was read.'];
 }
 
 /**
