@@ -41,6 +41,8 @@ export interface RunObserver {
 export interface RunContext {
   readonly out: Pick<ProgressOutput, 'note' | 'warn'>;
   readonly observer: RunObserver;
+  /** Receives each message about something that could not be restored or removed. By default, it is a warning at once. */
+  readonly onRemark?: (text: string) => void;
   /** The command line that repeats the run with the same delays. */
   readonly command: string;
   /** True if the tables in the Markdown are to have all their columns. */
@@ -82,7 +84,7 @@ interface RawData {
 /** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runExperiment(experiment: Experiment, context: RunContext): Promise<FinishedRun> {
   const { plan, openTestbed = openTemporaryTestbed, waitTimeout: waitTimeoutMs } = experiment;
-  const { out, observer, signal } = context;
+  const { out, observer, signal, onRemark = (text) => out.warn(text) } = context;
   requireHostSupport(plan);
   warnOfLeftOverClusters(out);
   const folder = await openFolder(plan, experiment, context.command);
@@ -106,7 +108,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   // On a cluster, each remark names something that could not be restored or removed, so the progress ends as failed.
   await observer.onEnd(isOnCluster(plan) && remarks.length > 0 ? 'failed' : 'done');
 
-  for (const remark of remarks) out.warn(remark);
+  for (const remark of remarks) onRemark(remark);
   const storeAndReport = async (concluded: RunResult): Promise<FinishedRun> => {
     const result = withHeadline(concluded);
     const exitCode = exitCodeOf(result, error);

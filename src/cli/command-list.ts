@@ -23,11 +23,12 @@ export interface CommandTraits {
   readonly afterError?: string;
 }
 
-const LIFE = 'Cluster';
-const DATA = 'Data';
-const MEASURE = 'Quorum and measurement';
+const BASICS = 'Basics';
+const CLUSTER = 'Cluster and data';
 const FAULTS = 'Faults';
-const JUDGE = 'Checking';
+const EXPERIMENTS = 'Experiments';
+const CHECKING = 'Checking';
+const APPLICATIONS = 'Applications';
 const HELP = 'Help';
 
 const CLEANS_UP = { cleansUp: true } as const;
@@ -38,47 +39,55 @@ const NO_CLUSTER = { hasNoCluster: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
 export const COMMAND_LIST = {
-  up: { group: LIFE, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
-  down: { group: LIFE, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  restart: { group: LIFE, summary: 'restart nodes with their data, also if they are down', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  ls: { group: LIFE, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
-  status: { group: LIFE, summary: 'show role, version and replication lag of every node' },
-  logs: { group: LIFE, summary: 'show the logs of the nodes', ...LOCAL },
-  token: { group: LIFE, summary: 'print the token for requests to /admin', ...LOCAL },
-  exec: { group: LIFE, summary: 'run a command against a temporary cluster', feature: 'programs', ...LOCAL, ...CLEANS_UP, ...NO_CLUSTER },
-  env: {
-    group: LIFE,
-    summary: 'print connection strings for an application',
-    afterError: "the shell's variables have not changed",
-    ...LOCAL,
-  },
-  promote: { group: LIFE, summary: 'make another node the leader: switchover or failover', ...DESTRUCTIVE },
+  up: { group: BASICS, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
+  down: { group: BASICS, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
+  put: { group: BASICS, summary: 'write a key, or many from a file', ...QUICK },
+  get: { group: BASICS, summary: 'read a key', ...QUICK },
+  quorum: { group: BASICS, summary: 'show or set the write quorum' },
+  bench: { group: BASICS, summary: 'measure what each write quorum costs', ...EXPERIMENT },
+  parity: { group: BASICS, summary: 'compare every replica with the leader', ...CLEANS_UP },
+  run: { group: BASICS, summary: 'run a scenario file and check its expectations', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
 
-  put: { group: DATA, summary: 'write a key, or many from a file', ...QUICK },
-  get: { group: DATA, summary: 'read a key', ...QUICK },
-  del: { group: DATA, summary: 'delete a key', ...DESTRUCTIVE },
-  list: { group: DATA, summary: 'list keys and values' },
-
-  bench: { group: MEASURE, summary: 'measure what each write quorum costs', ...EXPERIMENT },
-  run: { group: MEASURE, summary: 'run a scenario file and check its expectations', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
-  scenarios: { group: MEASURE, summary: 'list the scenarios that come with kvctl', ...NO_CLUSTER },
-  quorum: { group: MEASURE, summary: 'show or set the write quorum' },
-  parity: { group: MEASURE, summary: 'compare every replica with the leader', ...CLEANS_UP },
-  network: { group: MEASURE, summary: 'show or set the simulated network' },
-  report: { group: MEASURE, summary: 'regenerate the report of an earlier run', ...NO_CLUSTER },
-  compare: { group: MEASURE, summary: 'compare two runs: better, worse or inconclusive', ...CLEANS_UP, ...NO_CLUSTER },
-  dashboard: { group: MEASURE, summary: 'watch and control a cluster in the browser', ...CLEANS_UP },
-  playground: { group: MEASURE, summary: 'open a simulated cluster in the browser', ...CLEANS_UP, ...NO_CLUSTER },
-
-  check: { group: JUDGE, summary: 'grade an implementation of the lab assignment', feature: 'programs', ...CLEANS_UP, ...NO_CLUSTER },
-  'check-history': { group: JUDGE, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
-  chaos: { group: JUDGE, summary: 'inject faults under load and check consistency', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
+  status: { group: CLUSTER, summary: 'show role, version and replication lag of every node' },
+  restart: { group: CLUSTER, summary: 'restart nodes with their data, also if they are down', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
+  promote: { group: CLUSTER, summary: 'make another node the leader: switchover or failover', ...DESTRUCTIVE },
+  network: { group: CLUSTER, summary: 'show or set the simulated network' },
+  del: { group: CLUSTER, summary: 'delete a key', ...DESTRUCTIVE },
+  list: { group: CLUSTER, summary: 'list keys and values' },
+  ls: { group: CLUSTER, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
+  logs: { group: CLUSTER, summary: 'show the logs of the nodes', ...LOCAL },
 
   kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE },
   pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...LOCAL, ...DESTRUCTIVE },
   resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...LOCAL },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
+
+  scenarios: { group: EXPERIMENTS, summary: 'list the scenarios that come with kvctl', ...NO_CLUSTER },
+  report: { group: EXPERIMENTS, summary: 'regenerate the report of an earlier run', ...NO_CLUSTER },
+  compare: { group: EXPERIMENTS, summary: 'compare two runs: better, worse or inconclusive', ...CLEANS_UP, ...NO_CLUSTER },
+  dashboard: { group: EXPERIMENTS, summary: 'watch and control a cluster in the browser', ...CLEANS_UP },
+  playground: { group: EXPERIMENTS, summary: 'open a simulated cluster in the browser', ...CLEANS_UP, ...NO_CLUSTER },
+
+  check: { group: CHECKING, summary: 'grade an implementation of the lab assignment', feature: 'programs', ...CLEANS_UP, ...NO_CLUSTER },
+  'check-history': { group: CHECKING, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
+  chaos: { group: CHECKING, summary: 'inject faults under load and check consistency', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
+
+  exec: {
+    group: APPLICATIONS,
+    summary: 'run a command against a temporary cluster',
+    feature: 'programs',
+    ...LOCAL,
+    ...CLEANS_UP,
+    ...NO_CLUSTER,
+  },
+  env: {
+    group: APPLICATIONS,
+    summary: 'print connection strings for an application',
+    afterError: "the shell's variables have not changed",
+    ...LOCAL,
+  },
+  token: { group: APPLICATIONS, summary: 'print the token for requests to /admin', ...LOCAL },
 
   doctor: { group: HELP, summary: 'check whether this machine can run a cluster', ...NO_CLUSTER },
   completion: { group: HELP, summary: 'print the completion script for bash, zsh or fish', ...NO_CLUSTER },

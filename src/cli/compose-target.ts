@@ -63,21 +63,17 @@ function isRunning(project: UserProject): boolean {
   return runningIn(project).length > 0;
 }
 
-/** Warns if the user has probably meant containers that have failed, or that the engine does not list. */
+/** Warns if the user has probably meant containers that the engine does not list. */
 export async function warnOfMissedContainers(context: Context): Promise<void> {
   const file = context.isClusterNamed ? null : composeFileOfKvctl(workingDirectory());
   if (file === null) return;
   const [project] = await composeProjectsOf(context);
   if (project !== undefined && isRunning(project)) return;
-  const { explainFailure, findUnlistedNode } = await import('../cluster/inspect/compose-trouble.ts');
+  const { findUnlistedNode } = await import('../cluster/inspect/compose-trouble.ts');
   const url = await findUnlistedNode(file, context.signal);
-  if (url !== null) {
-    const finding = `a node responds at ${url}, but kvctl finds no running container of this Compose file`;
-    context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo use it, add \`--leader ${url}\`.`);
-    return;
-  }
-  const failure = project === undefined ? null : await explainFailure(project);
-  if (failure !== null) context.out.once('warn', failure);
+  if (url === null) return;
+  const finding = `a node responds at ${url}, but kvctl finds no running container of this Compose file`;
+  context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo use it, add \`--leader ${url}\`.`);
 }
 
 function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {

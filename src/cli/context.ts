@@ -1,5 +1,5 @@
 /** What every command gets from the command line. */
-import type { RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
+import type { Cluster, RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
 import type { Output } from './output/output.ts';
 
 export interface Context {
@@ -15,6 +15,10 @@ export interface Context {
   readonly mustBeQuick: boolean;
   /** True if `remote` comes from --leader, and not from its variable, which a run on a temporary cluster ignores. */
   readonly isLeaderTyped: boolean;
+  /** True if the command refuses --leader. */
+  readonly isLocal: boolean;
+  /** The cluster that the command has selected, whose diagnosis can explain a failure. Null before that, and for a temporary cluster. */
+  usedCluster: Cluster | null;
   readonly out: Output;
   /** Aborts on Ctrl-C and SIGTERM, and when the reader of stdout has gone. command.ts says what a command has to do then. */
   readonly signal: AbortSignal;

@@ -11,6 +11,7 @@ import { traitsOf } from '../databases/traits.ts';
 import { parseDistribution } from '../lib/distribution.ts';
 import type { Ms } from '../lib/units.ts';
 import type { StoreName } from '../store/api/store.ts';
+import type { Context } from './context.ts';
 
 /** The options of a single write, which replace the cluster's settings. */
 interface OwnLimits {
@@ -59,4 +60,10 @@ function sourceOfTimeout(store: StoreName, own: OwnLimits): string {
 export function longDelayWarning({ cause, isEveryWrite }: LongDelay, store: StoreName): string {
   const writes = traitsOf(store).hasGateway ? "kvctl's own writes" : 'writes';
   return `${writes} ${isEveryWrite ? 'will' : 'may'} fail: ${cause}`;
+}
+
+/** Warns after a change of the delays or of the quorum. Never throws, because that change has succeeded. */
+export async function warnOfLongDelay({ out }: Context, cluster: Cluster): Promise<void> {
+  const longDelay = await findLongDelay(cluster).catch(() => null);
+  if (longDelay !== null) out.warn(longDelayWarning(longDelay, storeOf(cluster)));
 }

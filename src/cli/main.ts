@@ -56,8 +56,8 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
         exitCode = await attempt();
       } catch (error) {
         if (!(error instanceof KvctlError)) throw error;
-        const explained = await explainError(error, ready, chosen, entry);
-        if (explained !== null) throw explained;
+        const explained = await explainError(error, ready, chosen);
+        if (explained !== error) throw explained;
         exitCode = await afterUpgrade(error, ready, attempt);
       }
     });
@@ -77,17 +77,19 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
 }
 
-/** Returns a more helpful error for a port that is taken, or a cluster that does not run; null for any other error. */
-async function explainError(error: KvctlError, context: Context, command: Command, entry: CommandEntry): Promise<KvctlError | null> {
+/** Returns a more helpful error for a port that is taken, and for a cluster that does not run or is broken. Any other error stays. */
+async function explainError(error: KvctlError, context: Context, command: Command): Promise<KvctlError> {
   if (error.code === 'port_taken') {
     const { explainTakenPort } = await import('./taken-port.ts');
     return explainTakenPort(error);
   }
   if (error.code === 'no_cluster' || error.detail.is_stopped) {
     const { explainNoCluster } = await import('./no-cluster.ts');
-    return explainNoCluster(error, context, command, entry.isLocal ?? false);
+    return explainNoCluster(error, context, command);
   }
-  return null;
+  if (context.usedCluster === null || context.signal.aborted) return error;
+  const { withDiagnosis } = await import('../cluster/inspect/diagnosed-error.ts');
+  return withDiagnosis(error, context.usedCluster);
 }
 
 /** @param context undefined if the command failed before it began to run */
@@ -163,6 +165,8 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
     isNameTyped: program.getOptionValueSource('name') === 'cli',
     mustBeQuick: entry.mustBeQuick ?? false,
     isLeaderTyped: program.getOptionValueSource('leader') === 'cli',
+    isLocal: entry.isLocal ?? false,
+    usedCluster: null,
     out,
     signal: interrupts.signal,
     setInterruptMessage: (text) => {

@@ -7,18 +7,23 @@ import { KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import { composeProjectsOf } from './compose-target.ts';
 import type { Context } from './context.ts';
+import { adviseBesideContainers } from './stopped-containers.ts';
 
 interface LocalOptions {
   readonly purge?: boolean;
   readonly signal?: string;
 }
 
-/** @param isLocal true if the command needs the processes of the nodes */
-export async function explainNoCluster(error: KvctlError, context: Context, command: Command, isLocal: boolean): Promise<KvctlError> {
+export async function explainNoCluster(error: KvctlError, context: Context, command: Command): Promise<KvctlError> {
   const isUnknown = error.code === 'no_cluster';
   const advice = isUnknown ? await composeAdvice(context, command.name(), command.opts<LocalOptions>(), command.args) : null;
   if (advice !== null) return new KvctlError(error.code, advice, error.detail, error);
-  if (isLocal) return error;
+  const besideContainers = isUnknown ? null : await adviseBesideContainers(context);
+  if (besideContainers !== null) {
+    const message = `${error.finding}; ${besideContainers}`;
+    return new KvctlError(error.code, { message, finding: error.finding, next: error.next }, error.detail, error);
+  }
+  if (context.isLocal) return error;
   const message = `${error.message}${isUnknown ? ', or' : '; or'} connect to a running one with --leader URL`;
   return new KvctlError(error.code, isUnknown ? message : { message, finding: error.finding, next: error.next }, error.detail, error);
 }

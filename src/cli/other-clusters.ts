@@ -17,7 +17,7 @@ const haveLooked = new WeakSet<Context>();
 export async function noteContainersBesideDefault(context: Context, lead?: string): Promise<void> {
   if (context.isNameTyped || context.clusterName !== DEFAULT_NAME || haveLooked.has(context)) return;
   haveLooked.add(context);
-  const lines = (await lookForRunningProjects(context)).map((project) => describeProject(project, lead));
+  const lines = (await lookForRunningProjects(context)).map((project) => describeProject(context, project, lead));
   printNote(context, lines);
 }
 
@@ -25,7 +25,7 @@ export async function noteContainersBesideDefault(context: Context, lead?: strin
 export async function noteRunningClusters(context: Context, projects: readonly UserProject[]): Promise<void> {
   const others = (await findRunningClusters()).filter(({ name }) => name !== context.clusterName);
   const lines = others.map(({ name }) => `not using the running cluster "${name}": \`-n ${name}\` selects it`);
-  printNote(context, [...lines, ...projects.map((project) => describeProject(project))]);
+  printNote(context, [...lines, ...projects.map((project) => describeProject(context, project))]);
 }
 
 /** Leaves out the temporary clusters of commands that still run. */
@@ -36,8 +36,11 @@ export async function findRunningClusters(): Promise<ClusterState[]> {
   return states.filter((_, index) => areRunning[index]);
 }
 
-function describeProject(project: UserProject, lead = 'not using'): string {
-  const ways = `\`${project.command}\` controls them, and \`--leader ${runningIn(project)[0]?.url}\` selects them`;
+function describeProject({ isLocal }: Context, project: UserProject, lead = 'not using'): string {
+  // A command that needs the processes of the nodes refuses --leader.
+  const ways = isLocal
+    ? `\`${project.command}\` controls them, and \`${project.command} down\` stops them`
+    : `\`${project.command}\` controls them, and \`--leader ${runningIn(project)[0]?.url}\` selects them`;
   return `${lead} the running containers of Compose project "${project.name}": ${ways}`;
 }
 

@@ -31,8 +31,6 @@ Start one leader and five followers, write a key, and measure every quorum:
   ${commandLine('put greeting hello')}
   ${commandLine('bench --quorums 1-5')}`;
 
-const introduction = (): string => `${PURPOSE}\n\n${firstSteps()}`;
-
 /** Returns what `kvctl` prints without arguments. It fits a screen of 80 × 24. */
 export function overview(commands: CommandTable): string {
   const help = `${suggest('--help')} describes the commands, and ${suggest('COMMAND --help')} their options.`;
@@ -42,7 +40,7 @@ export function overview(commands: CommandTable): string {
 /** Returns a program that throws its errors and does not print them. */
 export function createProgram(commands: CommandTable): Command {
   const program = new Command(programName())
-    .description(introduction())
+    .description(PURPOSE)
     .usage('COMMAND [options] [arguments]')
     .version(readVersion(), '-V, --version', 'print the version')
     .helpOption('-h, --help', 'show this help')
@@ -85,16 +83,16 @@ function nameOption(): Option {
   return process.env['KVCTL_NAME'] === '' ? option : option.env('KVCTL_NAME');
 }
 
-/**
- * Returns commander's help for a command, which names the options of every command in one line. The help of the program itself begins with an
- * introduction and lists the commands before the options.
- */
 /** Leaves out what tells the reader nothing: an empty list as the default, and a preset, which the description names. */
 function optionDescription(this: Help, option: Option): string {
   const hasEmptyDefault = Array.isArray(option.defaultValue) && option.defaultValue.length === 0;
   return hasEmptyDefault || option.presetArg !== undefined ? option.description : Help.prototype.optionDescription.call(this, option);
 }
 
+/**
+ * Returns commander's help for a command, which names the options of every command in one line. The help of the program itself ends with
+ * the first steps, because a terminal shows only its last lines.
+ */
 function formatHelp(command: Command, help: Help): string {
   if (command.parent !== null)
     return `${Help.prototype.formatHelp.call(help, command, help)}\nEvery command also takes -n, -o, -q and others: see ${suggest('--help')}\n`;
@@ -115,12 +113,14 @@ function formatHelp(command: Command, help: Help): string {
     help,
   );
   return [
-    introduction(),
+    PURPOSE,
     '',
     ...groups,
     ...optionLines,
     `Usage: ${help.commandUsage(command)}`,
     `       ${commandLine('COMMAND --help')} describes a command`,
+    '',
+    firstSteps(),
     '',
   ].join('\n');
 }

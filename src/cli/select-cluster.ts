@@ -45,6 +45,7 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
   const state = readState(clusterPaths(context.clusterName));
   if (state !== null && (await countsAsRunning(state, worksOn))) {
     if (!context.mustBeQuick) await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
+    context.usedCluster = state;
     return { kind: 'running', state };
   }
   // A name that no running cluster has is the documented way to get a temporary cluster, so no other cluster was meant.
@@ -79,6 +80,7 @@ export function stoppedIn(selection: Selection): ClusterState | null {
 export async function selectLocalCluster(context: Context): Promise<LocalCluster> {
   const selection = await selectCluster(context, { containers: false, stopped: true });
   if (selection.kind !== 'running' && selection.kind !== 'stopped') throw noClusterError(context.clusterName);
+  context.usedCluster = selection.state;
   return { state: selection.state, isStopped: selection.kind === 'stopped' };
 }
 

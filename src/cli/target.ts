@@ -82,7 +82,9 @@ export async function openRunning(
     const { connectToContainers } = await import('./compose-target.ts');
     cluster = await connectToContainers(context, selection.projects, { timeoutMs, needs });
   }
-  if (cluster !== null) setCurrentCluster(commandsFor(cluster));
+  if (cluster === null) return null;
+  setCurrentCluster(commandsFor(cluster));
+  context.usedCluster = cluster;
   return cluster;
 }
 
@@ -192,13 +194,14 @@ async function withFollower(error: unknown, cluster: Cluster, readFrom: (id: str
   const running = observed.filter(({ node, state }) => state === 'running' && !silent.includes(node.id)).map(({ node }) => node);
   const best = mostAdvancedOf(await askNodes(running, { timeoutMs: responseTimeoutOf(cluster) }));
   if (best === null) return error;
-  const advice = `followers can still be read: \`${readFrom(best.node)}\``;
-  return new KvctlError(
-    error.code,
-    { message: `${error.message}; ${advice}`, finding: error.finding, next: error.next },
-    error.detail,
-    error,
-  );
+  const afterwards = `followers can still be read: \`${readFrom(best.node)}\``;
+  const text = {
+    message: `${error.message}; ${afterwards}`,
+    finding: error.finding,
+    next: error.next,
+    outline: { ...error.outline, afterwards },
+  };
+  return new KvctlError(error.code, text, error.detail, error);
 }
 
 /** Returns one group of ids per selector. Throws the errors of resolveNodes. */

@@ -205,7 +205,22 @@ export interface ErrorBody {
 }
 
 /** Without a `message`, an error shows its finding and its next steps as commands for the current cluster. */
-export type ErrorText = string | Advice | (Partial<Advice> & { readonly message: string });
+export type ErrorText =
+  | string
+  | Advice
+  | (Partial<Advice> & { readonly message: string; readonly outline?: ErrorOutline | undefined; readonly isDiagnosed?: boolean });
+
+/** What an error says around the diagnosis of its cluster, if that explains it (cluster/inspect/diagnosed-error.ts). */
+export interface ErrorOutline {
+  /** What the cluster has lacked, if the code of the error does not show that. */
+  readonly lacks?: 'leader' | 'followers';
+  /** What has failed. By default the node that did not respond, if any. */
+  readonly failure?: string;
+  /** A more exact cause than that of the diagnosis. */
+  readonly cause?: string;
+  /** The last line, after the next step. */
+  readonly afterwards?: string;
+}
 
 /** An error that is reported to a user or a client. Decisions read `code`, `detail` and `next`, and never its sentences. */
 export class KvctlError extends Error implements Advice {
@@ -213,6 +228,9 @@ export class KvctlError extends Error implements Advice {
   readonly detail: ErrorDetail;
   readonly finding: string;
   readonly next: Plans;
+  readonly outline: ErrorOutline | undefined;
+  /** True if the message already has the cause and the next step, so that no diagnosis of the cluster replaces it. */
+  readonly isDiagnosed: boolean;
 
   constructor(code: ErrorCode, text: ErrorText, detail: ErrorDetail = {}, cause?: unknown) {
     const parts: Exclude<ErrorText, string> = typeof text === 'string' ? { message: text } : text;
@@ -222,13 +240,15 @@ export class KvctlError extends Error implements Advice {
     this.detail = detail;
     this.finding = parts.finding ?? this.message;
     this.next = parts.next ?? [];
+    this.outline = 'outline' in parts ? parts.outline : undefined;
+    this.isDiagnosed = 'isDiagnosed' in parts && parts.isDiagnosed === true;
   }
 
   /** Returns the error with a message that shows its next steps, or others instead, for this place. */
-  shownAt(place: Place, next: Plans = this.next): KvctlError {
+  shownAt(place: Place, next: Plans = this.next, isDiagnosed = this.isDiagnosed): KvctlError {
     if (next.length === 0 && this.next.length === 0) return this;
     const advice = { finding: this.finding, next };
-    return new KvctlError(this.code, { ...advice, message: formatAdvice(advice, place) }, this.detail, this.cause);
+    return new KvctlError(this.code, { ...advice, message: formatAdvice(advice, place), isDiagnosed }, this.detail, this.cause);
   }
 
   /** Returns true only if what was asked for certainly did not and will not happen. A promotion may go on after its timeout. */

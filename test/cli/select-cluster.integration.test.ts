@@ -216,7 +216,10 @@ test('beside a stopped cluster, put names the setting that the containers have r
   const variables = { WRITE_QUORUM: '6', NODE_NO_WARNINGS: '1' };
   const { kvctl, docker } = await prepare({ default: 'stopped', containers: 'on its ports' }, variables);
   await expect.poll(() => [...docker.engine.containers.values()].map(({ state }) => state)).toEqual(['exited', 'exited']);
-  expect(await kvctl('put a 1')).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/has failed: .*WRITE_QUORUM.*is stopped/s) });
+  expect(await kvctl('put a 1')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/is stopped; .*has failed: .*WRITE_QUORUM.*up -d`.\n$/s),
+  });
 });
 
 test('the advice for options that a running cluster cannot have names that cluster, and works', async () => {

@@ -97,7 +97,8 @@ export async function takeSteps(
   for (const [index, step] of steps.entries()) {
     for (const line of commandsOf(step)) {
       const { exitCode, stderr } = await type(line);
-      const lacksLeader = index < promotion && /started, but (there is no leader|all running nodes are followers)/.test(stderr);
+      const lacksLeader =
+        index < promotion && /started, but (is|are) not ready.*: (there is no leader|even after a failover)/s.test(stderr);
       expect(exitCode, told() || stderr).toBe(lacksLeader ? 4 : 0);
     }
   }

@@ -17,6 +17,7 @@ import type { LagSample } from '../analysis/followers/lag.ts';
 import type { StaleRead } from '../analysis/followers/stale-reads.ts';
 import { INTERRUPTED, type RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Finding } from '../analysis/verdict/finding.ts';
+import type { Ending } from '../analysis/verdict/run-verdict.ts';
 import type { Audit } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
@@ -44,6 +45,8 @@ export interface Testbed {
    * which that failed. May be called again. `hasFailed` is true if an error ended the steps.
    */
   close(hasFailed: boolean): Promise<readonly string[]>;
+  /** Returns the error that has ended the steps, with its cause and next step if the state of the testbed shows them. */
+  explain?(error: KvctlError): Promise<KvctlError>;
 }
 
 /** A sentence about what a step found, and whether the plan expected that. */
@@ -132,7 +135,8 @@ export async function executePlan(plan: ExperimentPlan, testbed: Testbed, option
   const error = await steps;
   remarks.push(...(await testbed.close(false)));
   const ending = { isInterrupted: signal.aborted, error: signal.aborted ? null : error };
-  return { result: execution.result(ending), ...ending, remarks };
+  const recorded = { ...ending, error: ending.error && { message: causeOf(ending.error) } };
+  return { result: execution.result(recorded), ...ending, remarks };
 }
 
 /** One execution of a plan: its clock, its recorder, and the step that is running. */
@@ -164,7 +168,7 @@ class Execution {
   }
 
   /** Returns the results so far. */
-  result(ending?: Pick<PlanOutcome, 'isInterrupted' | 'error'>): RunResult {
+  result(ending?: Ending): RunResult {
     const { recorder, nowMs } = this.#run;
     const recorded = recorder.result(this.#endedMs ?? nowMs(), ending, this.#testbed.findings?.(), this.#testbed.audit?.());
     return this.#testbed.complete?.(recorded) ?? recorded;
@@ -172,7 +176,9 @@ class Execution {
 
   async runSteps(): Promise<void> {
     const { signal } = this.#run;
-    await this.#testbed.prepare(this.#run);
+    await this.#testbed.prepare(this.#run).catch(async (thrown: unknown) => {
+      throw await this.#explain(thrown);
+    });
     if (!signal.aborted) this.#onEvent?.({ kind: 'ready' });
     this.#originMs = performance.now();
     try {
@@ -208,12 +214,23 @@ class Execution {
       recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
       this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
     } catch (thrown) {
-      const error = thrown instanceof KvctlError ? adaptToTemporaryCluster(this.#run, thrown) : thrown;
-      const message = error instanceof Error ? error.message : String(error);
-      recordEnd('failed', signal.aborted ? INTERRUPTED : message);
+      const explained = await this.#explain(thrown);
+      const error = explained instanceof KvctlError ? adaptToTemporaryCluster(this.#run, explained) : explained;
+      recordEnd('failed', signal.aborted ? INTERRUPTED : causeOf(error));
       throw error;
     }
   }
+
+  async #explain(thrown: unknown): Promise<unknown> {
+    const mayExplain = thrown instanceof KvctlError && !this.#run.signal.aborted;
+    return (mayExplain && (await this.#testbed.explain?.(thrown))) || thrown;
+  }
+}
+
+/** Returns what the results say of an error. The next step of a diagnosis is left out, because the command prints it last. */
+function causeOf(error: unknown): string {
+  if (error instanceof KvctlError && error.isDiagnosed) return error.finding;
+  return error instanceof Error ? error.message : String(error);
 }
 
 /**

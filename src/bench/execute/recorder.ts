@@ -16,6 +16,7 @@ import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
+import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
@@ -25,7 +26,7 @@ import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { isUndecided, judge, termsIn } from '../analysis/metrics/threshold.ts';
 import { counterfactual } from '../analysis/programs/counterfactual.ts';
-import { MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING } from '../analysis/quorums/quorum-timeout.ts';
+import { MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING, sufficientTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { reliabilityOf } from '../analysis/rows/caveats.ts';
 import {
   actionsCondition,
@@ -165,7 +166,7 @@ export class Recorder {
     sweep.cluster ??= cluster;
     const wholeLoad = { ...measurements, value: sweptValue(step, sweep.plan, rowResult) };
     for (const part of segments.length > 0 ? segments : [wholeLoad]) {
-      sweep.rows.push({ ...tableRow(step, measurements, part), conditions: this.#conditionsOf(step, part) });
+      sweep.rows.push({ ...tableRow(step, measurements, part, settingPlaceOf(this.#plan)), conditions: this.#conditionsOf(step, part) });
     }
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     // A *counterfactual* is what the other quorums would have cost the same writes.
@@ -421,6 +422,7 @@ function tableRow(
   step: MeasureStep,
   whole: RowMeasurements,
   { row, value, afterChange, cluster }: SegmentEvidence,
+  place: SettingPlace,
 ): Omit<Row, 'conditions'> {
   const load = {
     name: step.step,
@@ -436,7 +438,7 @@ function tableRow(
     ...row,
     ...(failsBeforeChange > 0 && { fails_before_change: failsBeforeChange }),
     ...(hasInheritedQuorum && { quorum_from: step.quorumFrom }),
-    ...exceededTimeout(step, row, cluster),
+    ...exceededTimeout(step, row, cluster, place),
     value,
     load,
   };
@@ -446,12 +448,23 @@ function tableRow(
  * Records the quorum timeout if the planned delays explain why writes failed, as a delay of 6 s does with a timeout of 5 s. The plan
  * predicts timeouts only for the delays and followers with which the load begins, so a load with actions gets no such explanation.
  */
-function exceededTimeout({ timeout, during }: MeasureStep, row: RowValues, { store }: ClusterFacts): Pick<RowValues, 'quorum_timeout'> {
+function exceededTimeout(
+  { timeout, during }: MeasureStep,
+  row: RowValues,
+  { store }: ClusterFacts,
+  place: SettingPlace,
+): Pick<RowValues, 'quorum_timeout'> {
   const isCause = timeout !== undefined && timeout.share >= MIN_TIMEOUT_SHARE && during.length === 0;
   if (!isCause || row.errors?.['quorum_not_met'] === undefined) return {};
   // The setting is named only for kvctl's own nodes, and not for a database.
   if (traitsOf(store).hasGateway) return { quorum_timeout: { ms: timeout.afterMs } };
-  return { quorum_timeout: { ms: timeout.afterMs, setting: QUORUM_TIMEOUT_SETTING } };
+  const advice = adviseSetting(`${QUORUM_TIMEOUT_SETTING}=${sufficientTimeoutMs(row.delay, timeout.afterMs)}`, place);
+  return { quorum_timeout: { ms: timeout.afterMs, setting: QUORUM_TIMEOUT_SETTING, advice } };
+}
+
+function settingPlaceOf({ testbed, kind }: ExperimentPlan): SettingPlace {
+  if (testbed.kind === 'running') return testbed.view.settingPlace ?? { kind: 'external' };
+  return { kind: kind === 'run' ? 'scenario' : 'benchmark' };
 }
 
 /**

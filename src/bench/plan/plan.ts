@@ -12,6 +12,7 @@ import { describeDeviations, type SettingsInForce } from '../../cluster/model/se
 import type { ClusterSpec } from '../../cluster/spec/spec.ts';
 import { type DelayPlan, formatDelayMap, formatDelays } from '../../lib/delay-plan.ts';
 import type { Distribution } from '../../lib/distribution.ts';
+import type { SettingPlace } from '../../lib/setting-advice.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import type { Zones } from '../../lib/zones.ts';
@@ -37,6 +38,8 @@ export interface ClusterView {
   readonly settings: SettingsInForce;
   /** The followers that the leader does not reach. */
   readonly unreachable: readonly string[];
+  /** Decides how a user changes a setting of the nodes. By default, kvctl has not started them. */
+  readonly settingPlace?: SettingPlace;
   /** The commands that make all nodes available, as a clause. Absent if none is needed. */
   readonly recovery?: string;
 }

@@ -8,6 +8,7 @@ import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
+import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
 import { requireProgramFiles } from '../../cluster/lifecycle/restart-after-upgrade.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
@@ -59,7 +60,9 @@ export async function chooseCluster(context: Context, given: ClusterChoiceOption
   } catch (error) {
     // A forecast also answers questions about clusters that do not exist.
     if (!isForecast || isNamed || !(error instanceof KvctlError)) throw error;
-    context.out.warn(`this is the forecast of a temporary cluster. Without --dry-run, the command fails: ${error.message}`);
+    context.out.warn(
+      `this is the forecast of a temporary cluster. Without --dry-run, the command fails: ${(await withDiagnosis(error, cluster)).message}`,
+    );
     return temporaryCluster(context, options);
   }
 }
@@ -96,6 +99,7 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
 }
 
 function temporaryCluster(context: Context, options: ClusterChoiceOptions): ChosenCluster {
+  context.usedCluster = null;
   const name = context.clusterName;
   // In redis-benchmark and others -n is the number of requests.
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)

@@ -6,12 +6,13 @@ import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal, readCuts } from '../../cluster/faults/partitions.ts';
 import { nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
-import { describeStopped, isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
+import { isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
+import { describeStoppedCluster } from '../stopped-containers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
 import { hasHealedAny, healResult } from '../views/faults.ts';
 
@@ -53,7 +54,8 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     context.out.warn(`${finding}: ${nodeUrlAdvice(stillCutAt)}; then heal again`);
   }
   const result = healResult(cluster.name, outcome, cuts, stillCutAt);
-  context.out.result(isStopped ? { ...result, table: () => describeStopped(cluster.name) } : result);
+  const stopped = isStopped ? await describeStoppedCluster(context) : null;
+  context.out.result(stopped === null ? result : { ...result, table: () => stopped });
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);
 }

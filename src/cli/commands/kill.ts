@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import { fallbackNotice } from '../../cluster/admin/application.ts';
 import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
-import { describeStopped } from '../../cluster/inspect/liveness.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Context } from '../context.ts';
 import { reportFault } from '../failing-writes.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
+import { describeStoppedCluster } from '../stopped-containers.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 interface KillOptions {
@@ -29,7 +29,7 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const signal = options.signal ?? 'SIGKILL';
   const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal), hasChangedAny);
   const fallback = await fallbackNotice(state, ids);
-  if (isStopped) return context.out.result(faultResult(name, outcomes, fallback, describeStopped(name)));
+  if (isStopped) return context.out.result(faultResult(name, outcomes, fallback, await describeStoppedCluster(context)));
   await reportFault(context, state, faultResult(name, outcomes, fallback), { kind: 'restart', nodes: ids });
 }
 

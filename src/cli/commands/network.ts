@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { readOwnState } from '../../cluster/admin/backup-store.ts';
 import { changeNetwork } from '../../cluster/admin/change-settings.ts';
-import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { traitsOf } from '../../databases/traits.ts';
@@ -12,7 +12,7 @@ import { count, list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { NetworkRequest, NetworkResponse } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
-import { findLongDelay, longDelayWarning } from '../long-delays.ts';
+import { warnOfLongDelay } from '../long-delays.ts';
 import { examples, integer, parsedBy, share, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
 import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
@@ -98,12 +98,6 @@ function noteEarlierDelays({ out }: Context, network: NetworkResponse): void {
   const longestMs = Math.max(...waiting.map((link) => link.earlier_delay_ms ?? 0));
   const followers = list(waiting.map(({ node }) => node));
   out.note(`earlier messages to ${followers} keep the old delay, so new writes wait behind them for up to ${formatMs(longestMs)}`);
-}
-
-async function warnOfLongDelay({ out }: Context, cluster: Cluster): Promise<void> {
-  // The change has succeeded even if the cluster cannot be inspected now.
-  const longDelay = await findLongDelay(cluster).catch(() => null);
-  if (longDelay !== null) out.warn(longDelayWarning(longDelay, storeOf(cluster)));
 }
 
 async function selectedFollowers(

@@ -7,6 +7,7 @@ import { type Command, Option } from 'commander';
 import { areProcessesKnown, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
 import { inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
+import { describeCutOffLeader } from '../../cluster/model/diagnosis.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { isUnread } from '../../cluster/model/replica-diff.ts';
 import { type ComparedCluster, checkParity, type ParityAtVersion } from '../../cluster/parity/check-parity.ts';
@@ -80,8 +81,9 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const parity = await compare(context, target, options);
   context.signal.throwIfAborted();
   const { rows, version, hasNewerWrites } = parity;
-  const causes = await findCauses(target, rows);
-  const cutOff = [...causes.keys()].filter((node) => causes.get(node) === 'cut off');
+  const { cutOff, isLeaderCutOff } = await findCutOffFollowers(target, rows);
+  const causes = await findCauses(target, rows, isLeaderCutOff ? [] : cutOff);
+  if (isLeaderCutOff) context.out.note(`${describeCutOffLeader(target.node.id)}, so they cannot catch up`);
   const warnings = memberWarnings(target.cluster);
   printRemarks(context, target.cluster, parity);
   context.out.result({
@@ -154,9 +156,9 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
   return EXIT.ok;
 }
 
-async function findCauses(target: TargetNode, rows: readonly ParityRow[]): Promise<Map<string, Cause>> {
+async function findCauses(target: TargetNode, rows: readonly ParityRow[], cutOff: readonly string[]): Promise<Map<string, Cause>> {
   const causes = new Map<string, Cause>();
-  for (const node of await findCutOffFollowers(target, rows)) causes.set(node, 'cut off');
+  for (const node of cutOff) causes.set(node, 'cut off');
   const silent = rows.filter(({ status }) => status === 'unreachable').map(({ node }) => node);
   if (silent.length === 0) return causes;
   const inspected = await inspectNodes(target.cluster);
@@ -168,11 +170,16 @@ async function findCauses(target: TargetNode, rows: readonly ParityRow[]): Promi
 }
 
 /** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
-async function findCutOffFollowers({ cluster }: TargetNode, rows: readonly ParityRow[]): Promise<string[]> {
+async function findCutOffFollowers(
+  { cluster, node: leader }: TargetNode,
+  rows: readonly ParityRow[],
+): Promise<{ readonly cutOff: readonly string[]; readonly isLeaderCutOff: boolean }> {
   const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
-  if (lagging.length === 0) return [];
-  const { nodes } = await clusterStatus(cluster);
-  return nodes.filter((row) => lagging.includes(row.node) && conditionOfRow(row) === 'cut off').map(({ node }) => node);
+  if (lagging.length === 0) return { cutOff: [], isLeaderCutOff: false };
+  const status = await clusterStatus(cluster);
+  const cutOff = status.nodes.filter((row) => lagging.includes(row.node) && conditionOfRow(row) === 'cut off').map(({ node }) => node);
+  const { conditionsOf } = await import('../../cluster/inspect/advice.ts');
+  return { cutOff, isLeaderCutOff: conditionsOf(cluster, status).some(({ id, condition }) => id === leader.id && condition === 'cut off') };
 }
 
 function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {

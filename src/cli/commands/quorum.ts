@@ -13,6 +13,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
+import { warnOfLongDelay } from '../long-delays.ts';
 import { examples, integer } from '../options/parsers.ts';
 import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
@@ -103,6 +104,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   // If a database commits without copies, the result and the warnings have said so.
   const commitsWithoutCopies = isUnreplicated && effective !== write_quorum;
   if (isChange && !commitsWithoutCopies) await noteFailingWrites(context, cluster);
+  if (isChange) await warnOfLongDelay(context, cluster);
 }
 
 function warnAfterChange(context: Context, cluster: Cluster, quorum: number): void {

@@ -2,8 +2,15 @@
 
 import type { Command } from 'commander';
 import { killedRunLeftovers } from '../../cluster/admin/settings-backup.ts';
-import { conditionsOf, diagnoseStatus, isStarting } from '../../cluster/inspect/advice.ts';
-import { commandsFor, describeUnusedQuorumVariable, memberWarnings, nodeUrlAdvice, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { conditionsOf, diagnoseStatus, isStarting, isStopped } from '../../cluster/inspect/advice.ts';
+import {
+  type Cluster,
+  commandsFor,
+  describeUnusedQuorumVariable,
+  memberWarnings,
+  nodeUrlAdvice,
+  storeOf,
+} from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
@@ -68,7 +75,7 @@ States:
   running      it works, and a follower receives every write at once
   catching up  it receives the writes that it has missed
   connecting   it has no connection to the leader yet
-  cut off      a partition separates it from the leader, or else from most nodes
+  cut off      a partition separates it from the leader, or from all other nodes
   paused       its process was stopped with SIGSTOP
   down         it does not run (in JSON and CSV: stopped)
   unreachable  it may be running, but does not respond
@@ -110,7 +117,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const cluster = await clusterOf(context, { stopped: true });
   const status = await clusterStatus(cluster);
   const [diagnosis, leftovers, settings] = await Promise.all([
-    diagnoseStatus(cluster, status),
+    diagnoseWithContainers(context, cluster, status),
     killedRunLeftovers(cluster),
     readSettings(cluster, status),
   ]);
@@ -178,6 +185,14 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
       }) => row,
     ),
   };
+}
+
+/** The next step for a stopped cluster also names the containers of Compose, if the user may mean them. */
+async function diagnoseWithContainers(context: Context, cluster: Cluster, status: ClusterStatus): Promise<DiagnosisText | null> {
+  const diagnosis = await diagnoseStatus(cluster, status);
+  if (diagnosis === null || cluster.target === 'remote' || !isStopped(status)) return diagnosis;
+  const { adviseBesideContainers } = await import('../stopped-containers.ts');
+  return { ...diagnosis, advice: (await adviseBesideContainers(context)) ?? diagnosis.advice };
 }
 
 interface StatusView {
@@ -279,8 +294,10 @@ function stateText(row: NodeRow, { conditions }: StatusView): string {
   if ((row.is_blank || (row.is_empty && role === 'follower')) && row.link === null) return 'no data';
   if (row.is_outdated) return 'outdated';
   if (row.is_blocked) return 'blocked';
-  if (role === 'leader') return phase === 'open' ? state : 'taking over';
-  return conditions.find(({ id }) => id === row.node)?.condition ?? state;
+  const condition = conditions.find(({ id }) => id === row.node)?.condition ?? state;
+  if (role !== 'leader') return condition;
+  if (phase !== 'open') return 'taking over';
+  return condition === 'cut off' ? condition : state;
 }
 
 /** Returns one line for each reason why nodes wait. `diagnosis` is that of the cluster, which is printed, too. */

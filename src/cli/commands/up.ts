@@ -76,7 +76,11 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   const start = async (progress: ProgressText): Promise<WritableOutcome> => {
     const onLoss = (warning: string): void => context.out.warn(warning);
     const launch = { onLoss, waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
-    return makeWritable(await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }), launch);
+    const started = await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }).finally(() => {
+      // After a first start that has failed, no cluster is left.
+      context.usedCluster = readState(clusterPaths(spec.name));
+    });
+    return makeWritable(started, launch);
   };
   const hasStartedAny = ({ isAlreadyRunning, restarted }: WritableOutcome): boolean => !isAlreadyRunning || restarted.length > 0;
   const outcome = await context.out.change(`starting cluster "${spec.name}"`, start, hasStartedAny);

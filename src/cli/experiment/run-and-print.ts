@@ -3,6 +3,7 @@
 import { type Experiment, type RunObserver, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
+import { noteFailingWrites } from '../failing-writes.ts';
 import { openPage } from '../open-page.ts';
 import { runWarnings, showRun } from '../views/run.ts';
 import { checkOutFolder } from './out-folder.ts';
@@ -20,9 +21,19 @@ const SILENT: RunObserver = { onStart: () => {}, onEvent: () => {}, onEnd: async
 
 /** Returns the exit code. Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runAndPrint(context: Context, options: ExperimentOptions): Promise<number> {
+  // The user may have to act on a remark, so the result must not scroll it away.
+  const remarks: string[] = [];
+  try {
+    return await runAndPrintResult(context, options, remarks);
+  } finally {
+    for (const remark of remarks) context.out.warn(remark);
+  }
+}
+
+async function runAndPrintResult(context: Context, options: ExperimentOptions, remarks: string[]): Promise<number> {
   const { out } = context;
   await checkOutFolder(out, options.out, 1);
-  const runContext = createRunContext(context, options.plan, options.args);
+  const runContext = { ...createRunContext(context, options.plan, options.args), onRemark: (text: string) => remarks.push(text) };
   const { error, exitCode, ...view } = await runExperiment(options, options.isRefused ? { ...runContext, observer: SILENT } : runContext);
   if (options.isRefused && error !== null && out.format === 'table') {
     out.failure(error);
@@ -34,7 +45,11 @@ export async function runAndPrint(context: Context, options: ExperimentOptions):
   // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
   if (!isListed) for (const warning of runWarnings(view.result)) out.warn(warning);
-  if (error !== null && !(isListed && view.result.verdict === 'failed')) out.failure(error);
+  // The result has the cause of a diagnosis, but not its next step.
+  if (error !== null && (error.isDiagnosed || !(isListed && view.result.verdict === 'failed'))) out.failure(error);
+  // Writes may have failed, or the leader may have ended during the last load, without an error that has ended the run.
+  const mayBeBroken = error === null && (view.result.verdict === 'failed' || remarks.length > 0);
+  if (mayBeBroken && context.usedCluster !== null && !context.signal.aborted) await noteFailingWrites(context, context.usedCluster);
   if (options.openReport && view.hasReport) await openPage(context, reportPath(view.folder));
   return exitCode;
 }

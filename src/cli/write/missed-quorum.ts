@@ -19,7 +19,7 @@ interface FailedWrite {
 /** A node reports only that too few followers have confirmed the write. If the cluster shows why, that cause replaces its message. */
 export async function explainMissedQuorum(error: KvctlError, cluster: Cluster, write: FailedWrite): Promise<KvctlError> {
   const errorWith = (message: string, next: Plans = []): KvctlError =>
-    new KvctlError(error.code, { message, finding: error.finding, next }, error.detail, error);
+    new KvctlError(error.code, { message, finding: error.finding, next, isDiagnosed: true }, error.detail, error);
   const { version } = error.detail;
   const failure = `${typeof version === 'string' ? `write ${version}` : 'the write'} was not acknowledged`;
   // The primary of some databases has committed the write before it waits for its replicas.
@@ -29,12 +29,15 @@ export async function explainMissedQuorum(error: KvctlError, cluster: Cluster, w
   const check = `\`${write.read}\``;
 
   const trouble = await diagnoseNodes(cluster, write.quorum);
-  if (trouble?.shortage !== undefined) {
+  // A database that commits without its copies has a message of its own.
+  if (trouble?.kind === 'too few' && !('unreplicated' in error.detail)) {
     const nextStep = trouble.advice === '' ? `Check with ${check}` : `${capitalised(trouble.advice)}, and then check with ${check}`;
-    return errorWith(`${failure}: ${trouble.shortage}\n${fate} ${nextStep}.`, trouble.next);
+    return errorWith(`${failure}: ${trouble.cause}\n${fate} ${nextStep}.`, trouble.next);
   }
   const lastLine = `${check} shows what the key holds`;
-  if (trouble !== null) return errorWith(`${error.message}\n${trouble.finding}: ${trouble.advice}\n${lastLine}`, trouble.next);
+  if (trouble !== null && 'unreplicated' in error.detail)
+    return errorWith(`${error.message}\n${trouble.finding}: ${trouble.advice}\n${lastLine}`, trouble.next);
+  if (trouble !== null) return errorWith(`${failure}: ${trouble.cause}\n${trouble.advice}\n${lastLine}`, trouble.next);
 
   const longDelay = await findLongDelay(cluster, write);
   if (longDelay === null) return errorWith(`${error.message}\n${lastLine}`);

@@ -177,7 +177,11 @@ class Writer {
     (await this.#leader.catch(() => null))?.close();
     if (this.#error === null) return;
     const { code, message, detail } = this.#error;
-    throw new KvctlError(code, `${message}\n${this.#progress()}`, { ...detail, keys_written: this.written }, this.#error);
+    const text = {
+      message: `${message}\n${this.#progress()}`,
+      outline: { failure: `the import of ${this.#source.name} has stopped`, afterwards: this.#progress() },
+    };
+    throw new KvctlError(code, text, { ...detail, keys_written: this.written }, this.#error);
   }
 
   #progress(): string {

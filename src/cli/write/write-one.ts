@@ -1,7 +1,7 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 
 import type { Command } from 'commander';
-import { type Cluster, commandsFor, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
 import { type RetryOptions, retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { host } from '../../io/host/host.ts';
@@ -81,20 +81,20 @@ export async function timedWrite(
     if (error.code === 'version_differs')
       throw new KvctlError(error.code, `${error.message}\n${readJson} shows value and version`, error.detail, error);
     if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
-    if (error.code === 'not_open') throw await withAdviceOfCluster(error, cluster, quorum);
     if (error.definite || isRefusedConnection(error)) throw withClusterOfQuorum(error, cluster, quorum);
-    if (error.code !== 'quorum_not_met')
-      throw new KvctlError(error.code, { message: `${error.message}\n${caveat}${look}`, finding: error.finding }, error.detail, error);
+    if (error.code !== 'quorum_not_met') {
+      const afterwards = `the write may or may not happen, so read the key with \`${read}\` before you write again`;
+      throw new KvctlError(
+        error.code,
+        { message: `${error.message}\n${caveat}${look}`, finding: error.finding, outline: { afterwards } },
+        error.detail,
+        error,
+      );
+    }
     // Only a failed write loads the diagnosis.
     const { explainMissedQuorum } = await import('./missed-quorum.ts');
     throw await explainMissedQuorum(error, cluster, { quorum, timeout, read });
   }
-}
-
-/** Replaces the advice of a node, because only the diagnosis of the whole cluster shows whether a promotion needs --force. */
-async function withAdviceOfCluster(error: KvctlError, cluster: Cluster, quorum: number | undefined): Promise<KvctlError> {
-  const trouble = await (await import('../../cluster/inspect/advice.ts')).diagnoseNodes(cluster, quorum);
-  return trouble?.advice ? error.shownAt(commandsFor(cluster), trouble.next) : error;
 }
 
 /** A write is sent to the next leader only if a failover can elect one, and if the write certainly did not happen. */

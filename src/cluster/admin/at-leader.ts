@@ -4,16 +4,13 @@
  * A leader is *open* when it accepts writes. A *remote* cluster is one that kvctl has not started, so it has no state file.
  */
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
+import { accessTo, type Cluster, reloadCluster } from '../inspect/cluster-ref.ts';
 import { findLeader, type LeaderQuery, noResponseError, requireLeader } from '../inspect/leader.ts';
 import { type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isRunning, stoppedError } from '../inspect/liveness.ts';
 import { retryUntilLeading } from '../inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
-import { clusterPaths } from '../state/paths.ts';
-import { readState } from '../state/state-file.ts';
 
 /** A cluster, its present leader, and a client for its nodes. */
 export interface ClusterWithLeader {
@@ -36,7 +33,7 @@ export function createAtLeader(opened: Cluster, query?: LeaderQuery): AtLeader {
   let lastLeader: NodeAddress | null = null;
   return (work) =>
     retryUntilLeading(async () => {
-      const cluster = reload(opened);
+      const cluster = reloadCluster(opened);
       const leader = await requireOpenLeader(cluster, query).catch((error: unknown) => {
         if (lastLeader === null || !(error instanceof KvctlError)) throw error;
         return lastLeader;
@@ -45,13 +42,6 @@ export function createAtLeader(opened: Cluster, query?: LeaderQuery): AtLeader {
       const client = new KvClient(accessTo(cluster));
       return work({ cluster, client, leader }).finally(() => client.close());
     });
-}
-
-/** Returns the cluster with its present processes, because another command may have restarted nodes. */
-function reload(cluster: Cluster): Cluster {
-  const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
-  // Another token means that a new cluster has taken the name.
-  return state?.token === cluster.token ? state : cluster;
 }
 
 /** Returns the leader once it accepts writes, and waits for a node that is about to lead. Throws `not_ready` if there is none. */
@@ -70,8 +60,5 @@ export async function requireOpenLeader(cluster: Cluster, query?: LeaderQuery): 
   if (found.timedOut !== undefined) throw noResponseError(cluster, 'not_ready', found.timedOut);
   const what = leader === null ? 'there is no leader' : `${leader.node} does not accept writes yet`;
   if (cluster.target !== 'remote' && !(await isRunning(cluster))) throw stoppedError(cluster, 'not_ready');
-  const status = `${suggest('status', optionOf(cluster))} shows why`;
-  const advice =
-    cluster.target === 'remote' ? status : `${status}, ${suggest('down', optionOf(cluster))} lets bench use a temporary cluster`;
-  throw new KvctlError('not_ready', `cluster "${cluster.name}" runs, but ${what}: ${advice}`);
+  throw new KvctlError('not_ready', { message: `cluster "${cluster.name}" runs, but ${what}`, outline: { lacks: 'leader' } });
 }

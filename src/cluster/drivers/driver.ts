@@ -61,6 +61,14 @@ export interface LogView {
   follow(onLines: (lines: LogLine[]) => void, signal: AbortSignal): Promise<void>;
 }
 
+/** A position in the logs of a cluster. Docker dates each line, and a file has only its size. */
+export interface LogPosition {
+  /** In ms since 1970. */
+  readonly atMs: number;
+  /** In bytes, by node. */
+  readonly sizes: ReadonlyMap<string, number>;
+}
+
 export interface Driver {
   /** Does what takes long and must happen before any node starts: finds Docker, builds or downloads the image. Touches no cluster. */
   prepare(spec: ClusterSpec, options: DriverOptions): Promise<void>;
@@ -143,6 +151,6 @@ export interface Driver {
   /** Removes everything but the files in the cluster's directory and, unless `purge` is set, the data. No node runs any more. */
   release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void>;
 
-  /** Returns the last `count` lines of each node's log. */
-  logs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView>;
+  /** Returns the last `count` lines of each node's log, and with `since` only those after that position. */
+  logs(state: ClusterState, ids: readonly string[], count: number, since?: LogPosition): Promise<LogView>;
 }

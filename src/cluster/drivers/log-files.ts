@@ -15,18 +15,23 @@ export type NodeLogFile = Pick<NodeState, 'id' | 'log'>;
 const POLL_MS = 100;
 const CHUNK_BYTES = 64 * 1024;
 
-/** Returns the last `count` lines, oldest first, and the size of the file that they end at. A missing file has no lines. */
-export function tailLog(source: NodeLogFile, count: number): { lines: LogLine[]; size: number } {
+/**
+ * Returns the last `count` lines, oldest first, and the size of the file that they end at. A missing file has no lines.
+ * @param fromByte the earlier size of the file, whose lines are left out
+ */
+export function tailLog(source: NodeLogFile, count: number, fromByte = 0): { lines: LogLine[]; size: number } {
   const file = openLog(source.log);
   if (file === null) return { lines: [], size: 0 };
   try {
     const size = fstatSync(file).size;
+    // A file that has shrunk is a new one.
+    const first = fromByte <= size ? fromByte : 0;
     let start = size;
     const pieces: Buffer[] = [];
     let newlines = 0;
     // Read until there is one newline more than lines wanted, because the last line ends with a newline, too.
-    while (start > 0 && newlines <= count) {
-      const length = Math.min(CHUNK_BYTES, start);
+    while (start > first && newlines <= count) {
+      const length = Math.min(CHUNK_BYTES, start - first);
       start -= length;
       const piece = readAt(file, start, length);
       newlines += countNewlines(piece);

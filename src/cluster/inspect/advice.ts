@@ -17,7 +17,7 @@
 import { adviceWhenFull, FULL } from '../../databases/full.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';
-import { type ErrorCode, type ErrorDetail, KvctlError } from '../../lib/errors.ts';
+import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { decodePlans, type Plans, type Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
@@ -83,7 +83,11 @@ export function isStopped({ nodes }: ClusterStatus): boolean {
 function diagnoseStopped(cluster: Cluster, status: ClusterStatus): DiagnosisText {
   // `kvctl up` starts only the clusters that kvctl has created.
   const next: Plans = [cluster.target === 'remote' ? recoveryOf(cluster, status) : [{ kind: 'up' }]];
-  return { finding: 'every write fails: all nodes are down', next, advice: formatPlans(next, commandsFor(cluster)) };
+  return withoutAnyLeader(cluster, 'all nodes are down', next);
+}
+
+function withoutAnyLeader(cluster: Cluster, cause: string, next: Plans): DiagnosisText {
+  return { kind: 'no leader', finding: `every write fails: ${cause}`, cause, next, advice: formatPlans(next, commandsFor(cluster)) };
 }
 
 /** What a command has done to the writes. At most one field is set. */
@@ -133,7 +137,8 @@ function isOpening(cluster: Cluster, status: ClusterStatus): boolean {
 /** Appends the reason why automatic failover does not end the outage. Adds nothing while nodes are starting or electing a leader. */
 function withFailoverObstacle(text: DiagnosisText, facts: SeenCluster): DiagnosisText {
   const obstacle = hasRemedy(text) ? whyNoFailover(facts) : null;
-  return obstacle === null ? text : { ...text, finding: `${text.finding}, and ${obstacle}`, explainsFailover: true };
+  if (obstacle === null) return text;
+  return { ...text, finding: `${text.finding}, and ${obstacle}`, cause: `${text.cause}, and ${obstacle}`, explainsFailover: true };
 }
 
 interface DiagnosisQuery {
@@ -152,8 +157,7 @@ async function diagnoseFromFacts(
   if (nodes.some(({ state }) => state === 'elsewhere')) return null;
   if (cluster.target !== 'remote' && lacksGateway(cluster)) {
     const next: Plans = [[{ kind: 'restart', nodes: [] }]];
-    const finding = "every write fails: the gateway, kvctl's own process in front of the database, has ended";
-    return { finding, next, advice: formatPlans(next, commandsFor(cluster)) };
+    return withoutAnyLeader(cluster, "the gateway, kvctl's own process in front of the database, has ended", next);
   }
   // If kvctl knows the leader only from a follower's report, it is unknown whether enough followers respond to that leader.
   if (nodes.some(({ node, reported_by }) => node === status.leader && reported_by !== undefined)) return null;
@@ -170,11 +174,18 @@ async function diagnoseFromFacts(
 /** Returns a trouble that no node causes: the database's quorum was weakened outside kvctl, or the database is full. Otherwise null. */
 function diagnoseDatabase(cluster: Cluster, status: ClusterStatus, facts: SeenCluster): DiagnosisText | null {
   if (status.is_unreplicated && status.effective_quorum !== undefined) {
-    const finding = `${unreplicatedFinding(facts.store)}: the quorum in force is ${status.effective_quorum}, and not ${facts.quorum}`;
-    return { finding, next: [], advice: driftWarnings(status, commandsFor(cluster).option).join('\n') };
+    const cause = `the quorum in force is ${status.effective_quorum}, and not ${facts.quorum}`;
+    const advice = driftWarnings(status, commandsFor(cluster).option).join('\n');
+    return { kind: 'database', finding: `${unreplicatedFinding(facts.store)}: ${cause}`, cause, next: [], advice };
   }
   if (!status.is_full) return null;
-  return { finding: `every put fails: ${FULL}`, next: [], advice: adviceWhenFull(commandsFor(cluster).option) };
+  return {
+    kind: 'database',
+    finding: `every put fails: ${FULL}`,
+    cause: FULL,
+    next: [],
+    advice: adviceWhenFull(commandsFor(cluster).option),
+  };
 }
 
 /**
@@ -194,11 +205,6 @@ async function confirmOverdue(cluster: Cluster, facts: SeenCluster): Promise<See
 export async function plansForLeader(cluster: Cluster): Promise<Plans> {
   const facts = await inspectCluster(cluster, await clusterStatus(cluster));
   return diagnose({ ...facts, leader: null })?.plans ?? [];
-}
-
-/** Returns the error for a cluster without a leader, with what helps. */
-export async function noLeaderError(cluster: Cluster, code: ErrorCode, finding: string, detail: ErrorDetail = {}): Promise<KvctlError> {
-  return new KvctlError(code, finding, detail).shownAt(commandsFor(cluster), await plansForLeader(cluster));
 }
 
 /**
@@ -234,12 +240,12 @@ export async function refineNextSteps(error: KvctlError, cluster: Cluster, next:
   // Force cannot replace the votes of a majority in etcd.
   const isElected = traitsOf(storeOf(cluster)).successor === 'elected';
   const status = await clusterStatus(cluster);
-  if (isStarting(cluster, status)) return error.shownAt(commandsFor(cluster), [[{ kind: 'status' }]]);
+  if (isStarting(cluster, status)) return error.shownAt(commandsFor(cluster), [[{ kind: 'status' }]], true);
   const leaderState = status.nodes.find(({ node }) => node === status.last_leader)?.state;
   const mayLeaderReturn = areProcessesKnown(cluster) && (leaderState === 'unreachable' || leaderState === 'paused');
   // The old leader may be only paused or out of reach, and a forced promotion could lose its writes.
   const possible = isElected || mayLeaderReturn ? withoutForcedPromotion(next) : next;
-  return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)));
+  return error.shownAt(commandsFor(cluster), refinePlans(possible, conditionsOf(cluster, status)), true);
 }
 
 /** Returns false if the present faults keep every node from being elected without force. An unreachable node may still vote. */
@@ -292,9 +298,12 @@ async function inspectCluster(
   const { leader, last_leader, epoch, write_quorum: quorum, k_min: kMin, failover, nodes } = status;
   const damages = await Promise.all(nodes.map((row) => readDamage(row, epoch ?? 0, changed.includes(row.node))));
   const leading = nodes.find(({ node, state, phase }) => node === leader && state !== 'failed' && phase === 'open') ?? null;
-  const dryRuns = leading === null && !skipsDryRuns ? await askCandidates(cluster, nodes) : new Map<string, PromotionDryRun>();
+  const conditions = conditionsOf(cluster, status);
+  const isLeaderCutOff = conditions.some(({ id, condition }) => id === leader && condition === 'cut off');
+  const candidates = skipsDryRuns || (leading !== null && !isLeaderCutOff) ? [] : nodes.filter((row) => row !== leading);
+  const dryRuns = await askCandidates(cluster, candidates);
   const responders = cluster.target === 'remote' ? [...dryRuns.values()].flatMap((dryRun) => dryRun.responders) : [];
-  const seenNodes = conditionsOf(cluster, status).map((availability, index) => {
+  const seenNodes = conditions.map((availability, index) => {
     const row = nodes[index] as NodeRow;
     // kvctl may fail to reach a remote node that the other nodes reach.
     const isReachedByOthers = row.state === 'unreachable' && responders.includes(row.node);

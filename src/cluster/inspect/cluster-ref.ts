@@ -27,6 +27,8 @@ import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
 import type { ProcessState } from '../state/observe.ts';
+import { clusterPaths } from '../state/paths.ts';
+import { readState } from '../state/state-file.ts';
 import { isNodeOf } from './leader-rules.ts';
 
 /** The options with which the user names a remote cluster. */
@@ -237,5 +239,12 @@ function fetchStatus(url: string, timeoutMs = REMOTE_RESPONSE_TIMEOUT_MS): Promi
 /** Adds the address and advice to a network error. Other errors are returned as they are, because they explain themselves. */
 function unreachable(error: unknown, sentence: (reason: string) => string): unknown {
   if (!(error instanceof KvctlError) || error.detail.reason === undefined) return error;
-  return new KvctlError('unreachable', sentence(error.detail.reason), error.detail, error);
+  return new KvctlError('unreachable', { message: sentence(error.detail.reason), isDiagnosed: true }, error.detail, error);
+}
+
+/** Returns the cluster with its present processes, because nodes may have been restarted since it was read. */
+export function reloadCluster(cluster: Cluster): Cluster {
+  const state = cluster.target === 'remote' ? null : readState(clusterPaths(cluster.name));
+  // Another token means that a new cluster has taken the name.
+  return state?.token === cluster.token ? state : cluster;
 }

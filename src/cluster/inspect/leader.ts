@@ -11,13 +11,11 @@ import { awakeNow } from '../../io/suspension.ts';
 import { type PollOptions, sleep } from '../../io/wait.ts';
 import { type ErrorCode, KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { isTimeout } from '../../store/client/response.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
-import { nameOption } from '../spec/names.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
 import { lacksGateway, ON_OTHER_ENGINE } from '../state/observe.ts';
 import {
@@ -26,7 +24,6 @@ import {
   commandsFor,
   failoverMsOf,
   nodeUrlAdvice,
-  optionOf,
   REMOTE_RESPONSE_TIMEOUT_MS,
   type RemoteCluster,
   responseTimeoutOf,
@@ -232,11 +229,9 @@ export async function requireLeader(cluster: Cluster, { leader, answers, timedOu
   if (areProcessesKnown(cluster)) {
     if (timedOut !== undefined) throw noResponseError(cluster, 'node_failed', timedOut);
     if (await isClusterStopped(cluster)) throw stoppedError(cluster, 'node_failed');
-    const finding = `cluster "${cluster.name}" has no leader`;
-    const why = cluster.target === 'remote' ? null : await whyNoNodeResponds(cluster);
-    if (why !== null) throw new KvctlError('node_failed', `cluster "${cluster.name}" ${why}`);
-    const { noLeaderError } = await import('./advice.ts');
-    throw await noLeaderError(cluster, 'node_failed', finding);
+    const elsewhere = cluster.target === 'remote' ? null : await whereNodesRunInstead(cluster);
+    if (elsewhere !== null) throw new KvctlError('node_failed', `cluster "${cluster.name}" ${elsewhere}`);
+    throw new KvctlError('node_failed', { message: `cluster "${cluster.name}" has no leader`, outline: { lacks: 'leader' } });
   }
   throw await remoteLeaderError(cluster, answers);
 }
@@ -256,8 +251,8 @@ async function remoteLeaderError(cluster: Cluster, answers: readonly NodeStatus[
     return new KvctlError('unreachable', message, { node: silent.id });
   }
   const asked = cluster.nodes.map(({ id }) => id).filter((id) => answers.some(({ node }) => node === id));
-  const what = `none of the nodes that respond (${asked.join(', ')}) is the leader: ${suggest('status', optionOf(cluster))} shows what each says`;
-  return new KvctlError('node_failed', what, { asked });
+  const message = `none of the nodes that respond (${asked.join(', ')}) is the leader`;
+  return new KvctlError('node_failed', { message, outline: { lacks: 'leader' } }, { asked });
 }
 
 /** Returns the error for running nodes that have not responded. It advises no change, because they may only be slow. */
@@ -284,12 +279,9 @@ async function requireOneNode({ name: url, nodes }: RemoteCluster): Promise<void
   throw new KvctlError('usage', message, { nodes: ids });
 }
 
-async function whyNoNodeResponds(cluster: ClusterState): Promise<string | null> {
+async function whereNodesRunInstead(cluster: ClusterState): Promise<string | null> {
   const observed = await observeNodes(cluster);
   const isElsewhere = observed.some(({ state }) => state === 'elsewhere');
   if (isElsewhere && isThisMachine(cluster.machine)) return ON_OTHER_ENGINE;
-  if (isElsewhere) return `was started on ${cluster.machine.host}: run this command there`;
-  if (lacksGateway(cluster))
-    return `does not respond, because kvctl's own process in front of the database has ended: ${suggest('restart', nameOption(cluster.name))} starts it again`;
-  return null;
+  return isElsewhere ? `was started on ${cluster.machine.host}: run this command there` : null;
 }

@@ -48,6 +48,7 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
   // A node may well run if kvctl reaches neither it nor its leader (`unknown`), or if another machine has started it (`elsewhere`).
   const down = nodes.filter(({ state }) => !['running', 'unknown', 'elsewhere'].includes(state)).map(({ node }) => node);
   const stopped = nodes.filter(({ state }) => state === 'stopped').map(({ node }) => node);
+  const paused = nodes.filter(({ state }) => state === 'paused').map(({ node }) => node);
   return omitUndefined<SettingsInForce>({
     quorum: status.effective_quorum ?? status.write_quorum,
     links: Object.fromEntries(Object.entries(network?.nodes ?? {}).map(([id, { delay, loss }]) => [id, { delay, loss }])),
@@ -56,6 +57,7 @@ export function settingsOf(status: ClusterStatus, network: NetworkResponse | nul
     is_held: status.is_held === true,
     down,
     stopped: stopped.length > 0 ? stopped : undefined,
+    paused: paused.length > 0 ? paused : undefined,
     changed,
   });
 }

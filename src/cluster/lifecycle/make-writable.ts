@@ -63,8 +63,8 @@ export async function makeWritable(outcome: UpOutcome, options: LaunchOptions): 
   const { state, status, trouble } = restarted.length === 0 ? before : await examine(name, options);
   if (trouble !== null) {
     const isWarningEnough = needsAdministrator(status, trouble) || hasPauseOrCut(state, status) || hasEmptiedLeader(state, status);
-    if (!isWarningEnough)
-      throw new KvctlError('not_ready', `cluster "${name}" runs, but ${trouble.finding}`).shownAt(commandsFor(state), trouble.next);
+    const finding = `cluster "${name}" runs, but ${trouble.finding}`;
+    if (!isWarningEnough) throw new KvctlError('not_ready', finding).shownAt(commandsFor(state), trouble.next, true);
   }
   const stopped = outcome.stopped.filter((id) => !restarted.includes(id));
   const settings = await readSettings(state, status);

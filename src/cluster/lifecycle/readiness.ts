@@ -11,19 +11,18 @@ import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
-import { KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
+import { type ErrorDetail, KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { list } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import type { DriverOptions, NodeExit, StartedNode } from '../drivers/driver.ts';
+import type { DriverOptions, LogPosition, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
 import { ephemeralPortHint } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
-import { noLeaderError } from '../inspect/advice.ts';
 import { accessTo, commandsFor, failoverMsOf } from '../inspect/cluster-ref.ts';
 import { findsOtherData, whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
@@ -50,6 +49,7 @@ export interface ReadinessOptions extends DriverOptions {
     | undefined;
   /** See `LaunchOptions`. */
   readonly onCutOff?: ((ids: readonly string[]) => void) | undefined;
+  readonly onWait?: ((text: string) => void) | undefined;
   readonly wanted: readonly string[];
   /** The nodes that this process has started. If one of them ends, waiting is over. */
   readonly started: readonly StartedNode[];
@@ -58,6 +58,8 @@ export interface ReadinessOptions extends DriverOptions {
    * follower before then came from the follower's old process, whose end the leader may not have noticed.
    */
   readonly stoppedAt: number | null;
+  /** Where the logs ended before this start. An error quotes no earlier line. */
+  readonly logStart?: LogPosition | undefined;
   readonly timeoutMs: number;
   /** True if the timeout begins again whenever a wanted follower makes progress in its catch-up. */
   readonly extendsOnProgress?: boolean;
@@ -81,6 +83,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
   let deadlineMs = awakeNow() + initial.timeoutMs;
   const catchUps = new CatchUpWatch();
   let shownStep = '';
+  let hasCountedMajority = false;
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
   let client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
   let options = initial;
@@ -119,10 +122,14 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // A leader must be stuck in two polls in a row, because it can seem so for a moment during a first start.
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
+    if (!hasCountedMajority && snapshot.leader?.phase !== 'open' && snapshot.statuses.length > 0) {
+      hasCountedMajority = true;
+      await reportMissingMajority(options);
+    }
     const leftMs = deadlineMs - awakeNow();
     const candidate = snapshot.leader?.phase === 'open' ? null : snapshot.leader;
     if (candidate !== null && cutOff.length > 0 && (leftMs <= 0 || isMajorityCutOff(options.state, cutOff)))
-      throw await partitionedError(options, candidate.node, cutOff);
+      throw noLeaderError(options.wanted, `${candidate.node} is cut off from ${list(cutOff)}`, { is_partitioned: true });
     if (leftMs <= 0) throw await timeoutError(options, snapshot, catchUps);
     await sleep(Math.min(POLL_MS, leftMs));
   }
@@ -224,12 +231,11 @@ async function throwIfStuck({ state, wanted }: ReadinessOptions, { leader, statu
   if (leader === null || state.born_at === null) return;
   const why = whyStuck(leader, statuses);
   if (why === null || !(await haveAllResponded(state, statuses))) return;
-  const finding = `${wanted.join(', ')} started, but there is no leader, because ${why}`;
   const { id: node, log } = state.nodes.find(({ id }) => id === leader.node) as NodeState;
   // A leader that has lost its data finds other data on its followers. That error must not have `is_leaderless`, with which `restart
   // --purge --force` would succeed: programs rely on its exit code 4.
-  const cause = findsOtherData(leader, statuses) ? { node, log, exit_code: null } : { is_leaderless: true };
-  throw await noLeaderError(state, 'not_ready', finding, { missing: wanted, ...cause });
+  const detail = findsOtherData(leader, statuses) ? { node, log, exit_code: null } : { is_leaderless: true };
+  throw noLeaderError(wanted, why, detail);
 }
 
 /** Throws `not_ready`, with the repair, once all nodes are ready except replicas that will never catch up. */
@@ -260,9 +266,30 @@ function isMajorityCutOff(state: ClusterState, cutOff: readonly string[]): boole
   return state.nodes.length - cutOff.length < majorityOf(state.nodes.length);
 }
 
-function partitionedError({ state, wanted }: ReadinessOptions, candidate: string, cutOff: readonly string[]): Promise<KvctlError> {
-  const finding = `${wanted.join(', ')} started, but there is no leader, because ${candidate} is cut off from ${list(cutOff)}`;
-  return noLeaderError(state, 'not_ready', finding, { missing: wanted, is_partitioned: true });
+/** Says at once if too few nodes run to choose a leader. The wait goes on, because another command may start or resume them. */
+async function reportMissingMajority({ state, onWait }: ReadinessOptions): Promise<void> {
+  if (onWait === undefined || traitsOf(state.spec.store).successor === 'any') return;
+  const away = (await observeNodes(state)).filter((item) => item.state !== 'running');
+  const lacking = majorityOf(state.nodes.length) - (state.nodes.length - away.length);
+  if (lacking <= 0) return;
+  const groups = [...Map.groupBy(away, (item) => stateName(item.state))];
+  const states = groups.map(([name, items]) => `${list(items.map(({ node }) => node.id))} ${items.length === 1 ? 'is' : 'are'} ${name}`);
+  onWait(`waiting for ${count(lacking, 'more node')}, because a leader needs a majority: ${states.join(', and ')}`);
+}
+
+/** @param why a reason that the diagnosis does not give; null if there is none */
+function noLeaderError(wanted: readonly string[], why: string | null, detail: ErrorDetail): KvctlError {
+  const failure = notReadyText(wanted);
+  const cause = why === null ? undefined : `there is no leader, because ${why}`;
+  const text = {
+    message: `${failure}: ${cause ?? 'there is no leader'}`,
+    outline: { lacks: 'leader' as const, failure, ...(cause && { cause }) },
+  };
+  return new KvctlError('not_ready', text, { missing: wanted, ...detail });
+}
+
+function notReadyText(ids: readonly string[]): string {
+  return `${ids.join(', ')} started, but ${ids.length === 1 ? 'is' : 'are'} not ready`;
 }
 
 async function haveAllResponded(cluster: ClusterState, statuses: readonly NodeStatus[]): Promise<boolean> {
@@ -317,14 +344,10 @@ async function leaderlessError(
     return !(await observeNodes(options.state)).some(({ node, state }) => state === 'stopped' && wasStartedHere(node.id));
   };
   await until(areStartedNodesAlive, { withinMs: EXIT_CODE_WAIT_MS, everyMs: POLL_MS });
-  const absent = (await observeNodes(options.state)).filter(({ state }) => state !== 'running');
-  const list = absent.map(({ node, state }) => `${node.id} (${stateName(state)})`).join(', ');
-  const candidates = absent.length === 0 ? '' : `: expected a leader, which must be among ${list}`;
+  const doAllRun = (await observeNodes(options.state)).every(({ state }) => state === 'running');
   // If all nodes are blank, the first one says why it does not start a new cluster.
-  const why = absent.length === 0 && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;
-  const finding = why ? `there is no leader, because ${why}` : 'all running nodes are followers';
-  const message = `${options.wanted.join(', ')} started, but ${finding}${candidates}`;
-  return noLeaderError(options.state, 'not_ready', message, { missing: options.wanted, is_leaderless: true });
+  const why = doAllRun && statuses.every(({ is_blank }) => is_blank) ? statuses[0]?.waiting_for : null;
+  return noLeaderError(options.wanted, why ?? null, { is_leaderless: true });
 }
 
 async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapshot, catchUps: CatchUpWatch): Promise<KvctlError> {
@@ -336,12 +359,27 @@ async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapsh
   const seconds = options.timeoutMs / 1000;
   const option = nameOption(options.state.name);
   const expected = `expected ${names} to be ready within ${seconds} s (--wait-timeout), but ${first.id} is not`;
+  const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
   if ((await fetchCuts(options.state, leader)).includes(first.id)) {
     const finding = `${expected}: it runs, but is cut off from the leader`;
-    const { code, message, detail } = await notReadyError(options, first.id, `${finding}; ${suggest('heal', option)} connects them`, null);
-    return new KvctlError(code, { message, finding, next: [[{ kind: 'heal', nodes: [] }]] }, detail);
+    const message = `${finding}; ${suggest('heal', option)} connects them`;
+    return new KvctlError(
+      'not_ready',
+      { message, finding, next: [[{ kind: 'heal', nodes: [] }]] },
+      { node: first.id, exit_code: null, log },
+    );
   }
   const waitingFor = await fetchWaitingFor(options.state, first.id);
+  // The diagnosis explains why a node that responds has no leader. Only its log can explain why a node does not respond.
+  if (leader?.phase !== 'open' && silent === undefined) {
+    const { message, detail } = await notReadyError(options, first.id, `${expected}: ${waitingFor ?? first.why}`, null);
+    const failure = `${notReadyText(missing.map(({ id }) => id))} after ${seconds} s (--wait-timeout)`;
+    return new KvctlError(
+      'not_ready',
+      { message, outline: options.state.born_at === null ? undefined : { lacks: 'leader', failure } },
+      detail,
+    );
+  }
   if (waitingFor !== null) return notReadyError(options, first.id, `${expected}: ${waitingFor}`, null);
   const link = leader?.replicas.find(({ node }) => node === first.id);
   const lag = link === undefined ? null : catchUps.describe(link);
@@ -350,7 +388,6 @@ async function timeoutError(options: ReadinessOptions, snapshot: ReadinessSnapsh
   if (options.extendsOnProgress)
     return notReadyError(options, first.id, `${expected}: it ${lag}, and the leader has reported no progress in that time`, null);
   // A fixed timeout was only too short for the catch-up. The node is healthy, so the message omits the end of its log.
-  const { log } = options.state.nodes.find(({ id }) => id === first.id) as NodeState;
   const finding = `${expected}: it ${lag}`;
   const message = `${finding}\nthe catch-up continues: ${suggest('parity --wait 10m', option)} waits for it`;
   return new KvctlError('not_ready', { message, finding }, { node: first.id, exit_code: null, log });
@@ -374,16 +411,21 @@ async function fetchCuts(state: ClusterState, leader: NodeStatus | null): Promis
   return new KvClient({ ...accessTo(state), timeoutMs: SLOW_STATUS_TIMEOUT_MS }).network(url).then(cutsIn, () => []);
 }
 
-async function notReadyError({ state }: ReadinessOptions, id: string, what: string, exitCode: number | null): Promise<KvctlError> {
+async function notReadyError(
+  { state, logStart }: ReadinessOptions,
+  id: string,
+  what: string,
+  exitCode: number | null,
+): Promise<KvctlError> {
   const node = state.nodes.find((item) => item.id === id) as NodeState;
   const driver = await driverOf(state);
-  const { tails } = await driver.logs(state, [id], LAST_LINES);
+  const { tails } = await driver.logs(state, [id], LAST_LINES, logStart);
   const reason = await driver.explainNotReady?.(state);
   const advice = reason ? `\n${reason}` : '';
   const logLines = tails.flat().map(renderLogLine);
   const tail =
     logLines.length === 0
-      ? `its log ${node.log} is empty`
+      ? `its log ${node.log} has no line of this start`
       : `the end of its log, ${node.log}:\n${logLines.map((line) => `  ${line}`).join('\n')}`;
   // Databases use other exit codes for a port that is taken, but all of them log these words.
   const hasLoggedPortInUse = exitCode !== null && logLines.some((line) => /address already in use/i.test(line));

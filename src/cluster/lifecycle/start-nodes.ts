@@ -5,6 +5,7 @@ import { thisMachine } from '../../io/process.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { tailLog } from '../drivers/log-files.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
@@ -27,7 +28,7 @@ export const LEADER_POLL_MS = 100;
 export const SURVIVORS_READY_TIMEOUT_MS = 8_000;
 
 /** `wanted` has the ids of the nodes that must become ready; `started` has only the processes that this command has launched. */
-export type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt'>;
+export type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 'stoppedAt' | 'logStart'>;
 
 /** Starts the nodes and records each process in the state file at once. */
 export async function startNodes(
@@ -52,12 +53,13 @@ export async function startNodes(
   };
   // The last moment at which the nodes were still stopped. What the leader heard from them earlier came from their old processes.
   const stoppedAt = performance.now();
+  const logStart = { atMs: Date.now(), sizes: new Map(planned.nodes.map((node) => [node.id, tailLog(node, 0).size])) };
   const timeoutMs = stepTimeoutOf(options);
   const driver = await driverOf(planned);
   const started = await driver.start({ state: withNetwork, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
   // A container has no pid, so `onStarted` has not written the state.
   if (planned.target === 'compose' && (planned.behind !== undefined || state.starting !== undefined)) writeState(paths, state);
-  return { state, wanted, started, stoppedAt };
+  return { state, wanted, started, stoppedAt, logStart };
 }
 
 /** Returns the state after the start of these nodes, whose new processes have the whole table of the network. */
@@ -88,10 +90,10 @@ export async function startGateway(
  * @param withoutLock given by a caller that has released the cluster's lock, so that the wait notices what other commands change meanwhile
  */
 export function untilReady(started: Started, options: LaunchOptions, withoutLock?: ReadinessOptions['withoutLock']): Promise<string> {
-  const { waitTimeoutMs, signal, onStep, onCutOff } = options;
+  const { waitTimeoutMs, signal, onStep, onCutOff, onWait } = options;
   // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
-  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff });
+  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff, onWait });
 }
 
 /** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */

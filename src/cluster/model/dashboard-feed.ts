@@ -267,10 +267,7 @@ export class DashboardFeed {
     const delay = link === undefined ? null : parseDistribution(link.delay);
     const replica = leader?.replicas.find((candidate) => candidate.node === node.id);
 
-    // If all links of the leader are cut, only the leader is shown as cut off, so its view of the followers is not used.
-    let signals: NodeSignals;
-    if (isCutFromAll(leader, network)) signals = { ...signalsOf(node, undefined, undefined), isCut: node.id === leader?.node };
-    else signals = signalsOf(node, leader === null ? undefined : link, replica);
+    const signals = signalsOf(node, leader === null ? undefined : link, replica);
 
     // A leader reports the lag of each follower. Without one, the writes that a node lacks are counted here.
     let behind: number | null = null;
@@ -346,28 +343,23 @@ function strideFor(writesPerSecond: number, before: number): number {
   return 2 ** Math.max(0, Math.ceil(Math.log2(writesPerSecond / SHOWN_PER_SECOND)));
 }
 
-/** Adds the partitions that the nodes report. With a leader, its own links have already decided which nodes are cut off. */
-function withCuts(nodes: readonly ShownNode[], snapshot: ClusterSnapshot): ShownNode[] {
-  const cuts = new Set(snapshot.nodes.flatMap(({ id, cutFrom = [] }) => cutFrom.map((other) => `${id} ${other}`)));
-  const partitioned = withPartitions(nodes, snapshot.leader?.node ?? null, cuts);
+/** Adds the partitions that the nodes report, and those of the leader's links, which may be newer. */
+function withCuts(nodes: readonly ShownNode[], { leader, network, nodes: snapshots }: ClusterSnapshot): ShownNode[] {
+  const cuts = new Set(snapshots.flatMap(({ id, cutFrom = [] }) => cutFrom.map((other) => `${id} ${other}`)));
+  for (const [id, link] of Object.entries(network?.nodes ?? {})) {
+    if (leader !== null && id !== leader.node && link.is_partitioned) cuts.add(`${leader.node} ${id}`);
+  }
+  const partitioned = withPartitions(nodes, leader?.node ?? null, cuts);
+  // The links of a leader have already decided which followers are cut off, unless the leader itself is.
+  const isLeaderConnected = partitioned.some(({ id, condition }) => id === leader?.node && condition !== 'cut off');
   return nodes.map((node, index) => {
     const { condition, cutFrom } = partitioned[index] ?? node;
-    const shown = snapshot.leader === null ? { ...node, condition } : node;
+    const shown = isLeaderConnected ? node : { ...node, condition };
     return cutFrom === undefined ? shown : { ...shown, cutFrom };
   });
 }
 
-/**
- * If every link of the leader is cut, the leader is the node that is cut off, and not each of its followers. A single link does not show
- * which of its ends is cut off, so an only follower is treated like any follower with a cut link.
- */
-function isCutFromAll(leader: LeaderReport | null, network: ClusterSnapshot['network']): boolean {
-  if (leader === null || network === null) return false;
-  const links = Object.entries(network.nodes).filter(([id]) => id !== leader.node);
-  return links.length > 1 && links.every(([, link]) => link.is_partitioned);
-}
-
-/** @param link the leader's link to the node; undefined for the leader itself, without a leader, and if all of its links are cut */
+/** @param link the leader's link to the node; undefined for the leader itself, and without a leader */
 function signalsOf(
   { process, isDisconnected, isAnswering }: NodeSnapshot,
   link: NetworkResponse['nodes'][string] | undefined,

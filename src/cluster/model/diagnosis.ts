@@ -82,7 +82,7 @@ export type NodeCandidacy =
 export interface SeenNode {
   readonly id: string;
   readonly condition: NodeCondition;
-  /** Null while there is a leader, and if the node has not reported it yet. */
+  /** Null while there is a leader that is not cut off, and if the node has not reported it yet. */
   readonly candidacy: NodeCandidacy | null;
   /** True for a node that lost its data and has not been refilled by a leader. It cannot store a write yet, and counts for no majority. */
   readonly isBlank?: boolean;
@@ -150,8 +150,8 @@ export interface Diagnosis {
   readonly hasStuckFollower?: true;
   /** Present if the followers that are cut off from the leader are enough to elect another one, and to store its writes. */
   readonly mayFailOver?: true;
-  /** The same without automatic failover: one of these followers can be promoted without force. */
-  readonly mayPromote?: true;
+  /** The leader, if a partition separates it from all followers. */
+  readonly cutOffLeader?: string;
   /** Present if the nodes elect a leader that will have too few followers: the number of its followers. */
   readonly followersAfterFailover?: number;
   /** Alternative plans. Each is a sequence of steps that is enough by itself. */
@@ -167,7 +167,8 @@ export type Availability = Pick<SeenNode, 'id' | 'condition' | 'isCut' | 'cutFro
 
 /**
  * Marks the nodes that a partition separates from the leader. Without a leader, the available node with the fewest cut links takes its
- * place.
+ * place. If a leader is separated from all its followers, it is the one node that is cut off. A single link does not show which of its ends
+ * is cut off, so an only follower still counts as that node.
  * @param cuts the directions that are cut, like `n1 n2`
  */
 export function withPartitions(nodes: readonly Availability[], leader: string | null, cuts: ReadonlySet<string>): Availability[] {
@@ -177,7 +178,12 @@ export function withPartitions(nodes: readonly Availability[], leader: string | 
   // A node counts as cut off if a partition separates it from this one.
   const referenceNode = leader ?? bestConnected?.id ?? '';
   const isCutOffNode = (id: string): boolean => cutFrom(referenceNode).includes(id);
+  const isLeaderCutOff = leader !== null && nodes.length > 2 && cutFrom(leader).length === nodes.length - 1;
   const marked = nodes.map(({ id, condition, isBlank }): Availability => {
+    if (isLeaderCutOff && id === leader) return { id, condition: 'cut off', isCut: false };
+    // The leader reports every follower as cut off, but one that reaches another follower is not.
+    const reachesOthers = cutFrom(id).length < nodes.length - 1 && (isAvailable({ condition }) || condition === 'cut off');
+    if (isLeaderCutOff && !isBlank) return { id, condition: reachesOthers ? 'running' : condition, isCut: false };
     // A node without data also needs its links to the other followers; see `canRefillBlankNodes`.
     if (isBlank && cutFrom(id).length > 0) return { id, condition: 'cut off', isCut: true };
     const isCutOff = isCutOffNode(id);
@@ -319,10 +325,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
   const followers = nodes.filter(({ id }) => id !== leader);
   const available = reachableFollowers(cluster).length;
   if (quorum <= available) return null;
-  const replacement = replacementOfLeader(cluster);
-  const cutOffLeader = nodes.find(({ id, condition }) => id === leader && condition === 'cut off');
-  if (cutOffLeader !== undefined)
-    return { kind: 'too few', available, unresponsiveLeader: null, ...replacement, plans: [bringBack([cutOffLeader])] };
+  if (nodes.some(({ id, condition }) => id === leader && condition === 'cut off')) return diagnoseCutOffLeader(cluster, leader);
   const unavailable = followers.filter((node) => !isAvailable(node));
   const needed = followersToRecover(cluster, followers, quorum - available);
   const recoverySteps = recoverFollowers(needed, nodes);
@@ -339,7 +342,7 @@ function diagnoseQuorum(cluster: SeenCluster, leader: string): Diagnosis | null 
     available,
     unresponsiveLeader: null,
     hasStuckFollower: trueOrAbsent(followers.some(isStuck)),
-    ...replacement,
+    mayFailOver: trueOrAbsent(hasFailover(cluster) && successorsOf(cluster).length > 0),
     plans: plans.filter((plan) => plan.length > 0),
   });
 }
@@ -370,11 +373,31 @@ function recoverFollowers(needed: readonly SeenNode[], allNodes: readonly SeenNo
   return steps;
 }
 
-/** Returns whether the followers that are cut off can replace the leader. The new leader must have enough followers for the quorum. */
-function replacementOfLeader(cluster: SeenCluster): Pick<Diagnosis, 'mayFailOver' | 'mayPromote'> {
-  const canTakeWrites = safeElectorates(cluster).some((voters) => voters.length - 1 >= cluster.quorum);
-  if (!canTakeWrites) return {};
-  return hasFailover(cluster) ? { mayFailOver: true } : { mayPromote: true };
+/** A lower quorum is no plan here, because the writes that such a leader acknowledges are lost if another node takes over. */
+function diagnoseCutOffLeader(cluster: SeenCluster, leader: string): Diagnosis {
+  const connect = (node: SeenNode): SeenNode => ({
+    ...node,
+    condition: node.id === leader ? 'running' : node.condition,
+    cutFrom: node.id === leader ? [] : (node.cutFrom ?? []).filter((id) => id !== leader),
+  });
+  // Followers may be missing even after the heal.
+  const [afterHeal = []] = diagnoseQuorum({ ...cluster, nodes: cluster.nodes.map(connect) }, leader)?.plans ?? [];
+  const byHeal: NextStep[] = [{ kind: 'heal', nodes: [leader] }, ...afterHeal];
+  const diagnosis = { kind: 'too few', available: 0, unresponsiveLeader: null, cutOffLeader: leader, plans: [byHeal] } as const;
+  const successors = successorsOf(cluster);
+  if (successors.length > 0 && hasFailover(cluster)) return { ...diagnosis, mayFailOver: true };
+  // A dry run, if there was one, may have found an obstacle that the conditions do not show.
+  const successor = successors.find(({ candidacy }) => candidacy === null || candidacy.kind === 'safe');
+  return successor === undefined
+    ? diagnosis
+    : { ...diagnosis, plans: [byHeal, [{ kind: 'promote', nodes: [successor.id], isForced: false }]] };
+}
+
+/** Returns the followers that are cut off from the leader, and could replace it without force and with enough followers for the quorum. */
+function successorsOf(cluster: SeenCluster): SeenNode[] {
+  const sufficient = safeElectorates(cluster).filter((voters) => voters.length - 1 >= cluster.quorum);
+  const reachesAll = (node: SeenNode, voters: readonly SeenNode[]): boolean => voters.every(({ id }) => !node.cutFrom?.includes(id));
+  return cluster.nodes.filter((node) => sufficient.some((voters) => voters.includes(node) && reachesAll(node, voters)));
 }
 
 function hasFailover({ failoverMs = 0, store }: SeenCluster): boolean {
@@ -679,14 +702,16 @@ export function refinePlans(plans: Plans, nodes: readonly Availability[]): Plans
 export interface DiagnosisText extends Advice {
   /** The commands to type; empty if there are none. */
   readonly advice: string;
-  /** Present if too few followers can store a write: the part of the finding that says so. */
-  readonly shortage?: string;
+  /** `database`: its quorum was weakened outside kvctl, or it is full. The other kinds are those of `Diagnosis`. */
+  readonly kind: Diagnosis['kind'] | 'database';
+  /** The part of the finding that says why writes fail. */
+  readonly cause: string;
   /** Present if the finding says why automatic failover does not replace the leader. */
   readonly explainsFailover?: true;
 }
 
 /** Returns true if the diagnosis advises a command that changes the cluster. */
-export function hasRemedy(diagnosis: DiagnosisText | null): boolean {
+export function hasRemedy(diagnosis: Advice | null): boolean {
   return diagnosis?.next.flat().some(({ kind }) => kind !== 'wait' && kind !== 'status') ?? false;
 }
 
@@ -698,27 +723,35 @@ type QuorumSetting = Pick<SeenCluster, 'quorum' | 'store' | 'isUnreplicated'>;
 
 /** Returns the diagnosis as text for a terminal. */
 export function formatDiagnosis(cluster: QuorumSetting, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
-  const { kind, available, plans } = diagnosis;
-  const text = { finding: describeDiagnosis(cluster, diagnosis), next: plans, advice: formatPlans(plans, target) };
-  return kind === 'too few' && !cluster.isUnreplicated ? { ...text, shortage: describeShortage(cluster.quorum, available) } : text;
+  const { kind, plans } = diagnosis;
+  const finding = describeDiagnosis(cluster, diagnosis);
+  return { kind, finding, cause: describeCause(cluster.quorum, diagnosis), next: plans, advice: formatPlans(plans, target) };
 }
 
 /** Returns what happens to writes, and why. */
 export function describeDiagnosis({ quorum, store, isUnreplicated }: QuorumSetting, diagnosis: Diagnosis): string {
-  const { kind, available, unresponsiveLeader, hasStuckFollower, mayFailOver, followersAfterFailover } = diagnosis;
+  const { kind, unresponsiveLeader, hasStuckFollower, mayFailOver } = diagnosis;
+  const cause = describeCause(quorum, diagnosis);
+  if (kind === 'connecting' || unresponsiveLeader !== null) return cause;
+  if (kind === 'too few' && isUnreplicated) return `${unreplicatedFinding(store)}: ${cause}`;
+  if (hasStuckFollower) return `writes may fail: ${cause}`;
+  return `${mayFailOver ? 'writes fail unless another node takes over' : 'every write fails'}: ${cause}`;
+}
+
+function describeCause(quorum: number, { kind, available, unresponsiveLeader, followersAfterFailover, cutOffLeader }: Diagnosis): string {
   if (kind === 'connecting') {
     const howMany = available === 0 ? 'none' : `only ${available}`;
     const connected = `${howMany} ${available > 1 ? 'have' : 'has'} connected so far`;
     return `a write needs ${count(quorum, 'follower')}, and ${connected}`;
   }
   if (unresponsiveLeader !== null) return `the last leader, ${unresponsiveLeader}, does not respond`;
-  if (followersAfterFailover !== undefined)
-    return `every write fails: even after a failover, ${describeShortage(quorum, followersAfterFailover)}`;
-  if (kind === 'no leader') return 'every write fails: there is no leader';
-  const shortage = describeShortage(quorum, available);
-  if (isUnreplicated) return `${unreplicatedFinding(store)}: ${shortage}`;
-  if (hasStuckFollower) return `writes may fail: ${shortage}`;
-  return `${mayFailOver ? 'writes fail unless another node takes over' : 'every write fails'}: ${shortage}`;
+  if (followersAfterFailover !== undefined) return `even after a failover, ${describeShortage(quorum, followersAfterFailover)}`;
+  if (cutOffLeader !== undefined) return describeCutOffLeader(cutOffLeader);
+  return kind === 'no leader' ? 'there is no leader' : describeShortage(quorum, available);
+}
+
+export function describeCutOffLeader(leader: string): string {
+  return `the leader, ${leader}, is cut off from all followers`;
 }
 
 function describeShortage(quorum: number, available: number): string {
@@ -728,10 +761,10 @@ function describeShortage(quorum: number, available: number): string {
 /** Like `formatDiagnosis`, for a write with --quorum. Other writes may succeed, and a lower quorum of the cluster would not help it. */
 export function formatForOwnQuorum(cluster: QuorumSetting, diagnosis: Diagnosis, target: CommandsFor): DiagnosisText {
   const { kind, available, plans } = diagnosis;
-  if (kind !== 'too few') return formatDiagnosis(cluster, diagnosis, target);
+  if (kind !== 'too few' || diagnosis.cutOffLeader !== undefined) return formatDiagnosis(cluster, diagnosis, target);
   const next = plans.filter((steps) => steps.every((step) => step.kind !== 'quorum'));
   const finding = `--quorum ${cluster.quorum} needs more followers than the ${available} that can store the write`;
   const lowering = plans.some(([step]) => step?.kind === 'quorum') ? `lower the option to --quorum ${available}` : '';
   const advice = [formatPlans(next, target), lowering].filter((text) => text !== '').join(', or ');
-  return { finding, next, advice, shortage: finding };
+  return { kind, finding, cause: finding, next, advice };
 }

@@ -20,6 +20,8 @@ export const settingsInForceSchema = z.object({
   down: z.array(z.string()),
   /** Those of them that are known not to run. Absent if there are none, and in runs of older versions. */
   stopped: z.optional(z.array(z.string())),
+  /** Those of them that are paused. Absent if there are none, and in runs of older versions. */
+  paused: z.optional(z.array(z.string())),
   /** The variables of `--set`, or a database's settings, that differ from their defaults. If nodes disagree, the leader's value. */
   changed: z.record(z.string(), z.string()),
 });
@@ -36,8 +38,9 @@ export function delayInForce({ links }: SettingsInForce): string | null {
 
 /** Returns a phrase for each difference from a new cluster, except for the quorum and the delays. */
 export function describeDeviations(settings: SettingsInForce): string[] {
-  const down = settings.down.length === 0 ? [] : [`${list(settings.down)} down`];
-  return [...describeTuning(settings), ...describeCutsAndHold(settings), ...down];
+  const byState = Map.groupBy(settings.down, (id) => (settings.paused?.includes(id) ? 'paused' : 'down'));
+  const away = [...byState].map(([state, ids]) => `${list(ids)} ${state}`);
+  return [...describeTuning(settings), ...describeCutsAndHold(settings), ...away];
 }
 
 /** Returns the losses, slow disks and changed settings: the deviations that `kvctl status` does not show in the states of the nodes. */

@@ -403,5 +403,6 @@ function isBehindAgain({ node, log }: LogParityRow, { replicas }: NodeStatus): b
 }
 
 function noLeaderError(node: string, reason: string): KvctlError {
-  return new KvctlError('node_failed', `there is no leader to compare with, because ${node} ${reason}`, { node });
+  const message = `there is no leader to compare with, because ${node} ${reason}`;
+  return new KvctlError('node_failed', { message, outline: { lacks: 'leader' } }, { node });
 }

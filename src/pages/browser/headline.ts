@@ -4,6 +4,7 @@ import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-prot
 import {
   bringBack,
   type Diagnosis,
+  describeCutOffLeader,
   describeDiagnosis,
   diagnose,
   isAvailable,
@@ -245,21 +246,19 @@ function awaitedText(cluster: ShownCluster): string {
 function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
   const diagnosis = diagnose(cluster);
   if (diagnosis === null) return null;
-  if (isLeaderCut(cluster)) {
-    const { leader } = cluster;
-    const options = [`Heal ${leader}`, ...replacementOptions(cluster, diagnosis)];
-    return alarm(`Every write fails: the leader, ${leader}, is cut off from all followers.`, `${options.join(', or ')}.`);
-  }
-  const steps = diagnosis.plans.flat();
-  const lower = diagnosis.plans.flatMap(([step]) => (step?.kind === 'quorum' ? `lower the quorum to ${step.quorum}` : []));
-  const options = [recoveryText(steps), ...lower].filter((option) => option !== '');
-  return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(options.join(', or '))}.`);
+  const { failoverMs } = cluster;
+  const options = diagnosis.plans.map(planText).filter((option) => option !== '');
+  if (diagnosis.cutOffLeader === undefined)
+    return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(options.join(', or '))}.`);
+  if (diagnosis.mayFailOver) options.push(`wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`);
+  return alarm(`Every write fails: ${describeCutOffLeader(diagnosis.cutOffLeader)}.`, `${capitalised(options.join(', or '))}.`);
 }
 
-/** Returns how writes can go on without a leader that is cut off; nothing if they cannot. */
-function replacementOptions({ failoverMs }: ShownCluster, { mayFailOver, mayPromote }: Diagnosis): string[] {
-  if (mayFailOver) return [`wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`];
-  return mayPromote ? ['promote another node'] : [];
+/** Returns a plan for a cluster that has a leader; an empty text if the page has no button for it. */
+function planText(steps: readonly NextStep[]): string {
+  const [first] = steps;
+  if (first?.kind === 'quorum') return `lower the quorum to ${first.quorum}`;
+  return first?.kind === 'promote' ? 'promote another node' : recoveryText(steps);
 }
 
 /** Returns what brings nodes back, like `restart n1 and n2`; an empty text if none is needed. */

@@ -5,6 +5,7 @@ import { type ChangeTarget, changeNetwork, changeQuorum, promote, type RecordedC
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
 import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
@@ -83,8 +84,10 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
     if (action.kind === 'restart' && (await lackedLeader(action.nodes, error, options))) return { ok: true, command, version: null };
+    const cluster = options.find();
+    const explained = cluster === null ? error : await withDiagnosis(error, cluster);
     // The page has no buttons for the processes of a cluster that kvctl did not start.
-    const { message } = options.find()?.target === 'remote' ? error : error.shownAt('page');
+    const { message } = cluster?.target === 'remote' ? explained : explained.shownAt('page');
     return { ok: false, command, error: error.code, message };
   }
 }

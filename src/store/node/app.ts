@@ -2,11 +2,12 @@
  * The HTTP server of a node. A request goes to the first of three handlers that has its route: the API of a lab assignment (a "dialect",
  * dialect.ts), the fast path for the two most frequent routes (fast-path.ts), or a Koa application.
  */
+
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type Koa from 'koa';
-import { suggest } from '../../lib/suggested-command.ts';
+import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
 import { DIALECTS } from '../api/labs/all.ts';
 import { maxBodyBytes } from '../api/value.ts';
 import { Prover } from '../handshake/proof.ts';
@@ -16,6 +17,7 @@ import { createApiServer } from './api-server.ts';
 import { authorizer, hostChecker, proofFor } from './auth.ts';
 import { Bodies } from './body.ts';
 import { BrokenRequests } from './broken-requests.ts';
+import type { NodeConfig } from './config.ts';
 import { errorFor, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
 import { fastPathRoutes, isForStream, isPlainPut, streamReceiver } from './fast-path.ts';
@@ -88,7 +90,7 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
     errorFor: (thrown) => errorFor(thrown, node.log),
     formatRouteError: dialect?.formatError ?? nativeErrorFormat,
     otherMethodsAt: (request, path) => methodsOutsideKoa(request, path, dialect),
-    hintFor: (path) => `${dialect === null ? ROUTE_HINT : `this node answers ${dialect.routeList}`}${dialectHint(path, dialect?.name)}`,
+    hintFor: (path) => `${dialect === null ? ROUTE_HINT : `this node answers ${dialect.routeList}`}${dialectHint(path, node.config)}`,
   });
 }
 
@@ -126,13 +128,14 @@ function proofHandler(prover: Prover | null, { runtime: { replica }, checkReceiv
 }
 
 /** Names the lab assignments whose API has a path that this node lacks. */
-function dialectHint(path: string, servedDialect?: string): string {
+function dialectHint(path: string, { dialect: served, managedCluster, store }: NodeConfig): string {
   const matches = (pattern: string) => (pattern.includes('{') ? path.startsWith(pattern.slice(0, pattern.indexOf('{'))) : path === pattern);
   const names = [...DIALECTS.values()]
-    .filter(({ name, write, read, dump }) => name !== servedDialect && [write, read, dump].some((call) => call && matches(call.path)))
+    .filter(({ name, write, read, dump }) => name !== served?.name && [write, read, dump].some((call) => call && matches(call.path)))
     .map(({ name }) => name);
   if (names.length === 0) return '';
-  return `. This path exists with DIALECT=${names.join(' or ')}: ${suggest(`up --set DIALECT=${names[0]}`)}`;
+  const place: SettingPlace = managedCluster === null ? { kind: 'external' } : { kind: 'running', store };
+  return `. This path exists with DIALECT=${names.join(' or ')}: ${adviseSetting(`DIALECT=${names[0]}`, place)}`;
 }
 
 /** Plain PUTs may overlap, because each gets its version as soon as its body has arrived, which keeps them in order. */

@@ -33,6 +33,8 @@ export function watchedContext(signal = new AbortController().signal) {
   const out = new Watched({ format: 'json', color: 'never', isQuiet: false }, streams);
   const context: Context = {
     clusterName: 'default',
+    isLocal: false,
+    usedCluster: null,
     remote: null, // Otherwise a test would use the containers that a developer has started in the repository.
     isClusterNamed: true,
     isNameTyped: true,

@@ -44,5 +44,7 @@ test('addresses of nodes add up, over commas, repetition and the variable', asyn
 test('verbs that work on processes and files of this machine refuse an address, and no other verb does', async () => {
   const refused: string[] = [];
   for (const verb of Object.keys(COMMANDS)) await selectedFor(['--leader', LEADER], {}, verb).catch(() => refused.push(verb));
-  expect(refused).toEqual(['up', 'down', 'restart', 'ls', 'logs', 'token', 'exec', 'env', 'run', 'chaos', 'kill', 'pause', 'resume']);
+  expect(refused.sort()).toEqual(
+    ['up', 'down', 'restart', 'ls', 'logs', 'token', 'exec', 'env', 'run', 'chaos', 'kill', 'pause', 'resume'].sort(),
+  );
 });

@@ -17,6 +17,16 @@ test('a line is rendered as time, node, level, message and fields, and one that 
   expect(JSON.parse(ndjsonLogLine(parseLogLine('n1', '{ not json')))).toEqual({ node: 'n1', msg: '{ not json' });
 });
 
+test('the tail of a log leaves out the lines before an earlier size, unless the file has shrunk since', () => {
+  const source = { id: 'n1', log: join(makeHome(), 'n1') };
+  writeFileSync(source.log, 'of an earlier start\n');
+  const { size } = tailLog(source, 0);
+  appendFileSync(source.log, 'new\n');
+  expect(tailLog(source, 20, size).lines.map(({ text }) => text)).toEqual(['new']);
+  writeFileSync(source.log, 'anew\n');
+  expect(tailLog(source, 20, size).lines.map(({ text }) => text)).toEqual(['anew']);
+});
+
 test('logs are merged by time, and a stack trace stays with its error', () => {
   const lines = (node: string, ...texts: string[]) => texts.map((text) => parseLogLine(node, text));
   const merged = mergeLogLines([

@@ -158,11 +158,11 @@ describe('a cluster', () => {
     await heal(state, [], { home });
   });
 
-  test('without a leader restarts no follower: `restart` fails soon, naming who is missing', async () => {
+  test('without a leader restarts no follower: `restart` fails soon', async () => {
     await kill('lab', ['n1', 'n2'], 'SIGKILL', { home });
     const attempt = restart('lab', ['n2'], { home });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
-    await expect(attempt).rejects.toThrow('a leader, which must be among n1 (down)');
+    await expect(attempt).rejects.toThrow('n2 started, but is not ready: there is no leader');
     expect(statesOf(home)).toEqual(['stopped', 'running', 'running']);
   });
 

@@ -99,9 +99,9 @@ test.each<[string, Partial<NodeStatus>, string[]?, object?]>([
   };
   await expect.poll(attempt).toContain(why);
   const { code, message, detail } = error!;
-  expect(message).toBe(
-    `expected ${wanted.join(', ')} to be ready within 0.001 s (--wait-timeout), but ${why}; its log ${detail['log']} is empty`,
-  );
+  // A partition is a whole explanation, so it needs no log.
+  const log = why === CUT ? '' : `; its log ${detail['log']} has no line of this start`;
+  expect(message).toBe(`expected ${wanted.join(', ')} to be ready within 0.001 s (--wait-timeout), but ${why}${log}`);
   expect([code, detail]).toEqual(['not_ready', { node: why.slice(0, 2), exit_code: null, log: expect.stringMatching(/n\d\.log$/) }]);
 });
 

@@ -10,6 +10,7 @@ import {
   type SeenCluster,
   type SeenNode,
   whyNoFailover,
+  withPartitions,
 } from '../../../src/cluster/model/diagnosis.ts';
 import type { Recovery } from '../../../src/lib/next-step.ts';
 import { commandsOf } from '../../../src/lib/next-step-text.ts';
@@ -75,6 +76,27 @@ test('a failover is neither denied nor promised to help', () => {
   expect(adviceFor({ ...cutOff, quorum: 4 })).toMatch(/^every write fails: /);
   expect(adviceFor({ ...cutOff, n5: ['stopped'] })).toMatch(/^every write fails: /);
   expect(adviceFor({ leader: null, n1: ['stopped'], hasSuccessor: true, quorum: 5 })).toMatch(/\nstart n1 again/);
+});
+
+test('a leader that is cut off from all followers is the cause, and a lower quorum is no advice', () => {
+  const cutOff = { n1: ['cut off'], quorum: 2 } as const;
+  expect(adviceFor({ ...cutOff, candidacy: 'safe' })).toBe(
+    'every write fails: the leader, n1, is cut off from all followers\n' +
+      'connect n1 again with `kvctl heal -n lab n1`, or make another node lead with `kvctl promote -n lab n2`',
+  );
+  expect(adviceFor({ ...cutOff, store: 'redis', candidacy: 'unsafe' })).toMatch(/\nconnect n1 again with `kvctl heal -n lab n1`$/);
+  expect(adviceFor({ ...cutOff, quorum: 5, n6: ['stopped'] })).toMatch(
+    /heal -n lab n1` and start n6 again with `kvctl restart -n lab n6`$/,
+  );
+});
+
+test.for([
+  { ids: ['n1', 'n2', 'n3'], cutOff: ['n1'] },
+  { ids: ['n1', 'n2'], cutOff: ['n2'] },
+])('if all links of the leader n1 are cut, $cutOff of $ids is cut off', ({ ids, cutOff }) => {
+  const nodes = ids.map((id) => ({ id, condition: id === 'n1' ? 'running' : 'cut off' }) as const);
+  const marked = withPartitions(nodes, 'n1', new Set(ids.slice(1).map((id) => `n1 ${id}`)));
+  expect(marked.filter(({ condition }) => condition === 'cut off').map(({ id }) => id)).toEqual(cutOff);
 });
 
 test('too few followers: as many are brought back as the quorum needs, or it is lowered, if a majority can write that down', () => {

@@ -1,12 +1,13 @@
 /** Starts docker-compose.yml in a copy of the sources, and uses the containers. The tests continue each other. */
 
 import { once } from 'node:events';
-import { cpSync, mkdirSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { isPortFree } from '../../../src/cluster/drivers/ports.ts';
+import { USES } from '../../cli/broken-clusters.ts';
 import { writeClusterState } from '../../cli/cluster-state.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
@@ -22,9 +23,9 @@ let firstPort = 0;
 
 const kvctl = (line: string) => runHere(home, line.split(' '));
 
-async function shell(line: string): Promise<string> {
+async function shell(line: string, env: Readonly<Record<string, string>> = {}): Promise<string> {
   const [file = '', ...words] = line.replace(/^docker compose/, `${composeCommand()?.join(' ')}`).split(' ');
-  return (await execa(file, words, { cwd: home.path, all: true })).all;
+  return (await execa(file, words, { cwd: home.path, all: true, env })).all;
 }
 
 /** Runs the command of Compose that a command of kvctl prints. */
@@ -96,6 +97,42 @@ test('while n1 is down, the other containers are used, and a program on its port
     expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
   expect((await kvctl('parity')).stdout).toMatch(/^n1 +down/m);
   expect(requests.filter((request) => request !== 'GET /health without a token')).toEqual([]);
+});
+
+test.for([
+  { state: 'stopped', cause: 'docker compose stop --timeout 1' },
+  { state: 'failed', cause: 'docker compose up -d --force-recreate --timeout 1' },
+])(
+  'beside a stopped cluster, each command that fails names the $state containers, and its advice works',
+  { timeout: 600_000 },
+  async ({ state, cause }) => {
+    writeClusterState(home.path, 'default', ['n1', 'n2']);
+    writeFileSync(join(home.path, 'keys.csv'), 'key,value\nd,4\n');
+    await shell(cause, state === 'failed' ? { WRITE_QUORUM: 'many' } : {});
+    await expect
+      .poll(() => docker('ps', '--quiet', '--filter', `label=com.docker.compose.project=${project}`).stdout, { timeout: 120_000 })
+      .toBe('');
+    const advice = state === 'failed' ? /`docker[ -]compose -p \S+ up -d`\.$/ : /`docker[ -]compose -p \S+ start`/;
+    // These start the stopped cluster, or a temporary one.
+    const lines = Object.values(USES)
+      .flat()
+      .filter((line) => !/^(up|restart|bench)/.test(line));
+    for (const line of lines) {
+      const { exitCode, stdout, stderr } = await kvctl(line.replace('keys.csv', join(home.path, 'keys.csv')));
+      if (exitCode !== 0) expect(stderr.trimEnd(), line).toMatch(advice);
+      if (line === 'status') expect(stdout.trimEnd()).toMatch(advice);
+    }
+    await followAdviceOf('get a');
+    expect(await kvctl('status')).toMatchObject({ exitCode: 0 });
+    await expect.poll(async () => (await kvctl('get greeting --node n2')).stdout, { timeout: 120_000 }).toContain('hello');
+  },
+);
+
+test('beside a stopped cluster, down names the command that stops the containers, and not --leader', async () => {
+  const { marked } = await kvctl('down');
+  expect(marked).toMatch(/`docker[ -]compose -p \S+ down` stops them|cannot look for the containers.* within 3 s/);
+  expect(marked).not.toContain('--leader');
+  await kvctl('down --purge');
 });
 
 test('down prints the command that removes the containers', async () => {

@@ -122,6 +122,6 @@ test('on a running cluster it is killed and its settings are restored (failure 2
   const result: BenchResult = JSON.parse(stdout);
   expect(result.results.map(({ quorum, successes, fails }) => [quorum, successes > 0, fails > 0])).toEqual([[2, true, true]]);
   expect([exitCode, result.parity]).toMatchObject([1, [{ node: 'n1', status: 'unreachable' }]]);
-  expect(stderr).toMatch(/could not restore quorum 1 .*; once a node leads, type `kvctl quorum 1`\n/);
+  expect(stderr).toMatch(/n1 did not respond: there is no leader\n.*`kvctl restart n1`.*\n.*`kvctl bench --restore` restores quorum 1 /);
   expect(jsonOf(fileOf('outcome.json'))).toMatchObject({ ending: 'failed', error: { error: 'unreachable' } });
 }, 240_000);

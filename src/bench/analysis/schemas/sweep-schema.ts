@@ -191,8 +191,12 @@ const row = requests.extend({
   still_ms: number.optional(),
   /** How many writes failed, by the code of their error. */
   errors: z.record(z.string(), count).optional(),
-  /** Present if writes missed their quorum, and the simulated delays can exceed its timeout. `setting` changes that timeout. */
-  quorum_timeout: z.object({ ms: number, setting: z.string().optional() }).optional(),
+  /** Present if writes missed their quorum, and the simulated delays can exceed its timeout. `setting` changes that timeout, as `advice` says. */
+  quorum_timeout: z.object({ ms: number, setting: z.string().optional(), advice: z.string().optional() }).optional(),
+  /** The nodes of a running cluster that were away after the load, with their states. Absent if every follower caught up. */
+  away: z.record(z.string(), z.enum(['down', 'paused', 'cut off'])).optional(),
+  /** The leader, if it was one of them because a partition separated it from all followers. */
+  cut_off_leader: z.string().optional(),
   /** The first `serverMessage` of the failed writes, by the code of their error; absent if none has one. */
   server_messages: z.record(z.string(), z.string()).optional(),
   /** How many failed writes a database has committed without their copies; absent in runs of older versions. */

@@ -61,9 +61,19 @@ function quoteServer(rows: SweepFacts['rows'], code: string): string | null {
 /** Returns null unless the same cause explains all rows that missed their quorum. */
 function whyQuorumWasMissed(rows: SweepFacts['rows']): string | null {
   const missed = rows.filter(({ errors }) => errors?.['quorum_not_met']);
-  // Each of these three functions returns its cause as a clause, or null if that cause does not explain the row.
-  const causes = new Set(missed.map((row) => missingFollowersCause(row) ?? suspensionCause(row) ?? longDelayCause(row, missed)));
+  // Each of these functions returns its cause as a clause, or null if that cause does not explain the row.
+  const causes = new Set(
+    missed.map((row) => awayNodesCause(row) ?? missingFollowersCause(row) ?? suspensionCause(row) ?? longDelayCause(row, missed)),
+  );
   return causes.size === 1 ? ([...causes][0] ?? null) : null;
+}
+
+function awayNodesCause(row: Row): string | null {
+  const away = Object.entries(row.away ?? {});
+  if (row.cut_off_leader !== undefined) return `the leader, ${row.cut_off_leader}, was cut off from all followers`;
+  if (away.length === 0 || followersOf(row) - away.length >= row.quorum) return null;
+  const groups = [...Map.groupBy(away, ([, state]) => state)];
+  return groups.map(([state, nodes]) => `${list(nodes.map(([id]) => id))} ${nodes.length === 1 ? 'was' : 'were'} ${state}`).join(', and ');
 }
 
 function missingFollowersCause(row: Row): string | null {
@@ -84,7 +94,7 @@ function longDelayCause({ quorum_timeout: timeout }: Row, missed: readonly Row[]
   const delays = new Set(missed.map(({ delay }) => delayCondition(delay)));
   const cause = describeLongDelay([...delays], timeout.ms);
   if (timeout.setting === undefined) return `${cause}. Use a lower delay`;
-  return `${cause}. Raise ${timeout.setting} with \`up --set\`, or in a scenario's \`cluster.settings\``;
+  return timeout.advice === undefined ? `${cause}. Raise ${timeout.setting}` : `${cause}. To raise the timeout, ${timeout.advice}`;
 }
 
 /** Returns the notes about unreliable means, with each reason once and the rows that it concerns. */

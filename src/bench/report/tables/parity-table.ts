@@ -277,15 +277,21 @@ function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
 function loadCell(load: Load, node: string, absence: string): string | null {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
+  const away = load.lastRow.away?.[node];
+  // A follower that was away for the whole load has only that state. The trace may show that another was in sync until it went away.
+  if (away !== undefined && settled !== undefined && !hasCaughtUp(settled) && settled.status !== 'mismatch')
+    return hasAcknowledgedWrite(load) && atLastAck?.status === 'match' ? `${IN_SYNC}→${away}` : away;
   // Without an acknowledged write there is no last acknowledgement, so the cell begins with a state only for an unreachable node.
   const initialText = hasAcknowledgedWrite(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
   // If Ctrl-C has ended the wait, a follower that still lags might have caught up.
   const wasCatchingUp = load.isInterrupted && settled?.status === 'lag';
   if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText;
   const settledText = stateText(settled, absence);
+  // A number alone would mean that the follower caught up.
+  if (initialText === null) return settled.status === 'lag' && differingKeys(settled) > 0 ? `${settledText} behind` : settledText;
   // `down→down` is shortened to `down`. `3→3` is not, because `3` alone means that the follower caught up.
   const stayedUncompared = !isCompared(settled) && initialText === settledText;
-  return stayedUncompared ? initialText : `${initialText ?? '-'}→${settledText}`;
+  return stayedUncompared ? initialText : `${initialText}→${settledText}`;
 }
 
 /** Returns why a node did not respond to the comparison of this step: `down`, `paused`, or `unreachable` if it may have been running. */

@@ -1,8 +1,10 @@
 /** The keys of a benchmark on a cluster that others use: they have names of their own, and are removed afterwards. */
+
 import { randomBytes } from 'node:crypto';
 import { type AtLeader, type ClusterWithLeader, createAtLeader } from '../../../cluster/admin/at-leader.ts';
 import { findBenchmark } from '../../../cluster/admin/backup-store.ts';
 import { type Cluster, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import { whatLacks } from '../../../cluster/inspect/diagnosed-error.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { afterAwake } from '../../../io/suspension.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
@@ -55,6 +57,11 @@ export function removeKeysOfEarlierRuns(cluster: Cluster): Promise<Cleanup> {
   return new KeyRemover(BENCHMARK_PREFIX, () => findBenchmark(cluster) === null).run(cluster, createAtLeader(cluster));
 }
 
+/** The diagnosis of the cluster says why no leader does. */
+function reasonOf(error: Error): string {
+  return error instanceof KvctlError && whatLacks(error) === 'leader' ? 'no leader accepts the deletes' : error.message;
+}
+
 class KeyRemover {
   readonly #prefix: string;
   /** Asked after each list. A benchmark is on record before its first write, so no listed key belongs to one that begins later. */
@@ -70,7 +77,10 @@ class KeyRemover {
 
   /** Never throws. */
   async run(cluster: Cluster, atLeader: AtLeader): Promise<Cleanup> {
-    const leftover = await atLeader((target) => this.#removeAt(target)).catch(({ message }: Error) => ({ hasFailed: true, why: message }));
+    const leftover = await atLeader((target) => this.#removeAt(target)).catch((error: Error) => ({
+      hasFailed: true,
+      why: reasonOf(error),
+    }));
     if (leftover === null) return { removed: this.#removed, hasFailed: false, warnings: [] };
     const finding = `keys that begin with ${this.#prefix} may remain: ${leftover.why}`;
     const advice = `once writes succeed, remove them with ${suggest('bench --restore', optionOf(cluster))}`;

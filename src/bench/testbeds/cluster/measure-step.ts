@@ -5,6 +5,7 @@
  *
  * `step.during` has the planned actions. The *audit* owns the ledger. *Parity* is the result of comparing the followers with the leader.
  */
+import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { parityFromTrace } from '../../analysis/followers/trace-parity.ts';
@@ -14,6 +15,7 @@ import type { StepData } from '../../execute/execute-plan.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import type { Filling } from '../../plan/warm-up.ts';
 import type { LoadConnections } from '../../workload/load-connections.ts';
+import { observeAwayNodes } from './away-nodes.ts';
 import { connectToLeader, readSettingsWhenConnected } from './connect-to-leader.ts';
 import { measureFollowers } from './follower-metrics.ts';
 import { LagObserver } from './lag-observer.ts';
@@ -103,7 +105,10 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     // The report notes if the warm-up has filled fewer keys than the load reads (`limitedTo`), or if keys have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
     const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
-    const { row, data } = recordRow(context, step, { ...observed, ...judged, settings, load, keys, leaders, hasNewLeader });
+    // Other users cause the faults of a running cluster, so only the nodes can show why a follower has not caught up.
+    const { found } = context.cluster;
+    const away = found === undefined || observed.parity.settled.every(hasCaughtUp) ? {} : await observeAwayNodes(found);
+    const { row, data } = recordRow(context, step, { ...observed, ...judged, away, settings, load, keys, leaders, hasNewLeader });
     dataSoFar = data;
     return row;
   } finally {

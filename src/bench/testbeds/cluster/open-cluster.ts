@@ -6,18 +6,29 @@
  * If opening fails, everything that was started is removed first.
  */
 
-import { type ClusterWithLeader, createAtLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
+import { type AtLeader, type ClusterWithLeader, createAtLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
+import { keepsBackupOfKilledRun } from '../../../cluster/admin/backup-store.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
 import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
 import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { recoveryOf } from '../../../cluster/inspect/advice.ts';
-import { accessTo, areProcessesKnown, type Cluster, commandsFor, failoverMsOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
+import {
+  accessTo,
+  areProcessesKnown,
+  type Cluster,
+  commandsFor,
+  failoverMsOf,
+  optionOf,
+  storeOf,
+} from '../../../cluster/inspect/cluster-ref.ts';
+import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';
 import type { LeaderQuery } from '../../../cluster/inspect/leader.ts';
 import { settingsOf } from '../../../cluster/inspect/read-settings.ts';
 import { clusterStatus } from '../../../cluster/inspect/status.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
+import { hasRemedy } from '../../../cluster/model/diagnosis.ts';
 import { canRestoreQuorum } from '../../../cluster/model/quorum-limit.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
@@ -26,11 +37,13 @@ import type { Session } from '../../../databases/engine.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { formatPlans } from '../../../lib/next-step-text.ts';
+import type { SettingPlace } from '../../../lib/setting-advice.ts';
+import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
+import { unreachableFollowers } from './away-nodes.ts';
 import { newPrefix, removeKeysOfRun } from './benchmark-keys.ts';
-import { unreachableFollowers } from './unreachable-followers.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -121,6 +134,10 @@ export async function openRunningCluster(
     found: initial.cluster,
     lease,
     close: async () => {
+      if (await lacksLeader(cluster, atLeader)) {
+        await client.close();
+        return [adviseRestore(cluster, lease)];
+      }
       // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
       const cleanup = await removeKeysOfRun(cluster, atLeader, opened.keyPrefix);
       const warnings = await lease.release();
@@ -129,6 +146,27 @@ export async function openRunningCluster(
     },
   });
   return opened;
+}
+
+/** Returns true if the cluster has no leader until the user acts, so that every request of a cleanup would fail. */
+async function lacksLeader(cluster: Cluster, atLeader: AtLeader): Promise<boolean> {
+  try {
+    await atLeader(({ client, leader }) => client.quorum(leader.url));
+    return false;
+  } catch (error) {
+    const explained = error instanceof KvctlError ? await withDiagnosis(error, cluster) : null;
+    return explained?.isDiagnosed === true && hasRemedy(explained);
+  }
+}
+
+/** Says how to undo what a benchmark has left in a cluster without a leader. */
+function adviseRestore(cluster: Cluster, lease: SettingsLease): string {
+  const restore = suggest('bench --restore', optionOf(cluster));
+  const { quorum } = lease.backup;
+  if (lease.isStored && keepsBackupOfKilledRun(cluster))
+    return `once a node leads, ${restore} restores quorum ${quorum} and the network, and removes the keys of this run`;
+  const setQuorum = suggest(`quorum ${quorum}`, optionOf(cluster));
+  return `once a node leads, restore the quorum with ${setQuorum}, check ${suggest('network', optionOf(cluster))}, and remove the keys of this run with ${restore}`;
 }
 
 /**
@@ -153,7 +191,8 @@ async function requireMajority({ cluster, client, leader }: ClusterWithLeader, o
   const canMeasureOriginal = originalQuorum < reached;
   const remedies = [recovery, canMeasureOriginal ? `measure only the quorum that it has, with \`--quorums ${originalQuorum}\`` : ''];
   const finding = `restoring the quorum after the benchmark needs ${majorityOf(nodeCount)} of ${nodeCount} nodes, and only ${reached} can take part`;
-  throw new KvctlError('node_failed', `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`);
+  const message = `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`;
+  throw new KvctlError('node_failed', { message, outline: { lacks: 'followers', failure: finding } });
 }
 
 function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
@@ -200,8 +239,14 @@ async function readView({ cluster, client, leader }: ClusterWithLeader): Promise
     delays: new Map(followers.map(({ id, link }) => [id, link?.delay ?? { kind: 'constant', value: 0 }])),
     settings: settingsOf(status, network),
     unreachable: unreachableFollowers(replicas, status.nodes),
+    settingPlace: settingPlaceOf(cluster),
     ...(recovery !== '' && { recovery }),
   };
+}
+
+function settingPlaceOf(cluster: Cluster): SettingPlace {
+  const { option, compose } = commandsFor(cluster);
+  return cluster.target === 'remote' ? { kind: 'external', compose } : { kind: 'running', store: cluster.spec.store, option };
 }
 
 /**

@@ -46,6 +46,7 @@ export interface LoadObservations {
   readonly after: StateAfter;
   readonly parity: RowParity;
   readonly losses: AuditedLoad['losses'];
+  readonly away: Pick<RowValues, 'away' | 'cut_off_leader'>;
 }
 
 /** The part of a load between two changes of the quorum or the network. The times of its samples count from `fromMs`. */
@@ -62,7 +63,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
   const traceFacts = { trace, followersUp: [...settings.up.keys()], isSteady: step.during.length === 0 && after.changes.length === 0 };
   const samples = withFloors(observed.samples, traceFacts);
   const common = commonInput(context, step, observed);
-  const row = summarizeRow({
+  const summary = summarizeRow({
     ...common,
     ...traceFacts,
     ...settingsFor(settings),
@@ -79,6 +80,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     outsideCaveats: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
     losses: observed.losses,
   });
+  const row = { ...summary, ...observed.away };
   const { atLastAck, settled, comparedAtMs } = parity;
   const shared = { cluster: settings.facts, atLastAck, settled, comparedAtMs, offeredRate: step.load.rate };
   const segments = cutAtChanges(step, { ...observed, samples });

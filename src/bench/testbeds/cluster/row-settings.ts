@@ -1,4 +1,5 @@
 /** The settings that are in force while a row is measured, and what another user changes meanwhile. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { lossInForce } from '../../../cluster/model/settings-in-force.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
@@ -9,6 +10,7 @@ import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
+import { findSilentNodes } from './away-nodes.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 
 /** Simulated delays by follower. */
@@ -29,11 +31,12 @@ export interface RowSettings {
 }
 
 /**
- * Asks the leader for the settings in force. `down` names nodes that are known to be dead or paused, which the leader may not have
- * noticed yet.
+ * Asks the leader for the settings in force. The leader may not have detected yet that a node is dead or paused. In a temporary cluster,
+ * `injected` names these nodes, and in a running one their processes show it.
  */
-export async function readRowSettings(cluster: ExperimentCluster, down: ReadonlySet<string> = new Set()): Promise<RowSettings> {
-  const { client, leader } = cluster;
+export async function readRowSettings(cluster: ExperimentCluster, injected: ReadonlySet<string> = new Set()): Promise<RowSettings> {
+  const { client, leader, found } = cluster;
+  const down = found === undefined ? injected : new Set(await findSilentNodes(found));
   const [{ engine, fsync }, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
     client.status(leader.url),
     client.network(leader.url),
@@ -79,7 +82,7 @@ export async function readDelays({ client, leader, store }: ExperimentCluster, d
   return new Map([...decodeLinks(network?.nodes ?? {})].map(([id, { delay }]) => [id, delay]));
 }
 
-/** Returns what another user has changed since these settings were in force. `down` is as for `readRowSettings`. */
+/** Returns what another user has changed since these settings were in force. `down` is `injected` of `readRowSettings`. */
 export async function changesSince(
   cluster: ExperimentCluster,
   { quorum, up }: RowSettings,

@@ -6,7 +6,10 @@
  * *sweep* measures several rows, and an `undo` step between two of them undoes the faults of the first.
  */
 import { ClusterControl } from '../../../cluster/faults/control.ts';
+import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
+import { clusterPaths } from '../../../cluster/state/paths.ts';
+import { readState } from '../../../cluster/state/state-file.ts';
 import { assert } from '../../../lib/assert.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
@@ -111,6 +114,12 @@ export class ClusterTestbed implements Testbed {
   async finish(run: PlanRun, hasFailed: boolean): Promise<void> {
     const context = this.#contextOf(run);
     await (hasFailed ? this.#audit.close(context) : this.#audit.finish(context));
+  }
+
+  async explain(error: KvctlError): Promise<KvctlError> {
+    const cluster = this.#cluster;
+    const found = cluster && (cluster.found ?? readState(clusterPaths(cluster.name)));
+    return found === null ? error : withDiagnosis(error, found);
   }
 
   audit(): Audit {
@@ -233,7 +242,7 @@ function leaderDownError(leader: string, step: Step, cause: KvctlError): KvctlEr
   const message = `the leader ${leader} is down: add a step before this one that brings it back, or that promotes a follower`;
   const readsElsewhere = step.kind === 'measure' && step.load.readFrom !== AT_LEADER;
   const hint = readsElsewhere ? '. A load begins with a leader: to read without one, kill or pause it in `during`' : '';
-  return new KvctlError(cause.code, message + hint, cause.detail, cause);
+  return new KvctlError(cause.code, { message: message + hint, isDiagnosed: true }, cause.detail, cause);
 }
 
 /** A step that was interrupted has no detail, and so no outcome. */

@@ -9,7 +9,7 @@ import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { visible } from '../../../lib/text.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
-import type { LogView } from '../driver.ts';
+import type { LogPosition, LogView } from '../driver.ts';
 import { startFailureInLines, tailLog } from '../log-files.ts';
 import { type LogLine, parseLogLine } from '../log-lines.ts';
 import { observeContainers } from './containers.ts';
@@ -26,6 +26,8 @@ interface ContainerLog {
   readonly node: string;
   /** The last lines of the node's earlier containers, which kvctl has saved before it removed them. */
   readonly kept: readonly LogLine[];
+  /** The container's lines before this time are left out, in ms since 1970. */
+  readonly sinceMs?: number | undefined;
   /** Undefined if the node has no container now. */
   readonly containerId: string | undefined;
   /** Looks for the container again, because a start may replace it. */
@@ -37,11 +39,12 @@ const NO_TIMEOUT = 0;
 /** How often to look for the new container of a node that is started again, in ms. */
 const FIND_AGAIN_MS = 1_000;
 
-export async function viewLogs(state: ClusterState, ids: readonly string[], count: number): Promise<LogView> {
+export async function viewLogs(state: ClusterState, ids: readonly string[], count: number, since?: LogPosition): Promise<LogView> {
   const observed = (await observeContainers(state)).filter(({ node }) => ids.includes(node.id));
   const logs = observed.map(({ node, container }) => ({
     node: node.id,
-    kept: tailLog(node, count).lines,
+    kept: since === undefined ? tailLog(node, count).lines : [],
+    sinceMs: since?.atMs,
     containerId: container?.id,
     findContainerId: async () => (await observeContainers(state)).find((item) => item.node.id === node.id)?.container?.id,
   }));
@@ -91,7 +94,7 @@ async function createView(logs: readonly ContainerLog[], count: number): Promise
 
 /** Returns the last `count` lines, and as `last` the time of the newest line in the container; null if it has none. */
 async function readTail(
-  { node, kept, containerId }: Omit<ContainerLog, 'findContainerId'>,
+  { node, kept, containerId, sinceMs = 0 }: Omit<ContainerLog, 'findContainerId'>,
   count: number,
 ): Promise<{ lines: readonly LogLine[]; last: string | null }> {
   if (containerId === undefined) return { lines: kept, last: null };
@@ -101,7 +104,7 @@ async function readTail(
   const onLine = (text: string) => dated.push(...parseDated(node, text));
   await docker(['logs', '--timestamps', ...tail, containerId], { timeoutMs: LOGS_MS, onLine });
   dated.sort((a, b) => Number(a.at > b.at) - Number(a.at < b.at));
-  const lines = [...kept, ...dated.map(({ line }) => line)];
+  const lines = [...kept, ...dated.filter(({ at }) => !(Date.parse(at) < sinceMs)).map(({ line }) => line)];
   return { lines: count === 0 ? [] : lines.slice(-count), last: dated.at(-1)?.at ?? null };
 }
 

@@ -54,9 +54,9 @@ export const localDriver: Driver = {
   adopt: changeMembers,
   move: changeMembers,
   release: async () => {},
-  logs: async ({ nodes }, ids, count) => {
+  logs: async ({ nodes }, ids, count, since) => {
     const sources = nodes.filter(({ id }) => ids.includes(id));
-    const tails = sources.map((source) => tailLog(source, count));
+    const tails = sources.map((source) => tailLog(source, count, since?.sizes.get(source.id)));
     const sizes = new Map(sources.map(({ id }, index) => [id, tails[index]?.size ?? 0]));
     return {
       tails: tails.map(({ lines }) => lines),
