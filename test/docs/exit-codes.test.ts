@@ -11,7 +11,8 @@ const VERDICTS = Object.keys(VERDICT_TONES) as (keyof typeof VERDICT_TONES)[];
 
 /** Returns the cells of the first table that begins with this heading. */
 function tableRows(firstHeading: string): string[][] {
-  const table = PAGE.split('\n\n').find((block) => block.startsWith(`| ${firstHeading} |`)) ?? '';
+  const blocks = PAGE.replace(/^<!--.*\n/gm, '').split('\n\n');
+  const table = blocks.find((block) => block.startsWith(`| ${firstHeading} |`)) ?? '';
   const lines = table.split('\n').slice(2);
   return lines.map((line) =>
     line

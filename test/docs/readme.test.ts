@@ -3,7 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ROW_METRICS } from '../../src/bench/analysis/metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/metrics/step-metrics.ts';
-import { API_ERRORS } from '../../src/lib/errors.ts';
+import { VERDICT_TONES } from '../../src/bench/report/verdict.ts';
+import { exitCodeOf } from '../../src/bench/run-experiment.ts';
+import { EXIT_MEANINGS } from '../../src/cli/exit-codes.ts';
+import { NODE_STATES } from '../../src/cli/node-states.ts';
+import { API_ERRORS, EXIT } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
 import { prometheusTable } from './prometheus-table.ts';
@@ -26,11 +30,33 @@ const settingTable = [
   ),
 ];
 
+/** Returns the verdict of a run that exits with this code, in backticks; nothing if no run does. */
+function verdictCell(code: number): string {
+  const error = code === EXIT.notReady ? { exitCode: EXIT.notReady } : null;
+  const verdicts = Object.keys(VERDICT_TONES) as (keyof typeof VERDICT_TONES)[];
+  const verdict = verdicts.find((each) => exitCodeOf({ verdict: each }, error) === code);
+  return verdict === undefined ? '' : `\`${verdict}\` `;
+}
+const exitCodeTable = [
+  '| code | `verdict` | meaning |',
+  '|---|---|---|',
+  ...Object.entries(EXIT_MEANINGS).map(
+    ([code, { meaning, details }]) => `| ${code} | ${verdictCell(Number(code))}| ${details ? `${meaning}. ${details}` : meaning} |`,
+  ),
+];
+const stateTable = [
+  '| state | meaning | what to do |',
+  '|---|---|---|',
+  ...Object.entries(NODE_STATES).map(([state, { meaning, remedy }]) => `| \`${state}\` | ${meaning} | ${remedy} |`),
+];
+
 const SCHEMA = 'src/bench/scenario/schema.ts';
 const METRICS = 'src/bench/analysis/metrics';
 const REFERENCE = 'scenario-reference.md';
 
 it.each([
+  { page: 'command-line.md', name: 'states', source: 'src/cli/node-states.ts', table: stateTable },
+  { page: 'exit-codes.md', name: 'codes', source: 'src/cli/exit-codes.ts', table: exitCodeTable },
   { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
   { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
   { page: 'http.md', name: 'metrics', source: 'src/store/node/metrics.ts', table: prometheusTable() },

@@ -9,8 +9,9 @@ import { requireFeature } from '../../io/host/features.ts';
 import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { limitWarnings } from '../options/fail-on.ts';
-import { examples, exitCodes } from '../options/parsers.ts';
+import { examples } from '../options/parsers.ts';
 
 export function describe(command: Command): void {
   command.argument('[directory]', 'your own program: a directory with a Compose file (default: nodes of kvctl)');
@@ -32,7 +33,7 @@ export function describe(command: Command): void {
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
       '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
-      `\n${exitCodes({ 0: 'ok', 1: 'an error, or failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 4: 'the nodes did not start, or --database cannot be measured', 5: 'dropped requests or, without a limit, an unreliable mean', 99: 'a limit of --expect or --fail-on was broken', 105: 'interrupted' })}`,
+      `\n${exitCodes({ 1: 'failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 4: null, 5: 'dropped requests, or an unreliable mean', 99: 'a limit of --expect or --fail-on' })}`,
   );
 }
 

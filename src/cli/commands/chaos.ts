@@ -1,4 +1,5 @@
 /** `kvctl chaos`: causes faults in a cluster of its own while clients record a history, heals it, and judges the history. */
+
 import { type Command, Option } from 'commander';
 import { planChaos } from '../../bench/plan/command-plans.ts';
 import type { ClusterExperiment } from '../../bench/plan/plan.ts';
@@ -10,22 +11,11 @@ import { EXIT } from '../../lib/errors.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
-import {
-  choice,
-  duration,
-  durationOption,
-  examples,
-  exitCodes,
-  formerName,
-  integer,
-  orUsage,
-  parsedBy,
-  path,
-  someOf,
-} from '../options/parsers.ts';
+import { choice, duration, durationOption, examples, formerName, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';
 
 interface ChaosCommandOptions {
   /** Duration of the faults, in ms. */
@@ -97,7 +87,7 @@ export function describe(command: Command): void {
 It runs on a temporary cluster and does not touch a running one. A majority of the nodes is always up, and every fault ends by itself. At the \
 end kvctl heals all faults, compares the replicas, and checks the responses of the leader like check-history. Reads at followers may be \
 stale, but must not return values that were never written or that failed. With --failover, only the nodes themselves choose a new leader.
-${exitCodes({ 0: 'ok', 1: 'a node crashed, or the replicas did not converge', 3: 'a violation', 4: 'a node did not restart', 5: 'undecided, or a kind of fault never took effect', 105: 'interrupted' })}`,
+${exitCodes({ 1: 'a crashed node, or replicas that did not converge', 3: null, 4: 'a node did not restart', 5: 'undecided, or a kind of fault never took effect' })}`,
     );
 }
 

@@ -11,7 +11,8 @@ import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
 import { encodingOf } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
-import { durationOption, examples, exitCodes, path, someOf, usage } from '../options/parsers.ts';
+import { exitCodes } from '../exit-codes.ts';
+import { durationOption, examples, path, someOf, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { showJudgement } from '../views/history-check.ts';
 
@@ -51,7 +52,7 @@ An event: {"time":17000,"process":3,"type":"invoke","f":"write","key":"a","value
   key      absent at first, and read as null; without it, there is one register
 Optional: index, version, node, error. Events of the process "nemesis" are shown, not checked.
 Checks: ${JUDGES.join(', ')}.
-${exitCodes({ 0: 'ok', 2: 'the file is not a valid history', 3: 'a violation', 5: 'unknown, and so not passed: not decided in time, or no read to check' })}`,
+${exitCodes({ 3: null, 5: 'not decided in time, or no read to check' })}`,
     );
 }
 

@@ -39,9 +39,10 @@ import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, markdownText } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
-import { examples, exitCodes, parsedBy, repeatable, usage } from '../options/parsers.ts';
+import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
 import { folderWord } from '../views/paths.ts';
 import { membershipText } from '../views/series.ts';
 
@@ -74,7 +75,7 @@ Metrics: ${list(COMPARED_LATENCIES.map(({ figure }) => figure))} of the write la
 ${list(ROW_FRACTIONS.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 percentages of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and replication lag are named without a verdict.
-${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'a limit is broken for certain, or one of --expect is undecided' })}`,
+${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'it is broken, or one of --expect is undecided' })}`,
     );
 }
 

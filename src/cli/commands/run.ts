@@ -1,4 +1,5 @@
 /** `kvctl run SCENARIO`: runs a scenario file and judges its expectations. */
+
 import { type Command, Option } from 'commander';
 import { connectionLimitWarnings } from '../../bench/plan/connection-limit.ts';
 import type { ClusterExperiment } from '../../bench/plan/plan.ts';
@@ -9,8 +10,9 @@ import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
+import { exitCodes } from '../exit-codes.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
-import { duration, examples, exitCodes, integer, path, repeatable } from '../options/parsers.ts';
+import { duration, examples, integer, path, repeatable } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
 import { afterwards, announceScenario, describeScenario, planDocument } from '../views/plan.ts';
 
@@ -63,7 +65,7 @@ A minimal scenario, my.yaml:
   expect: { all: ["p(95)<1000", failed==0] }
 
 \`kvctl scenarios\` lists files to copy. It runs on a temporary cluster.
-${exitCodes({ 0: 'ok', 3: 'data are wrong or lost', 4: 'nodes were not ready, or a promotion was refused', 5: 'requests failed unexpectedly, or a mean is not reliable', 99: 'a threshold failed', 104: 'the scenario is invalid', 105: 'interrupted' })}`,
+${exitCodes({ 3: 'data are wrong or lost', 4: null, 5: 'unexpected failures, or an unreliable mean', 99: null, 104: null })}`,
     );
 }
 

@@ -31,6 +31,7 @@ import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
+import { nodeStatesHelp } from '../node-states.ts';
 import { examples, usage } from '../options/parsers.ts';
 import type { CommandResult } from '../output/output.ts';
 import type { Style } from '../output/terminal.ts';
@@ -71,22 +72,7 @@ export function describe(command: Command): void {
     .addHelpText(
       'after',
       `
-States:
-  running      it works, and a follower receives every write at once
-  catching up  it receives the writes that it has missed
-  connecting   it has no connection to the leader yet
-  cut off      a partition separates it from the leader, or from all other nodes
-  paused       its process was stopped with SIGSTOP
-  down         it does not run (in JSON and CSV: stopped)
-  unreachable  it may be running, but does not respond
-  unknown      kvctl reaches neither this node nor its leader
-  failed       it runs, but accepts nothing until it is restarted
-  taking over  it is becoming the leader, and takes no writes yet
-  no data      it is new or was purged, and no leader fills it yet
-  outdated     it has lost stored writes, and no leader fills it yet
-  blocked      a session on a database's replica stops its replay
-  stuck        a database's replica cannot catch up without a repair
-  replaced     it is an old leader that does not know the new one
+${nodeStatesHelp()}
 
 version  the node has every write up to this one. 2.17 means epoch 2, after 17 writes in all epochs together. \
 Each new leader, and each restart of a leader, starts an epoch

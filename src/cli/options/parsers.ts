@@ -123,13 +123,6 @@ export function examples(...lines: readonly string[]): string {
   return `\nExamples:\n${lines.map((line) => `  ${line.replace(/(?<![\w./-])kvctl(?= )/g, programName())}`).join('\n')}`;
 }
 
-/** Returns the part of a help text that lists exit codes with their meanings. */
-export function exitCodes(meanings: Readonly<Record<number, string>>): string {
-  return `\nExit codes:\n${Object.entries(meanings)
-    .map(([code, meaning]) => `  ${code.padEnd(4)} ${meaning}`)
-    .join('\n')}`;
-}
-
 /** The formats of -o. `table` is for people, the others are for programs and documents. */
 export const FORMATS = ['table', 'json', 'ndjson', 'csv', 'md'] as const;
 export type Format = (typeof FORMATS)[number];

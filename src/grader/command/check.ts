@@ -7,8 +7,9 @@ import { resolve } from 'node:path';
 import { type Command, Option } from 'commander';
 import { packageRoot } from '#entry';
 import type { Context } from '../../cli/context.ts';
+import { exitCodes } from '../../cli/exit-codes.ts';
 import { collectPeers, parseNodeName, refuseServerOptions, runningServers, type ServerFlags } from '../../cli/options/external-servers.ts';
-import { durationOption, examples, exitCodes, formerName, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
+import { durationOption, examples, formerName, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
 import type { ProgressOutput, ProgressText } from '../../io/progress.ts';
 import { blameOf, gradingErrorOf } from '../../labs/grading-error.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
@@ -73,7 +74,7 @@ export function describe(command: Command): void {
       ) +
         `\n\n${checksHelp()}\n` +
         '\nOn servers that were already running, a few hundred keys with the prefix check remain.' +
-        `\n${exitCodes({ 0: 'no required check failed', 1: 'something could not be graded', 3: 'a required check failed', 5: 'with --strict: a required check is undecided, or the Compose file lacks a required part', 105: 'interrupted' })}`,
+        `\n${exitCodes({ 0: 'no required check failed', 1: 'something could not be graded', 3: 'only required checks count', 5: 'with --strict, a required check is undecided, or the Compose file lacks a required part' })}`,
     );
 }
 
