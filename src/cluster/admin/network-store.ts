@@ -1,15 +1,12 @@
 /**
- * Reads and writes what kvctl records of a cluster's network. That is the state file. A remote cluster has none, so its table is what its
+ * Converts between the record of a cluster's network and the file that stores it. That is the state file. A remote cluster has none, so its table is what its
  * nodes report, and during a benchmark what the backup has.
  */
 import type { NetworkResponse } from '../../store/api/api.ts';
-import type { Cluster } from '../inspect/cluster-ref.ts';
 import { type NetworkTable, tableOf, withTable } from '../spec/network-table.ts';
 import { type NetworkRecord, type NetworkReports, NO_OVERRIDES, onlyCuts, rowInForce } from '../spec/network-update.ts';
 import { decodeLinks, encodeLinks, withLinks } from '../spec/runtime-settings.ts';
-import type { ClusterState, SettingsBackup } from '../state/cluster-state.ts';
-import { writeBackup } from './backup-store.ts';
-import { changeState, type RecordOptions } from './change-state.ts';
+import type { ClusterState, NetworkRow, SettingsBackup } from '../state/cluster-state.ts';
 
 /** The files in which a cluster's network is recorded. Each is null if the cluster has none. */
 export interface NetworkFiles {
@@ -23,9 +20,15 @@ export function recordOf(files: NetworkFiles, reports: NetworkReports): NetworkR
   if (recordsNodesBehind(files)) return { ...found, behind: state?.behind ?? {} };
   // Any follower may have missed a change, so a difference in its delays and losses does not count as a change by a user.
   const leader = reports.leader ?? backup?.leader ?? state?.nodes.find(({ role }) => role === 'leader')?.id;
-  const followers = reports.ids.filter((id) => id !== leader);
-  const behind = Object.fromEntries(followers.map((id) => [id, onlyCuts(rowInForce(found, id, reports.ids))]));
-  return { ...found, behind };
+  // Without a leader, nothing tells which value is right, so every node keeps its own.
+  if (leader === undefined) return { ...found, behind: {} };
+  const lastRowOf = (follower: string): NetworkRow => {
+    const row = rowInForce(found, follower, reports.ids);
+    const { links } = onlyCuts(row);
+    // A gateway has one delay for each node, so the link to another follower is the one that the leader has.
+    return { links: reports.hasGateway ? { ...row.links, [leader]: links[leader] ?? {} } : links };
+  };
+  return { ...found, behind: Object.fromEntries(reports.ids.filter((id) => id !== leader).map((id) => [id, lastRowOf(id)])) };
 }
 
 /** Returns false if a node may have missed a change that no file records: in a remote cluster, or after a change by an older kvctl. */
@@ -58,20 +61,9 @@ export function backupFieldsOf({ table, seed, overrides }: NetworkRecord): Pick<
   return { seed, links: encodeLinks(table.links), overrides: overrides ?? undefined };
 }
 
-/** Returns why the state file was not written; otherwise null. */
-export async function writeRecord(
-  cluster: Cluster,
-  { state, backup }: NetworkFiles,
-  record: NetworkRecord,
-  options: RecordOptions,
-): Promise<string | null> {
-  if (state === null) {
-    if (backup !== null) await writeBackup(cluster, backup);
-    return null;
-  }
-  return changeState(state, options, (current) => {
-    // Another token means that a new cluster has taken the name.
-    if (current.token !== state.token) return current;
-    return { ...withTable(current, record.table, record.seed), behind: record.behind, run: backup ?? undefined };
-  });
+/** Returns the state with this record of its network. */
+export function withRecord(state: ClusterState, record: NetworkRecord, backup: SettingsBackup | null): ClusterState {
+  const changed = { ...withTable(state, record.table, record.seed), behind: record.behind, run: backup ?? undefined };
+  // Starts are listed to accept the cuts that they have found, so the list ends with the last cut.
+  return changed.cut === undefined ? { ...changed, starting: undefined } : changed;
 }

@@ -8,12 +8,12 @@ import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
-import { type ClusterShape, type NetworkRecord, planNetworkUpdate, type TableChange } from '../spec/network-update.ts';
+import { type ClusterShape, conditionsOf, type NetworkRecord, planNetworkUpdate, type TableChange } from '../spec/network-update.ts';
 import type { NetworkRow, NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
 import { isAway, lacksGateway } from '../state/observe.ts';
-import { LOCK_TIMEOUT_MS, readBackup, readOwnState, withLockForChange } from './backup-store.ts';
-import type { RecordOptions } from './change-state.ts';
-import { backupFieldsOf, recordOf, recordsNodesBehind, writeRecord } from './network-store.ts';
+import { LOCK_TIMEOUT_MS, readBackup, readOwnState, writeBackup } from './backup-store.ts';
+import { type RecordOptions, type StateWriter, withStateWriter } from './change-state.ts';
+import { backupFieldsOf, recordOf, recordsNodesBehind, withRecord } from './network-store.ts';
 import { readNetworks, sendTable } from './send-table.ts';
 
 /** The timeout of a request to a node of this machine. Its first administrative request loads code, which takes a busy machine a while. */
@@ -42,9 +42,29 @@ export interface UpdatedNetwork {
   readonly failure: string | null;
 }
 
-/** The caller holds the lock of the settings (backup-store.ts), and not that of the state file. */
+/**
+ * Holds the lock of the state file from reading the table to recording it, so that no node starts with a table that is being replaced.
+ * The caller holds the lock of the settings (backup-store.ts) if the backup may change: with delays, losses or the seed, and in a cluster
+ * without a state file.
+ */
 export async function updateNetwork(cluster: Cluster, change: TableChange, options: UpdateOptions = {}): Promise<UpdatedNetwork> {
-  const { leader = null, required = [], recordWithinMs = LOCK_TIMEOUT_MS, signal, home } = options;
+  const { recordWithinMs = LOCK_TIMEOUT_MS, signal, home } = options;
+  const state = readOwnState(cluster, home);
+  if (state === null) return sendAndRecord(cluster, change, options, null);
+  return withStateWriter(state, { signal, home, timeoutMs: recordWithinMs }, (writer) => {
+    if (writer.lockError !== null && (change.cuts !== undefined || signal?.aborted)) throw writer.lockError;
+    return sendAndRecord(cluster, change, options, writer);
+  });
+}
+
+/** @param writer null if the cluster has no state file */
+async function sendAndRecord(
+  cluster: Cluster,
+  change: TableChange,
+  options: UpdateOptions,
+  writer: StateWriter | null,
+): Promise<UpdatedNetwork> {
+  const { leader = null, required = [], home } = options;
   const state = readOwnState(cluster, home);
   const backup = (state === null ? readBackup(cluster) : state.run) ?? options.backup ?? null;
   const clientFor = (id: string): KvClient => {
@@ -57,12 +77,21 @@ export async function updateNetwork(cluster: Cluster, change: TableChange, optio
   const update = planNetworkUpdate(recordOf({ state, backup }, reports), reports, change);
   const changes = update.isSetByUser ? { network_changes: (backup?.network_changes ?? 0) + 1 } : {};
   const changedBackup = backup && { ...backup, ...backupFieldsOf(update.record), ...changes };
-  const write = (record: NetworkRecord): Promise<string | null> =>
-    writeRecord(cluster, { state, backup: changedBackup }, record, { signal, home, timeoutMs: recordWithinMs });
+  const write = async (record: NetworkRecord): Promise<string | null> => {
+    if (state !== null && writer !== null) return writer.write((current) => withRecord(current, record, changedBackup));
+    if (changedBackup !== null) await writeBackup(cluster, changedBackup);
+    return null;
+  };
+  // The command that holds the lock may be changing the cuts, so they are not sent without it.
+  const maySendCuts = writer === null || writer.lockError === null;
+  const rowFor = (id: string): NetworkRow => {
+    const row = update.rows.get(id) as NetworkRow;
+    return maySendCuts ? row : conditionsOf(row);
+  };
   // If a benchmark were killed between sending its overrides and recording them, they would count as the user's.
   if (typeof change.benchmark === 'object') await write(update.record);
   const receivers = asked.filter(({ id }) => update.rows.has(id));
-  const responses = await sendTable(clientFor, receivers, (id) => update.rows.get(id) as NetworkRow, required);
+  const responses = await sendTable(clientFor, receivers, rowFor, required);
 
   const behind = Object.entries(update.record.behind).filter(([id]) => !responses.has(id));
   const record = { ...update.record, behind: Object.fromEntries(behind) };
@@ -75,7 +104,7 @@ export async function sendTableIfBehind(cluster: Cluster, ids: readonly string[]
   const state = readOwnState(cluster, home);
   if (state === null) return;
   const isBehind = !recordsNodesBehind({ state, backup: null }) || ids.some((id) => state.behind?.[id] !== undefined);
-  if (isBehind) await withLockForChange(cluster, () => updateNetwork(cluster, {}, { signal, home }), signal);
+  if (isBehind) await updateNetwork(cluster, {}, { signal, home });
 }
 
 export function shapeOf(cluster: Cluster): ClusterShape {

@@ -11,7 +11,7 @@
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { withLockForChange } from '../admin/backup-store.ts';
+import { readOwnState, withLockForChange } from '../admin/backup-store.ts';
 import { updateNetwork } from '../admin/update-network.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import {
@@ -140,7 +140,8 @@ async function setLinks(
     await updateNetwork(cluster, { cuts: { pairs, change } }, { ...options, required });
     return { pairs, unreached, reconnected: [] };
   };
-  return withLockForChange(cluster, work, options.signal);
+  // A change of the quorum holds the lock of the settings while it waits for a majority, which only this `heal` may bring back.
+  return readOwnState(cluster, options.home) === null ? withLockForChange(cluster, work, options.signal) : work();
 }
 
 interface ChangedLinks {

@@ -1,7 +1,6 @@
 /** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
 import { requireFeature } from '../../io/host/features.ts';
-import { withLockForChange } from '../admin/backup-store.ts';
 import { updateNetwork } from '../admin/update-network.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -56,8 +55,7 @@ export function pause(name: string, ids: readonly string[], options: PauseOption
 export async function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
   const outcomes = await continueProcesses(name, ids, options);
   const { home, signal } = options;
-  const state = loadState(name, home);
-  await withLockForChange(state, () => updateNetwork(state, {}, { signal, home }), signal);
+  await updateNetwork(loadState(name, home), {}, { signal, home });
   return outcomes;
 }
 

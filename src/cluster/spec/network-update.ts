@@ -150,7 +150,7 @@ function cutsSetAt(node: string, { cuts }: TableChange): Links {
 }
 
 /** Returns the seed, the delays and the losses. */
-function conditionsOf({ seed, links }: NetworkRow): NetworkOverrides {
+export function conditionsOf({ seed, links }: NetworkRow): NetworkOverrides {
   return { seed, links: mapLinks(links, ({ delay, loss }) => ({ delay, loss })) };
 }
 

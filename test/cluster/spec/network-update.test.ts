@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
+import { recordOf } from '../../../src/cluster/admin/network-store.ts';
 import { requestOf } from '../../../src/cluster/spec/network-table.ts';
 import { type NetworkRecord, NO_OVERRIDES, planNetworkUpdate, type TableChange } from '../../../src/cluster/spec/network-update.ts';
 import { decodeLinks, encodeLinks } from '../../../src/cluster/spec/runtime-settings.ts';
 import { parseDelayOption } from '../../../src/cluster/spec/spec.ts';
+import type { SettingsBackup } from '../../../src/cluster/state/cluster-state.ts';
 import { GatewayNetwork } from '../../../src/databases/gateway/network.ts';
 import type { NetworkRequest } from '../../../src/store/api/api.ts';
 import { toNetworkResponse } from '../../../src/store/api/from-core.ts';
@@ -125,4 +127,23 @@ test('the constants of an older gateway do not replace the range that they come 
   const byNode = new Map([['n3', { seed: 1, writes_since_seed: 0, nodes }]]);
   const { record } = planNetworkUpdate(RECORD, { ids: IDS, hasGateway: true, leader: 'n3', byNode }, {});
   expect(Object.values(encodeLinks(record.table.links)).map(({ delay }) => delay)).toEqual(['0-90', '17', '0-90']);
+});
+
+const CUT_N2: TableChange = { cuts: { pairs: [['n1', 'n2']], change: 'cut' } };
+
+test('a partition of a remote cluster leaves each node its seed', () => {
+  const { post, report } = threeNodes();
+  post('n2', { seed: 42 });
+  const reports = { ids: IDS, hasGateway: false, leader: null, byNode: new Map(IDS.map((id) => [id, report(id)])) };
+  const { rows } = planNetworkUpdate(recordOf({ state: null, backup: null }, reports), reports, CUT_N2);
+  expect([...rows.values()].map(({ seed }) => seed)).toEqual([undefined, undefined, undefined]);
+});
+
+test("a partition leaves a delay that was posted to a gateway, also if no file records the nodes' rows", () => {
+  const { post, report } = threeNodes();
+  for (const id of ['n1', 'n2']) post(id, { nodes: { n3: { delay: '700' } } });
+  const backup = { leader: 'n1', quorum: 1, seed: 1, links: LINKS, overrides: NO_OVERRIDES, pid: 1 } as SettingsBackup;
+  const reports = { ids: IDS, hasGateway: true, leader: null, byNode: new Map(IDS.map((id) => [id, report(id)])) };
+  const { rows } = planNetworkUpdate(recordOf({ state: null, backup }, reports), reports, CUT_N2);
+  expect(['n1', 'n2'].map((id) => rows.get(id)?.links.n3?.delay)).toEqual([undefined, undefined]);
 });

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { withLock } from '../../../src/cluster/state/lock.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
@@ -38,4 +39,23 @@ steps:
   const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--out', join(home.path, 'run')]);
   expect(exitCode, stdout + stderr).toBe(0);
   expect(stdout).toContain('started without a leader');
+});
+
+test('a start that has failed behind a partition does not make a later start accept another partition', async () => {
+  const home = homeOfTest();
+  await succeed(home, ...`up --followers 2 --quorum 1 --delay 0 --port ${await freePorts(3)}`.split(' '));
+  await succeed(home, 'partition', 'n1');
+  expect((await runHere(home, ['restart', 'all'])).exitCode).toBe(4);
+  await succeed(home, 'heal');
+  await succeed(home, 'put', 'a', '1', '--timeout', '60s');
+  await succeed(home, 'partition', 'n3');
+  expect((await runHere(home, ['restart', 'n3', '--wait-timeout', '5s'])).exitCode).toBe(4);
+});
+
+test('a heal does not wait for the lock that a change of the quorum holds until a majority responds', async () => {
+  const home = homeOfTest();
+  await succeed(home, ...`up --followers 2 --quorum 1 --delay 0 --port ${await freePorts(3)}`.split(' '));
+  await succeed(home, 'partition', 'n1');
+  await withLock(join(home.path, 'locks', 'default.settings.lock'), { doing: 'kvctl' }, () => succeed(home, 'heal'));
+  await succeed(home, 'put', 'a', '1', '--timeout', '60s');
 });
