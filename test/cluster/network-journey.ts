@@ -166,9 +166,14 @@ export class NetworkJourney {
   async #check(): Promise<void> {
     const { stdout } = await runHere(this.#home, ['network', '-o', 'json']);
     const shown = JSON.parse(stdout) as NetworkResponse & { readonly leader: string };
+    const state = loadState('default', this.#home.path);
+    // A gateway takes one constant from a range, and only its API has the range.
+    const { nodes: reported } = await new KvClient(accessTo(state)).network(
+      state.nodes.find(({ id }) => id === this.#leader)?.url as string,
+    );
     const linkOf = (id: string) => {
       const link = shown.nodes[id];
-      return { delay: link?.given_delay ?? link?.delay, loss: link?.loss, isCut: link?.is_partitioned };
+      return { delay: reported[id]?.given_delay ?? link?.delay, loss: link?.loss, isCut: link?.is_partitioned };
     };
     const askedOf = (id: string) => ({ delay: this.#node(id).delay, loss: this.#node(id).loss, isCut: this.#isCut(id) });
     const followers = this.#followers();

@@ -64,7 +64,7 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
     await warnOfKilledRun(context, target.cluster);
     context.out.result({
       table: () => show(context, before, selected),
-      json: { leader: node.id, ...before },
+      json: { leader: node.id, ...before, nodes: linksInForce(before) },
       rows: rowsOf(before),
       columns: COLUMNS,
     });
@@ -83,12 +83,17 @@ export async function run(context: Context, options: NetworkOptions): Promise<vo
   if (isKeptOnlyByLeader) context.out.note(`this setting ends when the leader, ${node.id}, restarts`);
   context.out.result({
     table: () => differences(before, after).join('\n') || 'nothing changed: the network is like that already',
-    json: { leader: node.id, ...after, previous: { seed: before.seed, nodes: before.nodes } },
+    json: { leader: node.id, ...after, nodes: linksInForce(after), previous: { seed: before.seed, nodes: linksInForce(before) } },
     rows: rowsOf(after),
     columns: COLUMNS,
   });
   noteEarlierDelays(context, after);
   if (options.delay !== undefined) await warnOfLongDelay(context, target.cluster);
+}
+
+/** Leaves out `given_delay`, by which kvctl recognises its own setting at a gateway. */
+function linksInForce({ nodes }: NetworkResponse): NetworkResponse['nodes'] {
+  return Object.fromEntries(Object.entries(nodes).map(([id, { given_delay: _given, ...link }]) => [id, link]));
 }
 
 /** A database replicates by a stream, which keeps its order. So a lower delay applies only when the earlier messages have arrived. */
