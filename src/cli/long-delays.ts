@@ -19,7 +19,7 @@ interface OwnLimits {
   readonly timeout?: Ms | undefined;
 }
 
-interface LongDelay {
+export interface LongDelay {
   /** Names the delay, the timeout, and what sets the timeout. */
   readonly cause: string;
   readonly isEveryWrite: boolean;

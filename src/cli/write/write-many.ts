@@ -16,6 +16,7 @@ import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
+import type { LongDelay } from '../long-delays.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
@@ -177,11 +178,17 @@ class Writer {
     (await this.#leader.catch(() => null))?.close();
     if (this.#error === null) return;
     const { code, message, detail } = this.#error;
-    const text = {
-      message: `${message}\n${this.#progress()}`,
-      outline: { failure: `the import of ${this.#source.name} has stopped`, afterwards: this.#progress() },
-    };
+    const failure = `the import of ${this.#source.name} has stopped`;
+    const longDelay = code === 'quorum_not_met' ? await this.#findLongDelay() : null;
+    const explained = longDelay === null ? message : `${failure}: ${longDelay.cause}\ngive the import a longer --timeout`;
+    const text = { message: `${explained}\n${this.#progress()}`, outline: { failure, afterwards: this.#progress() } };
     throw new KvctlError(code, text, { ...detail, keys_written: this.written }, this.#error);
+  }
+
+  async #findLongDelay(): Promise<LongDelay | null> {
+    // Only a failed write loads the diagnosis.
+    const { findLongDelay } = await import('../long-delays.ts');
+    return findLongDelay(this.#cluster, this.#options).catch(() => null);
   }
 
   #progress(): string {

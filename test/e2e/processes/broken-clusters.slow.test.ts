@@ -8,6 +8,7 @@ import { finished, type Home, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
+const LONG_DELAY = 'network --delay 60s';
 /** The commands that bring a cluster of five nodes with quorum 2 into each state. */
 const STATES: Readonly<Record<string, readonly string[]>> = {
   'the leader is dead': ['kill n1'],
@@ -17,9 +18,8 @@ const STATES: Readonly<Record<string, readonly string[]>> = {
   'three followers are cut off': ['partition n3,n4,n5'],
   'three followers are paused': ['pause n3,n4,n5'],
   'the leader is paused': ['pause n1'],
-  'the delay exceeds the timeout': ['network --delay 1m'],
+  'the delay exceeds the timeout': [LONG_DELAY],
 };
-const LONG_DELAY = 'network --delay 1m';
 const KEEPS_STATE = /^(put|get|del|list|parity|status|ls|logs|token|network$|quorum$)/;
 /** These need a majority, or the votes of all nodes with a write, which is more than a write needs. So they name that as their cause. */
 const NEEDS_MORE_THAN_A_WRITE = /^(promote|quorum \d)/;
