@@ -11,12 +11,8 @@
  *
  * The safety rules are in responders.ts. They are checked twice: with the pre-vote, to give up early, and with the votes, which decide.
  *
- * Terms (see also INTERNALS.md, "Opening an epoch"):
- *
- * - An *epoch* is Raft's term, and a *promise* is Raft's vote. A node has *reached* an epoch when its data include the start of that epoch.
- * - A *position* says how much a node has stored. Nodes respond to both `look` and `fence` with it, in the message `standing`.
- * - A *blank* node is new or has lost its data. An *outdated* node has lost the end of its log. Neither counts for a majority.
- * - `start` in a message is the id of the sender's or the receiver's process, which changes with each restart.
+ * Nodes respond to both `look` and `fence` with their position, in the message `standing`. `start` in a message is that of the sender or
+ * the receiver. See also INTERNALS.md, "Opening an epoch".
  *
  * The names of phases and messages are those of the HTTP API, and so cannot change.
  */

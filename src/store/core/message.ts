@@ -5,12 +5,6 @@
  * The shell passes inputs in through drive.ts, at any time. Effects are applied in the order of the list, but
  * nothing may rely on that order: what has to come after a durable write is done when the input `persisted` or `hardSaved` reports
  * it. The wire format of the messages is api/internal.ts, so their tags (`t`) and members cannot be renamed.
- *
- * - epoch, promise: Raft's term and vote.
- * - lineage: the id of the cluster, and by extension the data that its leaders have kept.
- * - incarnation, start: the ids of a node's data directory and of its running process.
- * - blank: a node that is new or has lost its data.
- * - watermark: the version up to which a node has every write. It may have newer ones, with gaps.
  */
 
 import type { ErrorDetail } from '../../lib/errors.ts';

@@ -5,11 +5,11 @@
  * candidates want the same epoch, only one can get a majority and lead it. A node that promised the epoch to the other one then promises it
  * to the leader, unless it has reached the epoch already. See INTERNALS.md, "Opening an epoch".
  *
- * The request `fence` asks for a promise (Raft: RequestVote). A request names its receiver by two random ids: the `incarnation` of its
- * data directory, and the `start` of its process. Either is null if the sender does not know it.
+ * The request `fence` asks for a promise (Raft: RequestVote). A request names its receiver by its `incarnation` and its `start`. Either is
+ * null if the sender does not know it.
  *
- * A node without its data is *blank*, in two stages. First it has no hard state (`hard` is null). Then it has learnt from the others
- * what it may have promised (recovery.ts), and `hard.blank` is true until a leader has filled it.
+ * A node is blank in two stages. First it has no hard state (`hard` is null). Then it has learnt from the others what it may have promised
+ * (recovery.ts), and `hard.blank` is true until a leader has filled it.
  */
 import type { FenceRequest, InstallRequest, NodePosition, Rejection, ReplicateRequest, RowsRequest } from './message.ts';
 import type { HardState, Position, Progress, RunningIdentity } from './record.ts';

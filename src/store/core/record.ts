@@ -69,7 +69,7 @@ export interface Position {
   readonly history: OpenedEpochs;
   /**
    * Number of commits that changed rows, the epoch or a quorum. The other nodes remember it, and so does the node's own commit
-   * mark. A node that holds a smaller number is *outdated*: it lost the end of its log, or its data were replaced by an older copy.
+   * mark. A node that holds a smaller number is outdated: it lost the end of its log, or its data were replaced by an older copy.
    * Writes that it acked are missing, so it does not count until it has been filled again.
    */
   readonly changes: number;

@@ -1,5 +1,5 @@
 /**
- * Rolls back the writes that a node has and the leader's lineage (the data that the chain of leaders up to it has kept) does not.
+ * Rolls back the writes that a node has and the leader's lineage does not.
  *
  * A node that was away while the leader changed may hold such writes. It lists its "suspects" page by page: all rows above the last
  * version that both lineages certainly share. The leader responds with the rows that its lineage has for their keys. Where they
