@@ -2,14 +2,9 @@
  * Decides which connections reach a server: those of replicas through their links, and those of applications through the role ports.
  *
  * A primary that has restarted may have lost data, and a replica that connected at once could be overwritten with that older state. So the
- * connection of a replica waits until the gateway has compared the two logs. The *source* is the node whose log the replicas get: the
- * primary, or during a promotion the node from which the candidate catches up.
+ * connection of a replica waits until the gateway has compared the two logs.
  *
- * The *role ports* are the two ports at which applications reach the primary and a replica. A primary is *open* when it takes writes, and
- * *outdated* if a replica has records that it lacks. During a promotion, the *transfer* names the source, and the replicas that may receive
- * its log. Each change of the primary's state makes a new `phase` object, so `phase === leadership.phase` means that nothing has changed.
- *
- * Invariant: a replica connects only to a start (*incarnation*) of the source with which it was compared or assessed.
+ * Invariant: a replica connects only to an incarnation of the source with which it was compared or assessed.
  */
 import { tryWithin, until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';

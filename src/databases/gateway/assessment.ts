@@ -5,10 +5,6 @@
  * For example, at quorum 2 each acknowledged write is on two replicas. If the primary and one replica are unreachable, another replica
  * still has each write, and the promotion is lossless once the candidate has caught up from the longest log. With two replicas unreachable,
  * it is not.
- *
- * A node is *complete* if it certainly has all writes that it has acknowledged, which is not so after a restart until it has caught up.
- * `received` is how far a node has received the log, and `position` is how far it has applied it. A primary is *open* when it takes writes,
- * and only then counts as complete. In etcd, every member that responds counts as complete.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Plans } from '../../lib/next-step.ts';
@@ -23,10 +19,11 @@ export type Observations = readonly (Observation | null)[];
 
 export interface PromotionChoice {
   readonly candidate: number;
-  /** With `none`, the candidate leads with its own data. */
+  /** With `all`, the candidate catches up from the longest log. With `none`, it leads with its own data. */
   readonly gather: 'all' | 'none';
 }
 
+/** Whether a promotion is lossless, with the observations by which that was decided. */
 export interface Assessment {
   /** The observations, reduced to what each node can pass on to the candidate. */
   readonly observations: Observations;

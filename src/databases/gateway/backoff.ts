@@ -1,8 +1,6 @@
 /**
  * Slows down a replica that connects in vain. Its server tries again up to ten times a second, and logs each failure, so the gateway
  * lets its connections wait.
- *
- * The *phase* is the state of the primary (leadership.ts). It changes with each restart of the primary, and with each promotion.
  */
 import { until } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';

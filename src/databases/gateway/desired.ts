@@ -1,9 +1,6 @@
 /**
  * Derives what each server and link should do from the state of the gateway, and especially from the phase of the primary (leadership.ts).
  * It calls no server: reconciler.ts carries the result out.
- *
- * An *incarnation* identifies one start of a server. During a *hold* (`kvctl exec --hold`), the replicas apply the log only on request. A
- * *link* is the proxy through which a replica receives the log of the *source*, which is the primary except during a promotion.
  */
 import type { Ms } from '../../lib/units.ts';
 import type { Roles } from '../engine.ts';

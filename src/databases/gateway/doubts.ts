@@ -2,9 +2,6 @@
  * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean
  * equal data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts).
  * This file only reads.
- *
- * In an observation of a node, `head` is the number of the newest write of kvctl that it has. `isComplete` is true if the node certainly
- * has all writes that it has acknowledged.
  */
 import { tryWithin } from '../../io/wait.ts';
 import type { Doubt } from '../../store/api/api.ts';

@@ -5,8 +5,8 @@
  * answer grows by a blank line a second, as long as rows arrive, so that a client can distinguish a large node from one that
  * hangs. The event loop is released every few milliseconds, because it also delays what the replicas receive, and measures.
  *
- * A *digest* is a checksum of all rows, and a *tombstone* is the row of a deleted key. `isOwnOnly` is true for a request without the
- * cluster's token, which sees only the values that kvctl has written, and not those of an application.
+ * `isOwnOnly` is true for a request without the cluster's token, which sees only the values that kvctl has written, and not those of an
+ * application.
  */
 import { hash } from 'node:crypto';
 import { setImmediate as nextTurn } from 'node:timers/promises';

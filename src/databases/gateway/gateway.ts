@@ -1,9 +1,4 @@
-/**
- * Assembles the gateway, and has one method for each thing that its routes and ports ask of it. README.md describes the parts.
- *
- * The *gateway* serves kvctl's HTTP API in front of a database. A `node` is the index of a server, from 0 for n1. A primary is *open* when
- * it takes writes. During a *hold* (`kvctl exec --hold`), the replicas apply the log only while a *catch-up* asks for it.
- */
+/** Assembles the gateway, and has one method for each thing that its routes and ports ask of it. README.md describes the parts. */
 
 import type { Ms } from '../../lib/units.ts';
 import type {

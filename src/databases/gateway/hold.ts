@@ -1,7 +1,4 @@
-/**
- * The state of a *hold*. With `kvctl exec --hold`, the replicas apply nothing, so that an application's tests always meet stale reads. A
- * *release* lifts the hold for a while: during `POST /catch-up`, during a promotion, and while the hold is being ended.
- */
+/** The state of a hold (`kvctl exec --hold`). */
 import type { Stored } from '../record-file.ts';
 
 export interface Release {

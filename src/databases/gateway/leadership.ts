@@ -16,10 +16,6 @@
  * The first phase is `opening`. Only `open` admits writes. `claim`, `release`, `commitQuorum` and `disconnectReplicas` leave the phase as
  * it is.
  *
- * The *term* is the stored record of the primary, its epoch and the quorum (term.ts). An *incarnation* identifies one start of a server. A
- * *change* is a promotion or a change of the quorum. To *fence* a server is to make it refuse writes. The *source* is the node whose log
- * the replicas get.
- *
  * Invariants:
  * - At most one change is under way. It claims the leadership before it reads anything, and only it can release its claim.
  * - The quorum is stored with the term, before its change is acknowledged.
@@ -63,6 +59,7 @@ export type PromotionStep =
   | ({ readonly name: 'catching up' | 'retiring' } & Transfer)
   | { readonly name: 'handing over'; readonly candidate: number };
 
+/** The source during a promotion, and the replicas that may receive its log. */
 export interface Transfer {
   readonly source: number;
   /** The source's incarnation when its log was assessed. */
@@ -70,6 +67,7 @@ export interface Transfer {
   readonly receivers: readonly number[];
 }
 
+/** A change claims the leadership, so that no other change runs meanwhile. */
 export type LeadershipChange = { readonly kind: 'promotion' } | { readonly kind: 'quorum'; readonly quorum: number };
 
 export class Leadership {
@@ -90,6 +88,7 @@ export class Leadership {
     this.#onChange = onChange;
   }
 
+  /** Each change makes a new phase object, so `phase !== leadership.phase` detects a restart or a promotion during a wait. */
   get phase(): PrimaryPhase {
     return this.#phase;
   }

@@ -6,8 +6,8 @@
  * A stream keeps its order, so a chunk never leaves before the one in front of it. Delays drawn again for each chunk would therefore add up
  * to more than their mean, depending on how the engine cuts its stream into chunks. This is why a link has one constant delay.
  *
- * An *engine* is a database. A *chunk* is the data of one read from the primary's socket. A link is *cut* during a partition, and *held*
- * while `kvctl exec --hold` keeps the log from the replica.
+ * A *chunk* is the data of one read from the primary's socket. A link is *cut* during a partition, and *held* while `kvctl exec --hold`
+ * keeps the log from the replica.
  */
 import { connect, createServer, type Socket } from 'node:net';
 import { Clock } from '../../io/clock.ts';

@@ -1,9 +1,6 @@
 /**
  * Reports which followers have applied the primary's log. Unlike a comparison of kvctl's keys, this covers the writes of other
  * clients. The primary's position is read once, because the lag never reaches zero while a client writes.
- *
- * A *catch-up* is a call of `POST /catch-up`. During a *hold* (`kvctl exec --hold`), the replicas apply the log only while a catch-up
- * *releases* them. A replica is *complete* if it certainly has all writes that it has acknowledged.
  */
 
 import { pollFor } from '../../io/wait.ts';

@@ -3,17 +3,8 @@
  * calls the reconciler. No progress depends on a request for the status.
  *
  * A node has *settled* if nothing is left to do for it, as for a replica that streams from an open primary. It then gets only a few cheap
- * calls a second, because polls would distort measurements. After an event, such as a restart or a new phase, it is polled often, and
- * then less and less. `engine.control` is null for etcd, whose members elect their leader themselves.
- *
- * Other words in this file:
- * - The *reconciler* gives a server the role that the gateway's state asks for.
- * - The *phase* is the state of the primary, which takes writes only while it is `open`. Each change makes a new phase object, so
- *   `phase !== leadership.phase` detects a restart or a promotion during a wait.
- * - An *incarnation* identifies one start of a server.
- * - `refills` records which replicas are *complete*, which means that they have caught up since their last start.
- * - During a *hold* (`kvctl exec --hold`), the replicas apply the log only on request.
- * - `linkGeneration` grows whenever all replicas have to connect again.
+ * calls a second, because polls would distort measurements. After an event, such as a restart or a new phase, it is polled often, and then
+ * less and less.
  */
 
 import type { Ms } from '../../lib/units.ts';

@@ -2,15 +2,13 @@
  * Takes the primary from `opening` to `open` (leadership.ts), and compares the logs of the replicas with its own.
  *
  * A primary can come back from a start with less data than it had, for example from a backup. If it took writes at once, the replicas that
- * still have the lost writes would diverge from it. So after each start (a new *incarnation*) it stays closed until each replica that
- * responds has been compared with it. The same holds after a *rewind*, in which its position goes backwards without a restart
- * (rewind-watch.ts).
+ * still have the lost writes would diverge from it. So after each start it stays closed until each replica that responds has been compared
+ * with it. The same holds after a rewind (rewind-watch.ts).
  *
  * Every call to a server takes time. After each one, `phase === leadership.phase` checks that no restart or promotion came in between.
  *
- * In the phase `opening`, the primary is compared with the replicas. It becomes `outdated` if one of them is *ahead*, which means that the
- * replica has records that the primary lacks. Otherwise it is `installing` while its server is configured, and then `open`.
- * `engine.control` is null for etcd, which compares its logs itself.
+ * In the phase `opening`, the primary is compared with the replicas. It becomes `outdated` if one of them is ahead. Otherwise it is
+ * `installing` while its server is configured, and then `open`. `engine.control` is null for etcd, which compares its logs itself.
  *
  * Invariant: a primary opens after each of its starts, and only if no replica that responds has records that it lacks.
  */

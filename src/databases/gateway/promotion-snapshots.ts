@@ -7,8 +7,7 @@
  *   the gateway admits writes  the snapshot is read in the background
  *   the load has ended         the scenario calls `collect`
  *
- * An *epoch* is the term of one primary, and is *open* when the gateway admits its writes. `engine.control` is null for etcd, which has no
- * snapshots.
+ * `engine.control` is null for etcd, which has no snapshots.
  *
  * Invariant: a snapshot has begun before its epoch was open. If a step fails, the epoch has no snapshot, and the promotion goes on.
  */

@@ -1,10 +1,4 @@
-/**
- * Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports.
- *
- * The *candidate* is the node to promote. The *claim* keeps other promotions and changes of the quorum from running meanwhile. A primary is
- * *open* when it takes writes. With `gather: 'none'`, the candidate leads with its own data, and catches up from no other node. A node is
- * *incomplete* if it may lack writes that it has acknowledged.
- */
+/** Serves a request for a promotion: claims the leadership, gets the verdict (verdict.ts), takes over (takeover.ts), and reports. */
 
 import { tryWithin, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';

@@ -2,9 +2,8 @@
  * Changes the quorum. After a raise, a promotion must still assume the lower quorum for the earlier writes (quorum.ts). So this file also
  * records where in the log the higher quorum begins, and forgets the lower one when every node has the writes before that position.
  *
- * A change *claims* the leadership, so that no other change runs meanwhile. The *reconciler* sends the quorum to the server. A *drift* is a
- * setting that was changed outside kvctl, and can make the *effective* quorum lower than the configured one. `quorums.recent` is the
- * smallest quorum since the last recorded raise, and `quorums.kMin` the smallest of any write that some node may lack.
+ * A change claims the leadership, and the reconciler sends the quorum to the server. A drift can make the *effective* quorum lower than the
+ * configured one.
  */
 
 import { tryWithin, until } from '../../io/wait.ts';

@@ -1,7 +1,4 @@
-/**
- * Reads the settings of a server into the gateway's state (readings.ts), to detect a *drift*: a setting that an administrator has changed
- * outside kvctl.
- */
+/** Reads the settings of a server into the gateway's state (readings.ts), to detect a drift. */
 import type { GatewayContext } from './context.ts';
 import { NODE_STATUS_TIMEOUT_MS } from './servers.ts';
 

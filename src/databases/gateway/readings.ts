@@ -1,9 +1,9 @@
 /**
- * The settings that were last read from each server. A *drift* is a setting that differs from what the gateway has set. An administrator
- * may have changed it on purpose, so the gateway reports a drift, and does not undo it. A *data setting* is one with which a replica can
- * get other data than the primary, such as a replication filter (data-settings.ts).
+ * The settings that were last read from each server. An administrator may have changed a setting on purpose, so the gateway reports a
+ * drift, and does not undo it. A *data setting* is one with which a replica can get other data than the primary, such as a replication
+ * filter (data-settings.ts).
  *
- * An *incarnation* identifies one start of a server. `READ_ONLY` is the data setting of Redis whose drift lets clients write to a replica.
+ * `READ_ONLY` is the data setting of Redis whose drift lets clients write to a replica.
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */

@@ -4,10 +4,6 @@
  * One *pass* first gives a server its role, then lets the engine repair its replication (maintenance), and last sets what can change
  * within a role: the quorum of a primary, or the hold of a replica.
  *
- * An *incarnation* identifies one start of a server. A *link* is the proxy through which a replica receives the log of its *source*,
- * usually the primary. During a *hold* (`kvctl exec --hold`), a replica applies the log only on request. A *fenced* server refuses writes,
- * and a *retired* one is stopped. `engine.control` is null for etcd, which elects its leader itself.
- *
  * Invariant: a server gets one change at a time, however long it takes. So a call that takes effect after its caller has given up is
  * followed by the one that corrects it.
  */

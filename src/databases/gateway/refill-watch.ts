@@ -1,7 +1,7 @@
 /**
  * Finds the replicas that may lack writes which they have acknowledged. A server that starts may have an older copy of its data, or none,
- * and cannot detect that. So it is *complete*, and counts for a promotion, only when it has reached its *goal*: the position that the
- * primary had after that start. An *incarnation* identifies one start of a server.
+ * and cannot detect that. So it is complete, and counts for a promotion, only when it has reached its *goal*: the position that the primary
+ * had after that start.
  */
 import type { Records } from './records.ts';
 

@@ -1,9 +1,8 @@
 /**
- * With `kvctl exec --hold`, the replicas apply nothing (hold.ts). This file lets them apply the log for the time of one request, such as
- * `POST /catch-up`, and ends a hold for good.
+ * During a hold (hold.ts), this file lets the replicas apply the log for the time of one request, such as `POST /catch-up`, and ends a hold
+ * for good.
  *
- * To *release* the replicas is to lift the hold for a while. To *reconcile* them is to tell their servers and links whether they are held
- * now.
+ * To *reconcile* the replicas is to tell their servers and links whether they are held now.
  */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';

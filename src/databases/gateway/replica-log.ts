@@ -1,8 +1,7 @@
 /**
  * Logs each change of a replica's state once, with its reason. No decision depends on it.
  *
- * An *incarnation* identifies one start of a server. A replica is *stuck* if it will never catch up by itself, and *blocked* while a
- * session keeps it from applying the log. A *probe* asks the server for these two faults.
+ * A replica is *blocked* while a session keeps it from applying the log. A *probe* asks the server whether it is stuck or blocked.
  */
 import type { Ms } from '../../lib/units.ts';
 import { isRefused } from '../engine.ts';

@@ -1,9 +1,7 @@
 /**
  * What the primary reports about its replicas: it observes each once more, and derives the lag from its record (tracker.ts).
  *
- * A node's `head` is the number of the newest write of kvctl that it has, and its `position` is how far it has applied the database's log.
- * The *history* has the primary's positions over time, and to *sample* the primary is to add its present position. A replica is *stuck* if
- * it will never catch up by itself.
+ * The *history* has the primary's positions over time, and to *sample* the primary is to add its present position.
  */
 import { tryWithin } from '../../io/wait.ts';
 import { type Advice, encodePlans } from '../../lib/next-step.ts';

@@ -1,13 +1,8 @@
 /**
  * What the gateway has found out about the replicas: how their logs relate to that of the primary, and whether they stream.
  *
- * A replica is *ahead* if it has records that the primary lacks. While the primary is still closed, that makes the primary *outdated*, and
- * a promotion can recover the records. Once the primary has taken new writes, the replica has *diverged*: no log has all writes, and the
- * user must choose one. Divergences are kept in a file.
- *
- * An *incarnation* identifies one start of a server. A replica is *replaced* if it has writes that a promotion has given up. Some databases
- * discard these by themselves (`rollsBack`). With the others, the replica must be *reseeded*, which gives it a new copy of the primary's
- * data.
+ * Divergences are kept in a file. Some databases themselves discard the writes that a promotion has given up (`rollsBack`). With the
+ * others, a replaced replica must be reseeded.
  *
  * Invariant: the record of a divergence ends only by a conclusive comparison, by new data, or by the promotion that chooses one log.
  */

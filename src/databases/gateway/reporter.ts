@@ -1,10 +1,6 @@
 /**
  * Builds the responses of `GET /status` and `GET /admin/network` for a node of a database, in the form that kvctl's own nodes use.
  * Fields that mean nothing for a database have fixed values. It only reads the servers and the state of the gateway.
- *
- * A primary is *open* when it takes writes, and *outdated* if a replica has writes that it lacks. In a *rewind*, its position goes
- * backwards without a restart. A *drift* is a setting that was changed outside kvctl. A replica is *stuck* if it will never catch up by
- * itself.
  */
 
 import { until } from '../../io/wait.ts';

@@ -2,9 +2,6 @@
  * Detects that the position of a primary has gone backwards while its server ran, as after MariaDB's `RESET MASTER`. That begins a new
  * log, so the server gets a new incarnation, and is compared with the replicas as after a start.
  *
- * Such a step backwards is a *rewind*. An *incarnation* identifies one start of a server, or one of its logs. A primary *opens* when it
- * begins to take writes.
- *
  * A rewind passes through three states:
  * 1. `sawPrimary` detects it. It is now *unrecorded*: the gateway's comparisons of the replicas are still those with the earlier log.
  * 2. opening.ts discards these comparisons, and calls `markRecorded`. From then on, the new log can be watched.

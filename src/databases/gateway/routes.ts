@@ -1,8 +1,6 @@
 /**
  * Serves kvctl's HTTP API in front of an engine: the calls of docs/http.md that an engine supports. The server and the checks of
  * requests are those of a node. Each node has a separate port.
- *
- * An *engine* is a database, and a `node` is the index of one of its servers, from 0 for n1.
  */
 
 import type { Server } from 'node:http';

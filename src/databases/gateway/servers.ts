@@ -1,15 +1,6 @@
 /**
- * Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. An *observation* is the status of a server, together
- * with its *incarnation*, which changes with each of its starts. Each observation also updates what the gateway keeps in memory, such as
- * the positions for the lag. This file changes no server and no file.
- *
- * The parts of the gateway's state that this file uses:
- * - `leadership.phase` is the state of the primary, which takes writes only while it is `open`.
- * - `refills` knows which replicas have caught up since their last start.
- * - `rewinds` detects that the position of a running primary has gone backwards. Its `log` is the primary's present log.
- *   `isUnrecorded` is true from such a rewind until opening.ts has discarded the comparisons with the earlier log.
- * - `replicas` knows whose log fits that of the primary.
- * - `tracker` keeps the positions from which the lag is computed.
+ * Observes the servers of a cluster, with timeouts and with the errors of kvctl's API. Each observation also updates what the gateway keeps
+ * in memory, such as the positions for the lag. This file changes no server and no file.
  */
 
 import { type Time, tryWithin, within } from '../../io/wait.ts';
@@ -29,6 +20,7 @@ export const POLL_TIMEOUT_MS: Ms = 400;
 /** The timeout if a request is about this node alone. It is longer, so that a slow node is not reported as unreachable. */
 export const NODE_STATUS_TIMEOUT_MS: Ms = 2_000;
 
+/** The status of a server, together with its incarnation. */
 export interface Observation extends EngineStatus {
   readonly incarnation: string;
   /** True if the node is known to have all writes that it has ever acknowledged. For the primary: if it is open. */

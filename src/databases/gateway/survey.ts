@@ -1,10 +1,8 @@
 /**
  * Asks the nodes for their positions before a promotion, and returns the assessment of whether the promotion is lossless (assessment.ts).
- * It only reads. The *source* is the node from which the candidate catches up.
+ * It only reads.
  *
- * With `gather: 'all'`, the candidate catches up from the longest log, and with `none` it leads with its own data. A replica has *diverged*
- * if it and the primary each have writes that the other lacks. A log *fits* the primary if a comparison has shown that its replica can
- * follow. A log is `ahead` of another one if it has records that the other lacks, and that no promotion has given up.
+ * A log *fits* the primary if a comparison has shown that its replica can follow.
  */
 import { tryWithin, within } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';

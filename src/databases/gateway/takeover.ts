@@ -1,13 +1,9 @@
 /**
  * Takes the steps of a promotion (leadership.ts) up to its commit. Each step changes only the leadership, and waits for the reconciler.
  *
- * It stops the writes of the old primary, lets the candidate catch up from the *source* (the node with the longest log), waits until the
- * candidate has applied that log, and commits. A *planned* promotion has an old primary that still works, and is itself the source.
- * `engine.control` is null for etcd, which hands the leadership over by itself.
- *
- * The *reconciler* gives each server the role that the leadership asks for. The *assessment* has the observations of the nodes by which the
- * promotion was allowed. In an observation, `received` is how far the node has received the log, and `position` is how far it has applied
- * it.
+ * It stops the writes of the old primary, lets the candidate catch up from the source, waits until the candidate has applied that log, and
+ * commits. A *planned* promotion has an old primary that still works, and is itself the source. `engine.control` is null for etcd, which
+ * hands the leadership over by itself.
  *
  * Invariant: no write is acknowledged after the positions were read that the candidate has to reach.
  */

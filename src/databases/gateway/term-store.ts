@@ -1,8 +1,7 @@
 /**
  * Saves the term (term.ts) completely or not at all.
  *
- * The *term* is the record of the primary, its epoch and the quorum. A failed save may still have changed the file. The earlier term is
- * then written again, and if that fails, too, the gateway ends.
+ * A failed save may still have changed the file. The earlier term is then written again, and if that fails, too, the gateway ends.
  *
  * Invariant: the gateway never goes on with another term than its next start would read. A primary that only the file names would open
  * without the writes that were acknowledged meanwhile.

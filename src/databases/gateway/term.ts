@@ -10,6 +10,7 @@ import { attempt } from '../../io/file-error.ts';
 import { replaceDurably } from '../../io/replace-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 
+/** The stored record of the primary, its epoch and the quorum. */
 export interface Term {
   /** The index of the node that takes the writes. */
   readonly primary: number;

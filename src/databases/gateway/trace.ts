@@ -4,8 +4,7 @@
  * A database does not report that, so the followers are polled, and only while a dashboard asks for the trace. The times are
  * therefore late by up to `POLL_MS`. A write appears when it has ended, because its version is not known before.
  *
- * `seq` is the number of a write, and a follower's *head* is the number of the newest write that it shows. `need` is the quorum of a write.
- * The numbers of each epoch begin at a multiple of `EPOCH_SIZE`.
+ * `seq` is the number of a write. `need` is the quorum of a write. The numbers of each epoch begin at a multiple of `EPOCH_SIZE`.
  */
 import { SYSTEM_TIME, type Time } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';

@@ -1,9 +1,6 @@
 /**
  * Decides whether a promotion or its dry run may go ahead, before anything changes: the assessment of the logs (survey.ts), plus the doubts
  * about settings that can skip writes (doubts.ts). It also explains why a candidate cannot catch up. It only reads.
- *
- * The *candidate* is the node to promote, and the *source* is the node from which it catches up. In an observation, `received` is how far a
- * node has received the log, and `position` is how far it has applied (replayed) it. `engine.control` is null for etcd.
  */
 import { tryWithin } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -119,8 +116,8 @@ export async function whyNotReplaying({ servers, replicas, engine }: GatewayCont
   if (blocked !== null) return blocked;
   // A diverged replica is stuck only as a follower: it still applies what it has received, at the latest when its hold ends.
   const appliesOwnLog = replicas.diverged.includes(node) && !engine.appliesLogOnPromotion;
-  // An *outdated* primary has lost writes that a replica still has. That replica counts as stuck because it must not follow the primary,
-  // but a promotion is the way to recover those writes.
+  // A replica that is ahead of an outdated primary counts as stuck because it must not follow the primary, but a promotion is the way
+  // to recover its writes.
   if (replicas.isPrimaryOutdated || appliesOwnLog) return null;
   const stuck = await servers.whyReplicaIsStuck(node);
   if (stuck === null) return null;

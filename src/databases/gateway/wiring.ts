@@ -1,8 +1,7 @@
 /**
  * Determines where the link of each node leads.
  *
- * A *link* is the TCP proxy that delays the replication to one node (link.ts). The *source* is the node whose log the replicas get, usually
- * the primary. `owns` returns false if an unrelated program has taken the port of a server.
+ * `owns` returns false if an unrelated program has taken the port of a server.
  */
 import type { Engine, EngineOptions, PrimaryControl, Roles } from '../engine.ts';
 import type { EtcdEngine } from '../etcd/engine.ts';
