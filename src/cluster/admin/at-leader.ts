@@ -1,8 +1,4 @@
-/**
- * Sends a benchmark's requests to whichever node leads a running cluster, while other commands may restart or promote its nodes.
- *
- * A leader is *open* when it accepts writes. A *remote* cluster is one that kvctl has not started, so it has no state file.
- */
+/** Sends a benchmark's requests to whichever node leads a running cluster, while other commands may restart or promote its nodes. */
 import { KvctlError } from '../../lib/errors.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, reloadCluster } from '../inspect/cluster-ref.ts';

@@ -2,8 +2,7 @@
  * Stores the user's settings while a benchmark has replaced them. The backup is a field of the state file. A cluster without a
  * state file has it in a file that is named after its lineage, so only commands with the same state directory share it.
  *
- * A cluster without a state file has the target `remote`. Its *lineage* is the random id that its nodes share since their first start. In a
- * state file, the field of the backup is named `run`.
+ * A cluster without a state file has the target `remote`. In a state file, the field of the backup is named `run`.
  *
  * Invariant: a command changes the settings of the nodes and the backup in one step, under `withSettingsLock`. If the state directory
  * cannot be used, for example on a full disk, the command continues without lock and backup.

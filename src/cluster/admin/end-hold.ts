@@ -1,8 +1,4 @@
-/**
- * Ends the hold of a database's followers, which `exec --hold` or `POST /admin/hold` has begun.
- *
- * During a *hold*, the followers apply writes only on request, so that the tests of an application always meet stale reads.
- */
+/** Ends the hold of a database's followers, which `exec --hold` or `POST /admin/hold` has begun. */
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';

@@ -1,8 +1,7 @@
 /**
  * Keeps `cluster.leader` of an experiment up to date, across promotions and failovers. No other code assigns it.
  *
- * A promotion is a change of the leader that this process has asked for. Any other change counts as a failover. A leader is *open* when it
- * accepts writes.
+ * A promotion is a change of the leader that this process has asked for. Any other change counts as a failover.
  */
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';

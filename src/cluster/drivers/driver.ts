@@ -8,9 +8,6 @@
  *
  * HTTP requests to the nodes are not part of the interface, because they are the same everywhere.
  *
- * To *refill* a node that has lost its data is to send it the data of the others. A replica of a database is *stuck* if it will never catch
- * up by itself.
- *
  * Invariant: a driver touches only what belongs to the cluster whose state it is given. Callers that change something hold the cluster's
  * lock. Every method may throw KvctlError.
  */

@@ -3,7 +3,6 @@
  * what was observed. A node that returns gets the desired settings, which it has lost or missed.
  *
  * The *desired settings* are the quorum, the network and the faults that the experiment has asked for so far (admin/desired-settings.ts).
- * To *reseed* a standby of PostgreSQL is to give it a new base backup, which is a full copy of the primary's data.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

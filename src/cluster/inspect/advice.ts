@@ -6,8 +6,7 @@
  * In the results, a finding is the sentence that names the cause, and a plan is a list of next steps that is enough to remove it.
  *
  * Fields of a node's status that this file reads:
- * - `phase` is `open` for a leader that accepts writes.
- * - `head` is the node's newest version, as `epoch.number`. The number 0 means that the epoch has no write yet.
+ * - `head` has the form `epoch.number`. The number 0 means that the epoch has no write yet.
  * - `is_blank` is true if the node has lost its data, and no leader has filled it again.
  * - `reported_by` is set if kvctl cannot reach the node, and knows of it only from another node.
  *

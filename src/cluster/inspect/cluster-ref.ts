@@ -8,9 +8,6 @@
  * 1. the address that the user gave with --node-url (`nodeUrls`),
  * 2. the address that the nodes publish for clients (PUBLIC_URLS),
  * 3. the address that the nodes use among themselves.
- *
- * A *lineage* is the random id that the nodes of one cluster share since their first start. It tells them from the nodes of another
- * cluster.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

@@ -2,9 +2,8 @@
  * Finds the cluster that a user has started with `docker compose up` and kvctl's Compose file. Commands that run in the directory of that
  * file use this cluster, although it has no state file.
  *
- * A *project* is the set of containers that one `docker compose up` has created. The *members* are the nodes of the cluster: each node
- * stores them at the first start, and they stay even if the variable NODES is changed later. The *lineage* is the random id of the cluster,
- * which is null in a node without data. A leader has the phase `open` when it accepts writes.
+ * The *members* are the nodes of the cluster: each node stores them at the first start, and they stay even if the variable NODES is changed
+ * later.
  *
  * Invariant: ports and token come from Docker's records of this file's containers. The port of a container that does not run gets no write
  * and no token, and neither is sent before a node has identified itself as its container.

@@ -4,10 +4,6 @@
  * An epoch is open only once a majority of all nodes has reached it. So a node that takes writes certainly leads if a majority
  * knows no newer epoch. All nodes are asked at once, and the result is returned as soon as it is certain, so a hanging node
  * causes no delay.
- *
- * An *epoch* is the term of one leader, and a later leader has a higher one. A leader and its epoch are *open* when the leader accepts
- * writes. A *lineage* is the random id that the nodes of one cluster share. A node's *watermark* is the version up to which it has every
- * write. A *pre-vote* is the poll in which a node asks whether the others would elect it.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

@@ -1,10 +1,4 @@
-/**
- * Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is.
- *
- * The `phase` of a node that tries to lead begins as `looking`, while it contacts the other nodes, and ends as `open`, when it accepts
- * writes. A node is *blank* if it has lost all its data, and *outdated* if it has lost the end of its log. A *lineage* is the random id
- * that the nodes of one cluster share. It is null in a node without data.
- */
+/** Finds, awaits and watches the leader of a cluster, on this machine or elsewhere. leader-rules.ts decides which node that is. */
 
 import { isThisMachine } from '../../io/process.ts';
 import { awakeNow } from '../../io/suspension.ts';

@@ -2,8 +2,7 @@
  * Finds the nodes that have rolled back writes which may have been acknowledged. A node reports them until an operator has listed
  * them. See docs/protocol.md, "Rollbacks".
  *
- * A node *rolls back* when it joins a new leader, and discards the writes that this leader lacks. A rollback is *unseen* until `kvctl list
- * --rolled-back` has shown it.
+ * A rollback is *unseen* until `kvctl list --rolled-back` has shown it.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';

@@ -3,10 +3,6 @@
  * sources: the state of its process, its own status, and what the leader reports about it.
  *
  * Nothing here changes a cluster, takes a lock or sends a signal, and every request has a timeout.
- *
- * A node's *head* is the newest version that it knows of, and its *watermark* is the version up to which it has every write. A leader is
- * *open* when it accepts writes. A *link* is the leader's connection to one follower, and has the state `stream` when that follower has
- * caught up. A *drift* is a setting of a database that was changed outside kvctl.
  */
 
 import { isDataSetting } from '../../databases/data-settings.ts';

@@ -1,8 +1,6 @@
 /**
  * Prepares the start of a cluster: finds out whether there is data to continue with, chooses the ports, and writes the state file.
  *
- * The *spec* is the set of options of a cluster. A *project* is the name under which Docker Compose knows its containers.
- *
  * Invariant: data that may hold acknowledged writes is never removed here. The nodes of a cluster are fixed at its first start
  * (INTERNALS.md, "Opening an epoch"), so existing data fixes the number of nodes and the store. Quorum, delay, seed and settings
  * may change with each start, and so may the ports, except those of etcd, whose members store each other's addresses.

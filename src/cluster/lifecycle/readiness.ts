@@ -2,9 +2,7 @@
  * Waits until nodes are ready: the leader accepts writes, and followers have caught up and receive new writes at once. As soon as the
  * leader is known, only it is asked: it knows about all nodes, and the others are busy starting.
  *
- * A node that tries to lead passes through the phases in `PHASES`, and is *open* when it accepts writes. A follower's link has the state
- * `stream` when the follower has caught up. A leader is *stuck* if it cannot open without an operator, and a replica is stuck if it will
- * never catch up by itself. A node is *blank* if it has lost its data.
+ * A node that tries to lead passes through the phases in `PHASES`.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

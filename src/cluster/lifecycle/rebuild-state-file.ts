@@ -5,8 +5,8 @@
  * The token is lost, too, so running nodes are stopped, and the start gives them a new one. The damaged file is kept under
  * another name.
  *
- * Each node keeps these facts in its *hard state*, a file beside its data, together with the newest epoch that it has promised. The *spare*
- * is a second copy of the state file. The *holder* of a data directory is the process that has locked it.
+ * Each node keeps these facts in its hard state, together with the newest epoch that it has promised. The *spare* is a second copy of the
+ * state file. The *holder* of a data directory is the process that has locked it.
  */
 
 import { randomBytes } from 'node:crypto';

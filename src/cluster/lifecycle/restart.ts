@@ -2,9 +2,9 @@
  * Restarts nodes of a cluster, for `kvctl restart` and for the faults of an experiment. It first checks that no data are lost, then stops
  * and starts the nodes under the cluster's lock, and then waits without the lock until they are ready.
  *
- * To *purge* a node is to delete its data. A replica of a database is *stuck* if it will never catch up by itself. Its data are then *set
- * aside*, which keeps them as a copy. An old primary of PostgreSQL in a container makes such a copy by itself when it starts, within its
- * volume. To *export* a copy is to move it from there to the cluster's directory.
+ * To *purge* a node is to delete its data. The data of a stuck replica of a database are *set aside*, which keeps them as a copy. An old
+ * primary of PostgreSQL in a container makes such a copy by itself when it starts, within its volume. To *export* a copy is to move it from
+ * there to the cluster's directory.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';

@@ -1,9 +1,6 @@
 /**
  * Starts and removes the temporary clusters of `bench`, `run`, `chaos`, `exec` and `dashboard`.
  *
- * The *owner* is the kvctl process that has started the cluster. A *watchdog* is a second process, which removes the cluster if the owner
- * is killed (watchdog.ts).
- *
  * Invariant: a temporary cluster never starts on existing data, and is removed only while its state file names the same owner.
  */
 import { randomBytes } from 'node:crypto';

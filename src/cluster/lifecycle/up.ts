@@ -1,8 +1,8 @@
 /**
  * Starts a cluster, or completes the start of one that runs.
  *
- * The *spec* is the set of options that the user has asked for. In the state file, `born_at` is null until the cluster has been ready once,
- * and `owner` names the command to which a temporary cluster belongs. A leader is *open* when it accepts writes.
+ * In the state file, `born_at` is null until the cluster has been ready once, and `owner` names the command to which a temporary cluster
+ * belongs.
  *
  * Invariant: a first start that fails leaves no data, because the first start needs every node to be empty.
  */

@@ -1,8 +1,6 @@
 /**
  * The actions on a running cluster, as data: steps of a scenario, entries of its `during`, faults of chaos, and actions of a user
  * on a page. One table has the properties of each kind.
- *
- * *Chaos* is `kvctl chaos`, which draws faults at random from a seed. A *page* is the dashboard or the playground.
  */
 import { type DelayPlan, formatDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';

@@ -7,9 +7,6 @@
  *
  * Marks are derived from changes of the cluster, not from clicks, so a `kvctl kill` in a terminal and a running scenario are
  * shown in the same way. There is no clock here: times are passed in, on the clock of this process.
- *
- * The *observer* is the part of `kvctl dashboard` that polls the nodes. The leader's *trace* is its record of recent writes, with the time
- * of each follower's acknowledgement (ack). A version is written `epoch.seq`, and the leader's *head* is its newest version.
  */
 
 import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../lib/distribution.ts';

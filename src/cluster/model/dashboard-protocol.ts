@@ -9,8 +9,7 @@
  * All times are in ms. `atMs` is Unix time on the clock of the dashboard's process, which never goes back. A page takes the time
  * from the lines, because its own clock may be that of another machine.
  *
- * `ShownCluster` and `ShownNode` extend `SeenCluster` and `SeenNode`, the facts from which diagnosis.ts finds why writes fail. A node's
- * *watermark* is the version up to which it has every write.
+ * `ShownCluster` and `ShownNode` extend `SeenCluster` and `SeenNode`, the facts from which diagnosis.ts finds why writes fail.
  */
 
 import type { Distribution } from '../../lib/distribution.ts';

@@ -10,14 +10,12 @@
  * A correct follower's second row is therefore one that the leader had between its own two readings.
  *
  * Versions are compared here and not by the code of the store, so that an error in that code cannot hide itself.
- *
- * A *tombstone* is the row of a deleted key. A *native client*, such as psql, writes to a database directly, and so can change a row
- * without giving it a new version.
  */
 import type { DumpedRow } from '../../store/api/api.ts';
 
 export type DumpedVersion = DumpedRow['version'];
 
+/** What a node has stored for one key. */
 export interface ComparedRow {
   readonly version: DumpedVersion;
   /** A digest of the value; null for a tombstone. */

@@ -2,8 +2,7 @@
  * The result of comparing the followers with their leader, as `kvctl parity` prints it and a run stores it: one row for each follower.
  * replica-diff.ts makes the rows.
  *
- * A replica *claims* to have every write up to a version that it reports, its watermark. A *digest* is a checksum of all rows of a node,
- * and a *tombstone* is the row of a deleted key.
+ * A replica *claims* to have every write up to a version that it reports, its watermark.
  */
 import { z } from 'zod';
 import type { Document } from '../../lib/document.ts';
@@ -79,6 +78,7 @@ export const parityTotalsSchema = z.object({
   stale: count,
 });
 
+/** One line of the result, for one follower. */
 export type ParityRow = Document<z.infer<typeof parityRowSchema>>;
 export type ParityReason = ParityRow['reasons'][number];
 export type ParityTotals = Document<z.infer<typeof parityTotalsSchema>>;

@@ -1,10 +1,4 @@
-/**
- * Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key.
- *
- * A `ParityRow` is one line of the result, for one follower. A `ComparedRow` is what a node has stored for one key. The *header* of a
- * node's dump has its newest version (`head`), the version up to which it has every write (`watermark`), and a checksum of its data
- * (`digest`). The *checkpoint* is the leader's data as they were first read.
- */
+/** Finds the keys in which a follower differs from its leader, and makes the rows of the result. key-verdict.ts judges each key. */
 
 import type { DumpHeader } from '../../store/api/api.ts';
 import { type ComparedRow, compareRowVersions, isSameRow, type KeyVerdict, type RowPair } from './key-verdict.ts';

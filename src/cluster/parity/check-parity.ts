@@ -1,16 +1,14 @@
 /**
  * Compares the followers with their leader while other clients may write, for `kvctl parity` and after each load of an experiment.
  * `ParityCheck.#compare` has the steps:
- * 1. The first reading takes the leader's data, which are called the checkpoint, and then the data of each follower.
+ * 1. The first reading takes the leader's data, which are the checkpoint, and then the data of each follower.
  * 2. The followers that differ get time to apply the writes up to the checkpoint.
  * 3. The second reading takes the keys that differed again, and model/key-verdict.ts decides whether each is wrong or only lags.
  *
- * The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again. A native
- * client is one that writes to a database directly, and not through kvctl.
+ * The rest of this file is about how long to wait, and about a change of the leader, after which the comparison starts again.
  *
- * The *head* is the leader's newest version. The *log* is the replication log of a database, which also has the writes of native clients. A
- * row is *suspect* if kvctl's own writes cannot explain it, however far the follower lags. A replica is *stuck* if it will never catch up
- * by itself.
+ * The *log* is the replication log of a database, which also has the writes of native clients. A row is *suspect* if kvctl's own writes
+ * cannot explain it, however far the follower lags.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

@@ -2,9 +2,6 @@
  * The first reading of a comparison: the leader's data, which are the checkpoint, and then those of each follower.
  *
  * Digests are quick. Only the rows show which keys differ, and data that were changed on disk without the node.
- *
- * A *dump* is the stream of all rows of a node. Its header has a *digest*, a checksum of these rows, and a *watermark*, the version up to
- * which the node has every write. A `ParityRow` is not such a row, but the final result for one follower.
  */
 
 import type { KvctlError } from '../../lib/errors.ts';

@@ -1,9 +1,6 @@
 /**
  * The last step of a comparison of replicas (check-parity.ts). It passes the two readings of each differing key to `judgeKey`, and collects
  * the verdicts into one row for each follower. It sends no request.
- *
- * The *checkpoint* is the leader's data in the first reading, and its *head* is their newest version. A follower's *watermark* is the
- * version up to which it has every write. An *in-place write* changes a row without a new version, as a client such as psql does.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';

@@ -2,7 +2,7 @@
  * Extends a comparison of kvctl's keys to the rest of a database. Other clients' data are not read: a follower has them if it has
  * applied the leader's log.
  *
- * A comparison (check-parity.ts) begins at its *start*, and reads the leader's keys a little later, at its *checkpoint*.
+ * A comparison (check-parity.ts) begins at its *start*, and reads the leader's keys a little later, at its checkpoint.
  */
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';

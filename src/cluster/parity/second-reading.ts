@@ -1,8 +1,7 @@
 /**
  * The second reading of a comparison, of only the keys that differed in the first: at the followers, and then at the leader.
  *
- * check-parity.ts describes the whole comparison. A node's *watermark* is the version up to which it has every write. A *native client*,
- * such as psql, writes to a database directly, and so can change a row *in place*, without a new version.
+ * check-parity.ts describes the whole comparison.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';

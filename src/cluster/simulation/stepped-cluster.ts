@@ -3,10 +3,6 @@
  *
  * It makes no random choices and checks nothing. In the golden tests of the core, the script decides what moves. In
  * timed-cluster.ts, everything moves by itself after a delay.
- *
- * The *core* (`Replica`) is the replication protocol of one node, without any I/O. It takes *inputs*, such as a message, and returns
- * *effects*, such as "send this message" or "store these rows". A `Drive` is the loop that feeds one core. In a *turn*, the core acts on
- * the inputs that it has taken, and on the timers that are due.
  */
 
 import { assert } from '../../lib/assert.ts';

@@ -2,9 +2,8 @@
  * A discrete-event simulation of a cluster: messages, disk commits and client writes are scheduled in virtual time. The actions of a user are
  * `PageAction`s, as on the dashboard.
  *
- * `core` has the nodes, each with the real replication protocol (stepped-cluster.ts). A node reports what it wants done as *effects*, such
- * as "send this message", and this file schedules their completion. A leader is *open* when it accepts writes. A node's *candidacy* is the
- * result of a dry run of its promotion.
+ * `core` has the nodes, each with the real replication protocol (stepped-cluster.ts). This file schedules the completion of their effects.
+ * A node's *candidacy* is the result of a dry run of its promotion.
  *
  * Invariant: the settings, and the actions with their times, decide everything. So any moment of the past can be computed again
  * (session.ts).

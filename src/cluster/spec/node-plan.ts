@@ -1,8 +1,6 @@
 /**
  * Plans what `up` starts: every node with its port, address, files and environment. The plan is a pure function of the spec,
  * so `up --dry-run` prints exactly what would happen.
- *
- * The *spec* is the set of options of a cluster. An *engine* is a real database, such as PostgreSQL.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { formatNetworkVariables, type LossAndCuts } from '../../lib/network-variables.ts';

@@ -1,8 +1,6 @@
 /**
  * The options of a cluster: their defaults, their ranges, and how two sets of them differ. Untrusted input becomes a ClusterSpec only
  * here, so all other code may rely on the ranges below.
- *
- * An *engine* is a real database, such as PostgreSQL, in place of kvctl's own store.
  */
 
 import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';

@@ -1,8 +1,7 @@
 /**
  * Names the Compose projects in which `kvctl check` runs submissions, and removes them.
  *
- * A *submission* is a student's program, which `kvctl check` grades in containers. The *secret* is a random text in the state directory,
- * which makes the names unpredictable.
+ * The *secret* is a random text in the state directory, which makes the names unpredictable.
  *
  * Invariant: a project belongs to the process in its name. It is abandoned only if that process had this state directory, ran on
  * this machine, and has ended. Other processes that share Docker (of other users, machines and containers) may be invisible

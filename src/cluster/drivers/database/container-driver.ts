@@ -2,9 +2,8 @@
  * The driver for clusters whose data a real database keeps in containers (compose-file.ts). The gateway in front of them is a process of
  * this machine, as it is for a database in processes.
  *
- * The *gateway* is kvctl's own process that serves the HTTP API for the database. To *refill* a node is to give it the data of the others
- * (reseed.ts). The trait `copiesOldLeader` holds for PostgreSQL, whose old primary can follow a new one only with a new copy of the data.
- * Such a node first sets its old data aside within its volume, and `exportCopies` moves them to the cluster's directory (volume-copies.ts).
+ * The trait `copiesOldLeader` holds for PostgreSQL, whose old primary can follow a new one only with a new copy of the data. Such a node
+ * first sets its old data aside within its volume, and `exportCopies` moves them to the cluster's directory (volume-copies.ts).
  */
 
 import { join } from 'node:path';

@@ -2,9 +2,6 @@
  * The driver for clusters whose data a real database keeps: N+1 processes of the engine, and a gateway in front of them that speaks kvctl's
  * API (src/databases/gateway). The processes are those of a local cluster in every respect but two: they are started by other commands, and
  * PostgreSQL's have children, which share the fate of their parent.
- *
- * "Engine" means the database, such as PostgreSQL. To *refill* a node is to give it the data of the others (reseed.ts). The *term* is the
- * gateway's record of which node is the primary.
  */
 
 import { existsSync } from 'node:fs';

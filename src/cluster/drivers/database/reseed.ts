@@ -1,12 +1,11 @@
 /**
- * Starts the nodes of a database that have no data although their cluster has some, after `restart --purge` or a lost directory. To refill
- * such a node is to give it the data of the others:
+ * Starts the nodes of a database that have no data although their cluster has some, after `restart --purge` or a lost directory. Such a
+ * node is refilled as follows:
  * - A replica of PostgreSQL or Redis gets a copy from the primary.
  * - A member of etcd must first be removed and added again, by a majority of all members.
  * - A primary cannot be refilled. The replicas of Redis would discard their data, and those of PostgreSQL never follow a new database.
  *
- * Among the traits of a database, `successor: 'elected'` stands for etcd, whose members elect their leader. A primary is *open* when it
- * accepts writes.
+ * Among the traits of a database, `successor: 'elected'` stands for etcd, whose members elect their leader.
  */
 
 import { join } from 'node:path';
