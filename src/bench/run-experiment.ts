@@ -1,9 +1,4 @@
-/**
- * Takes a run from its plan to its report. The caller observes the progress, and prints the result.
- *
- * The *plan* lists the steps, and the *testbed* is what they run on: a cluster, an existing database or a user's program. A *sample* is one
- * request with its times. The *run folder* keeps the samples, the result and the report.
- */
+/** Takes a run from its plan to its report. The caller observes the progress, and prints the result. */
 
 import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';

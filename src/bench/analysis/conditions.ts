@@ -5,7 +5,10 @@
 import { count } from '../../lib/text.ts';
 import { exactPercent } from '../../lib/units.ts';
 
-/** A condition is absent if it is unknown, and null if there is none, as for the rate of a closed loop. */
+/**
+ * The settings and faults under which a row ran, such as its delay and the nodes that were down, as texts by name. A condition is absent if
+ * it is unknown, and null if there is none, as for the rate of a closed loop.
+ */
 export type Conditions = Readonly<Partial<Record<ConditionName, string | null | undefined>>>;
 
 interface Condition {

@@ -2,8 +2,7 @@
  * Pools the runs of a series: the rows of one name, which differ only in their seeds, become one row. The table, the plot, CSV and JSON of
  * a series all show these rows.
  *
- * A *sweep* is a table of rows. On an existing PostgreSQL, a run also measures each *level* of `synchronous_commit`. A *fragment* is a row
- * that Ctrl-C has cut short. A read is *judged* if kvctl could decide whether it was stale.
+ * A *fragment* is a row that Ctrl-C has cut short. A read is *judged* if kvctl could decide whether it was stale.
  */
 import { levelNameOf } from '../../databases/traits.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
@@ -23,6 +22,7 @@ export interface PooledRuns {
   readonly rows: readonly PooledRow[];
 }
 
+/** One row of a sweep, such as quorum 3, combined over all runs of a series. */
 export interface PooledRow {
   /** Its name in every run, for example `quorum=3` or `synchronous_commit=on`. */
   readonly name: string;

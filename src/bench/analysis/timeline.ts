@@ -1,14 +1,11 @@
 /**
- * Divides a load into *phases* at its events, such as a kill or a failover, and computes the values of each phase. The result stores the
- * events as *marks*. With a kill at 2 s and a restart at 5 s, a load has three phases.
+ * Divides a load into phases at its events, such as a kill or a failover, and computes the values of each phase. The result stores the
+ * events as marks. With a kill at 2 s and a restart at 5 s, a load has three phases.
  *
  * A mark has the time at which its event began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
  * event begins, and a request belongs to the phase in which it was due. `cutLoad` applies this rule, also to the segments of a split load.
  *
  * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
- *
- * A load whose quorum or network changes on the way is *split*, and has a row for each *segment* between two changes. The *floor* of a
- * write is the least latency that its simulated delays allow, and its *overhead* is the rest of its latency.
  */
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { traitsOf } from '../../databases/traits.ts';

@@ -4,8 +4,8 @@
  * A time counts only while a write is due or waiting. An open loop of one write per second is idle between its writes, and that second
  * does not count. In a closed loop, a client always waits, so all the time between two successes counts.
  *
- * Such a time is a *gap*. Every load has short gaps between its successes. An *outage* is a gap in which writes failed or stalled. The
- * *phases* of a load are its parts between two events, such as a kill and a restart.
+ * Such a time is a `Gap`. Every load has short gaps between its successes. Only a gap in which writes failed or stalled is reported as an
+ * outage.
  */
 
 import type { Ms } from '../../lib/units.ts';

@@ -1,8 +1,4 @@
-/**
- * Judges a history in a thread of its own (judge-worker.ts), so that the process can still react to Ctrl-C.
- *
- * A *history* lists the requests of clients with their responses, and a *judge* is a consistency checker for it.
- */
+/** Judges a history in a thread of its own (judge-worker.ts), so that the process can still react to Ctrl-C. */
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import type { Judgement, JudgeName } from '../../history/judgement.ts';

@@ -1,6 +1,6 @@
 /**
  * Adds the lost writes to the result of a scenario, and judges the thresholds on `lost_total`. A later step can lose the writes of an
- * earlier one, so these counts come from the *audit* of the whole run (write-audit.ts), and not from the single steps.
+ * earlier one, so these counts come from the audit of the whole run (write-audit.ts), and not from the single steps.
  */
 import { boundSideOfMetric, lookupOf } from '../analysis/metrics/metric.ts';
 import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';

@@ -1,8 +1,7 @@
 /**
  * Refuses a plan that this system cannot execute to its end, before anything starts.
  *
- * For example, not every system can pause a process. A *driver* runs the nodes, as processes, containers or database servers. A `cluster`
- * step replaces the cluster, and so may need another driver.
+ * For example, not every system can pause a process. A `cluster` step replaces the cluster, and so may need another driver.
  */
 import { requireDriver } from '../../cluster/drivers/select-driver.ts';
 import { requireFeature } from '../../io/host/features.ts';

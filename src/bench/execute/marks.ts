@@ -1,6 +1,6 @@
 /**
- * Records the *marks* of a run: its actions and faults with their times. A mark is an instant, such as a promotion, or a period, such as
- * the time from `kill n2` to `restart n2`. Reports draw the marks on their timelines, and divide a load into phases at them.
+ * Records the marks of a run: its actions and faults with their times. A mark is an instant, such as a promotion, or a period, such as the
+ * time from `kill n2` to `restart n2`. Reports draw the marks on their timelines, and divide a load into phases at them.
  *
  * `TRAITS[kind].endedBy` lists the actions that undo a fault of this kind. A `one-way` partition cuts only one direction of a link.
  */

@@ -2,14 +2,8 @@
  * Collects the results of all steps, judges them by the expectations of the plan, and makes the result of the run, which becomes
  * summary.json. The result can be made at any time, so a run may end early.
  *
- * A *sweep* is a table of the report, and a *row* is the result of one load in it. A load whose quorum or delay changes on the way is
- * *split*, and has one row for each *segment* between two changes. An *expectation* is a threshold with the subject that it applies to.
- *
  * In plans and results, the fields `step`, `row` and `subject` are names, such as `quorum=3`. A row has the name of the step that
  * measured it.
- *
- * A *finding* is a problem of the run. A finding of the kind `unchecked` is only a remark in the report, and does not fail the run. kvctl
- * is *suspended* while its process does not run at all, as when the machine sleeps.
  */
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';

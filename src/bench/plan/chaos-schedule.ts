@@ -8,7 +8,7 @@
  * - A node has one fault at a time.
  * - Every fault ends before the run does.
  *
- * A node is *away* while it is dead, paused or cut off. An *episode* is one fault with its start time and its duration.
+ * A node is *away* while it is dead, paused or cut off.
  */
 
 import { type Action, describeAction, type FaultKind, TRAITS } from '../../cluster/model/action.ts';
@@ -30,6 +30,7 @@ export interface ScheduledFault {
   readonly victims: readonly string[];
 }
 
+/** One fault of the schedule, with its start time and its duration. */
 export interface Episode {
   /** Time since the clients began. */
   readonly atMs: Ms;

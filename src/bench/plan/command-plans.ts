@@ -2,7 +2,6 @@
  * Makes the plans of the commands `bench`, `bench --durability` and `chaos` from their options, and describes those of `bench` to people.
  * Plans of scenario files are made in scenario/plan-scenario.ts.
  *
- * A *store* is what keeps the data: kvctl's own nodes, or a database, which is also called an *engine*. A *row* is one measured load.
  * `expectedKth(delays, k)` is the mean time until the k-th fastest follower has a write.
  */
 

@@ -1,6 +1,5 @@
 /**
- * The *condition* of a cluster is everything that the actions of a scenario can change: its settings, its leader, and the nodes that are
- * down or paused. Data are not part of it. The planner predicts the condition, and a run reads it from its control of the cluster.
+ * The planner predicts the condition of a cluster, and a run reads it from its control of the cluster.
  *
  * If each row of a sweep kills n2 during its load, the next row must begin with n2 running again. So a sweep returns to the same condition
  * before each row, by going through the three lists of *stages* below in their order. Each stage compares one aspect of the present
@@ -12,6 +11,10 @@ import { type LinkConditions, pairsOf, type RuntimeSettings, withCuts } from '..
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 
+/**
+ * Everything that the actions of a scenario can change: the settings of a cluster, its leader, and the nodes that are down or paused. Data
+ * are not part of it.
+ */
 export interface ClusterCondition {
   readonly settings: RuntimeSettings;
   readonly leader: string;

@@ -1,6 +1,6 @@
 /**
- * Warns if a database that kvctl starts will refuse connections. Each client of a load has its own connection to the database. The
- * *gateway*, which is kvctl's process in front of the database, needs some too, and with some databases so does each replica.
+ * Warns if a database that kvctl starts will refuse connections. Each client of a load has its own connection to the database. The gateway
+ * needs some too, and with some databases so does each replica.
  */
 import { traitsOf } from '../../databases/traits.ts';
 import { MEASURED_STORES, type MeasuredStore } from '../../store/api/store.ts';

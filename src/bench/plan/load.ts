@@ -1,13 +1,8 @@
 /**
  * Describes the load of one row: how many requests are sent, how fast, and on how many keys.
  *
- * In a *closed loop*, each client sends its next request when it has a response. In an *open loop*, requests start at a given rate.
- *
  * The executors have the names and the behaviour of those of the load generator k6. What k6 calls virtual users are requests in flight
  * here (`concurrency`), and what it calls iterations are writes. Source: https://grafana.com/docs/k6/latest/using-k6/scenarios/executors/
- *
- * An *executor* is the rule by which a load sends its requests. In its name, `vus` stands for virtual users, and `arrival-rate` for an open
- * loop. A *ramping* executor moves the concurrency or the rate linearly to the target of each *stage*.
  */
 
 import { fail, ok, type Result } from '../../lib/result.ts';
@@ -24,6 +19,10 @@ export const EXECUTORS = [
   'constant-arrival-rate',
   'ramping-arrival-rate',
 ] as const;
+/**
+ * The rule by which a load sends its requests. In its name, `vus` stands for virtual users, and `arrival-rate` for an open loop. A
+ * *ramping* executor moves the concurrency or the rate linearly to the target of each of its `stages`.
+ */
 type Executor = (typeof EXECUTORS)[number];
 
 /** `start` and `stages` are those of a ramping executor, in requests in flight or requests per second. All others have no stages. */

@@ -3,8 +3,7 @@
  * plan is made before anything is started, so that it can be printed, and tested without a cluster. command-plans.ts makes the plans of
  * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and execute/execute-plan.ts executes them.
  *
- * A *row* is one measured load, and a *sweep* is a table of rows that differ in one parameter, such as the quorum. A *selector* is a text
- * that names nodes, such as `n2,n3` or `followers`. A *series* is the repeated runs of `--runs`.
+ * A *selector* is a text that names nodes, such as `n2,n3` or `followers`.
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';
@@ -139,10 +138,7 @@ export function changesSettings({ kind }: Action): boolean {
   return kind === 'quorum' || kind === 'network';
 }
 
-/**
- * A load whose quorum or network changes on the way is split into *segments*, one for each period between two changes. Names the segment
- * that begins at this time: its `value` is like `3s`, and its `row` like `ramp from=3s`.
- */
+/** Names the segment of a split load that begins at this time: its `value` is like `3s`, and its `row` like `ramp from=3s`. */
 export function nameSegment(step: string, fromMs: Ms): { readonly row: string; readonly value: string } {
   const value = fromMs % 1000 === 0 ? `${fromMs / 1000}s` : `${fromMs}ms`;
   return { row: `${step} from=${value}`, value };

@@ -5,8 +5,8 @@
  * the cluster. So the estimate of a load knows the delays, quorums and faults of the earlier steps, and an action that cannot apply, such
  * as `resume` of a node that is not paused, gets a warning.
  *
- * A *row* is one measured load. The *condition* of the cluster is its settings, its leader and its unavailable nodes. The *settling* time
- * is how long the slowest follower needs to receive a write. A store with `hasGateway` is a database, and not kvctl's own nodes.
+ * The *settling* time is how long the slowest follower needs to receive a write. A store with `hasGateway` is a database, and not kvctl's
+ * own nodes.
  */
 
 import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';

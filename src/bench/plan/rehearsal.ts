@@ -1,19 +1,20 @@
 /**
- * Plans the *rehearsal*, which is the second part of the default warm-up. With delays near 0, the latency of a row is mostly kvctl's own
- * processor time, which falls while V8 optimises the code. The first such row would then look slower than the others. So a temporary
- * cluster repeats that row in unmeasured *rounds*, until its rate is steady (`npm run bench first-row`).
+ * Plans the rehearsal. With delays near 0, the latency of a row is mostly kvctl's own processor time, which falls while V8 optimises the
+ * code. The first such row would then look slower than the others. So a temporary cluster repeats that row in unmeasured *rounds*, until
+ * its rate is steady (`npm run bench first-row`).
  *
  * A round is a whole row, with the change of the settings before it, and the comparison and the trace after it. When these happen for
  * the first time, V8 discards code that it has optimised for writes.
  *
- * A row is one measured load, and its `modelMs` is the latency that the simulated delays alone predict. The row is *dominated by overhead*
- * if that latency is less than what kvctl itself adds to a write. Only such rows need a rehearsal.
+ * A row is *dominated by overhead* if its model (`modelMs`) is less than what kvctl itself adds to a write. Only such rows need a
+ * rehearsal.
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
 import { connectionsOf, expectedRequests, LAB_LOAD, REQUEST_OVERHEAD_MS, WRITE_COST_MS } from './load.ts';
 import type { MeasureStep } from './plan.ts';
 
+/** The second and last part of the default warm-up: a short row is repeated until the rate of its writes is steady. */
 export interface Rehearsal {
   readonly round: MeasureStep;
   readonly maxRounds: number;

@@ -2,8 +2,8 @@
  * Plans the initial warm-up: writes before the first step that are not measured. Without them, the first row is slower than the
  * others, because code is not yet compiled and pages of the store are not yet allocated (`npm run bench warm-up`).
  *
- * The same writes have a second job if a row reads: they *fill* its keys, so that its reads find values. A sweep of the value size
- * *refills* the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
+ * The same writes have a second job if a row reads: they *fill* its keys, so that its reads find values. A sweep of the value size refills
+ * the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
  */
 
 import { traitsOf } from '../../databases/traits.ts';

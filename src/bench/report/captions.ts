@@ -1,8 +1,7 @@
 /**
  * Words the conditions of a measurement, such as the followers and the delays, for titles and for the small print of charts.
  *
- * A *sweep* (`BenchResult`) is a table of measured rows that differ in one parameter. Each row has *conditions*: the settings and faults
- * under which it ran, as texts by name. A condition belongs either to the cluster or to the load.
+ * A condition belongs either to the cluster or to the load.
  */
 
 import { list } from '../../lib/text.ts';

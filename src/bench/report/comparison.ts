@@ -3,7 +3,7 @@
  *
  * It compares run `a` with run `b`. A `MetricComparison` is one metric (stored as `figure`) of one row, such as the mean at quorum 3, with
  * its `change` from a to b. The unit `share` is a fraction, which is shown in %. An *observation* is a difference that is only reported,
- * with both values. A *limit* is the largest change that the user allows.
+ * with both values.
  */
 import { capitalised, count, list } from '../../lib/text.ts';
 import type { LimitResult } from '../analysis/compare/limits.ts';

@@ -2,8 +2,8 @@
  * The report of a run as a document. Each kind of run builds one (kinds/), and the terminal, Markdown and the web page only lay it out
  * (formats/), so all three show the same tables and sentences.
  *
- * A document has, in this order: the headline, the *parts*, the *summary*, and the *sections*, which a web page folds away. The parts, the
- * summary and the sections consist of *blocks*, such as a table or a chart.
+ * A document has, in this order: the headline, the parts, the summary, and the sections, which a web page folds away. The parts, the
+ * summary and the sections consist of blocks, such as a table or a chart.
  */
 import type { Judgement } from '../../history/judgement.ts';
 import type { Chart } from './charts/chart.ts';

@@ -1,9 +1,8 @@
 /**
  * The parts of a report that only an existing database has: its replicas, and how its values were measured.
  *
- * An existing database is one that the user runs, and whose settings kvctl does not change. A *forecast* is the latency of a quorum as
- * computed from the times of the replicas. A *level* is a value of PostgreSQL's `synchronous_commit`. `Advice` evaluates the `present`
- * replication setting of the server, and the other possible ones.
+ * An existing database is one that the user runs, and whose settings kvctl does not change. `Advice` evaluates the `present` replication
+ * setting of the server, and the other possible ones.
  */
 
 import { measuredLevelOf } from '../../databases/advice/evaluate.ts';

@@ -1,7 +1,6 @@
 /**
- * The data from which a report is made: the stored result of a run, its single requests, and its environment. The *model* is the latency
- * that the simulated delays predict: at quorum k, the k-th smallest delay of a write. Reports do not compute it, so the caller supplies its
- * distribution as a function.
+ * The data from which a report is made: the stored result of a run, its single requests, and its environment. Reports do not compute the
+ * model, so the caller supplies its distribution as a function.
  */
 
 import type { Sample } from '../../store/client/sample.ts';

@@ -2,8 +2,7 @@
  * Shows how often a replication message overtook an older one for the same key, and how many values would be wrong if followers did not
  * compare versions. analysis/followers/reordering.ts has counted both.
  *
- * The counts come from the leader's *trace*, its record of each message and acknowledgement. A *value* is one key on one follower at the
- * end of a load.
+ * The counts come from the leader's trace. A *value* is one key on one follower at the end of a load.
  */
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { sweepCaption } from './captions.ts';

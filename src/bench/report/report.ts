@@ -2,7 +2,7 @@
  * Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has.
  *
  * The *kind* is the command that made the run, such as `chaos`. The stored field `answer` has two meanings: that of a run is its headline,
- * and that of a sweep is what each quorum costs and protects. A *parity* table shows which followers were in sync with the leader.
+ * and that of a sweep is what each quorum costs and protects.
  */
 
 import { type Run, withLoads } from '../analysis/loads.ts';

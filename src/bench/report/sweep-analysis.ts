@@ -4,8 +4,7 @@
  *
  * A rise or a fall from the first row to the last is claimed only if it is larger than the noise of these two means.
  *
- * A *sweep* has one row for each value of a parameter, usually the quorum. The *model* is
- * the mean latency that the simulated delays predict. A row whose `verdict` is not `ok` has an unreliable mean.
+ * A row whose `verdict` is not `ok` has an unreliable mean.
  */
 
 import { toMeasurement } from '../analysis/metrics/measurement.ts';

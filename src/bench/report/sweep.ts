@@ -121,7 +121,7 @@ function numberRepetitions(values: readonly string[]): string[] {
 
 /**
  * Returns false for a single load. Results store it as a sweep of one quorum. If its settings changed on the way, they store it as a
- * *split* sweep, with a row for each period between two changes.
+ * split sweep.
  */
 export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed } }: BenchResult): boolean {
   if (isSplit) return false;

@@ -1,10 +1,8 @@
 /**
- * Words the stored verdict of a run and its findings, which are the observations that decide the exit code, such as failed writes or a
- * missed threshold. Nothing is decided here.
+ * Words the stored verdict of a run and its findings. Nothing is decided here.
  *
- * A *threshold* is a condition such as `lost==0`, and an *expectation* is a threshold applied to one row or step. It is *stated* if the
- * user wrote it, unlike the own check of a step. A metric *covers* a kind of finding if a threshold on it makes that finding expected:
- * `failed>0` covers failed writes. The *deciding* findings are those of the worst kind that the user has not accepted.
+ * An expectation is *stated* if the user wrote it, unlike the own check of a step. The *deciding* findings are those of the worst kind that
+ * the user has not accepted.
  */
 import { count, list } from '../../lib/text.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';

@@ -1,9 +1,8 @@
 /**
  * Finds out what a folder contains, without reading any measurements. Every command that reads or guards a folder begins here.
  *
- * The folder of a *run* has an outcome.json. A *series* is the repeated runs of `--runs N`. With `--out`, its runs are the subdirectories
- * 1 to N. Otherwise they are folders beside it, which its series.json names. If `--out` was used for both a run and a series, the folder
- * stands for the newer one.
+ * The folder of a run has an outcome.json. With `--out`, the runs of a series are the subdirectories 1 to N. Otherwise they are folders
+ * beside it, which its series.json names. If `--out` was used for both a run and a series, the folder stands for the newer one.
  */
 
 import { existsSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * Lists the runs and the series of a directory, without reading their results.
  *
- * A *series* is the repeated runs of `--runs N`. A folder can hold both a run and a series, and then *stands for* the newer one.
+ * If a folder holds both a run and a series, contents.ts decides which of them counts.
  */
 
 import { readdir } from 'node:fs/promises';

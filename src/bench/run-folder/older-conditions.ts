@@ -1,7 +1,7 @@
 /**
- * Infers the *conditions* of a row, such as its delay and the nodes that were down, for the run of an older release. These releases
- * recorded a workload and a cluster only for the first row of a sweep. A condition that does not follow from the files is `undefined`,
- * which means unknown. `null` means none, as for a row without packet loss.
+ * Infers the conditions of a row for the run of an older release. These releases recorded a workload and a cluster only for the first row
+ * of a sweep. A condition that does not follow from the files is `undefined`, which means unknown. `null` means none, as for a row without
+ * packet loss.
  */
 
 import { exactPercent } from '../../lib/units.ts';

@@ -1,9 +1,6 @@
 /**
  * Upgrades the `summary.json` of any release to today's, when it is read. Older releases kept some facts only within names and sentences,
  * or in their plan. The patterns here describe those files, so they do not change with the wording of this version.
- *
- * A *sweep* is a table of measured rows. A load is *split* if its settings changed on the way, and then has a row for each segment. A
- * *mark* is an event such as `kill n2`, a *caveat* is a reason why a mean is not reliable, and `lab` is present for a user's own program.
  */
 import { z } from 'zod';
 import { descriptorOf, traitsOf } from '../../databases/traits.ts';

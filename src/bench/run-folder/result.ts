@@ -1,8 +1,7 @@
 /**
  * Reads the result of a folder: one run, or the runs of a series. contents.ts decides which of the two it is.
  *
- * A *series* is the repeated runs of `--runs N`, which are numbered from 1. If a folder holds both a run and a series, the newer one
- * counts.
+ * The runs of a series are numbered from 1.
  */
 
 import { existsSync, statSync } from 'node:fs';

@@ -1,8 +1,6 @@
 /**
  * Writes the folder of a series: its report, and the list of its runs unless the folder contains them.
- *
- * A *series* is the repeated runs of `--runs N`. With `--out`, its folder contains the runs. Otherwise they are folders beside it, which
- * its series.json lists.
+ * contents.ts describes both layouts.
  */
 import { basename, join } from 'node:path';
 import { chartsOf } from '../report/document.ts';

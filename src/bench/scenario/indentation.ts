@@ -3,8 +3,6 @@
  *
  *     cluster:
  *     followers: 3
- *
- * The *forms* of a field are the alternatives that its zod schema allows, such as a text or a mapping.
  */
 import { z } from 'zod';
 import type { Path } from '../../io/yaml.ts';

@@ -2,7 +2,7 @@
  * Parses the text of a scenario file and checks it. Every mistake is reported with its path, its line and what was expected.
  *
  * The zod schema of schema.ts finds *issues*, and this file turns them into *mistakes*, which are worded for the user. A *path* is a place
- * in the file, such as `['steps', 2, 'kill']`. A *form* is one of the alternatives that the schema allows at a place.
+ * in the file, such as `['steps', 2, 'kill']`.
  */
 
 import type { z } from 'zod';

@@ -1,8 +1,6 @@
 /**
  * Makes the connections of a load. To a node of kvctl they use HTTP. To a database they use its own protocol and bypass the gateway,
  * because the gateway takes longer than the database, and the writes per second would be the gateway's.
- *
- * The *gateway* is the process of kvctl that serves the HTTP API for a database.
  */
 
 import { databasePortOf } from '../../cluster/spec/node-plan.ts';

@@ -1,11 +1,8 @@
 /**
  * For `kvctl compare` and the limits of `bench`: decides how far the latencies of a row may be from those of an undisturbed run.
  *
- * A disturbance only adds time, and no write is faster than its simulated delay (its *floor*). So if a write with a floor of 100 ms took
- * 130 ms on a busy machine, it would have taken 100 to 130 ms on an idle one. The *caveats* of a row, which are the reasons why its mean
- * is unreliable, say which kind of doubt applies.
- *
- * The *overhead* of a write is its time above the floor.
+ * A disturbance only adds time, and no write is faster than its floor. So if a write with a floor of 100 ms took 130 ms on a busy machine,
+ * it would have taken 100 to 130 ms on an idle one. The caveats of a row say which kind of doubt applies.
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';

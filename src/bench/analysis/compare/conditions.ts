@@ -1,7 +1,7 @@
 /**
  * For `kvctl compare`: names the conditions, such as the delay, in which two runs or two series differ. Each may explain a change.
  *
- * The *sides* are a and b, the two arguments of the command. A side is one run, or a series that repeats a run with successive seeds.
+ * The *sides* are a and b, the two arguments of the command. A side is one run, or a series.
  */
 import { count, list } from '../../../lib/text.ts';
 import { CHANGING, CONDITION_NAMES, CONDITIONS, type ConditionName, type Conditions } from '../conditions.ts';

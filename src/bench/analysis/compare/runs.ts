@@ -1,8 +1,8 @@
 /**
  * Compares two runs, or two series of runs, row by row: which changes of latency, failures and lost writes are more than noise.
  *
- * The two sides are the baseline a, and b. Latencies are compared in latencies.ts. A fraction, or *share*, is counted as `Trials`: 3 failed
- * writes of 100 are 3 `hits` in 100 `trials`. A *limit* is a condition of the user, such as `--fail-on "mean>10%"`.
+ * The baseline is a, and the other side is b. Latencies are compared in latencies.ts. A fraction, or *share*, is counted as `Trials`: 3
+ * failed writes of 100 are 3 `hits` in 100 `trials`.
  */
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
 import { type Interval, newcombe, type Trials, welch } from '../../stats/confidence-intervals.ts';

@@ -1,6 +1,6 @@
 /**
  * A follower that was down, paused or cut off has a large lag, which says nothing about the followers that work. So its greatest lag gets
- * the field `away`, from the *marks* of the run (the events on its timeline, such as a kill).
+ * the field `away`, from the marks of the run.
  */
 import type { Ms } from '../../../lib/units.ts';
 import type { BenchResult, Mark, Row, RunResult } from '../schemas/result-schema.ts';

@@ -1,6 +1,6 @@
 /**
- * The samples of the replication lag during a load, and their peaks. The lag of a follower is the age of the oldest write that it lacks.
- * proven-lag.ts computes the samples; rows, phases and charts read them. A time without an observation is a *gap*, and never a lag of 0.
+ * The samples of the replication lag during a load, and their peaks. proven-lag.ts computes the samples; rows, phases and charts read them.
+ * A time without an observation is a gap, and never a lag of 0.
  */
 import { z } from 'zod';
 import type { Document } from '../../../lib/document.ts';

@@ -6,8 +6,7 @@
  * least 300 ms. The lag of a phase is the greatest that is proven in it. It is exact if the evidence is complete (`isComplete`), and
  * otherwise a lower bound.
  *
- * A *phase* is the part of a load between two events. A *poll* asks the leader for the present lag of its followers. The leader's *trace*
- * records, for each write and each follower, the simulated delay and the time of the acknowledgement.
+ * A *poll* asks the leader for the present lag of its followers.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';

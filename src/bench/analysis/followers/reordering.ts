@@ -4,8 +4,6 @@
  *
  * The order of arrival is taken from the follower's acknowledgements. Messages that it acknowledged together are ordered by the time at
  * which they were sent. Messages that were also sent together count as in order.
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';

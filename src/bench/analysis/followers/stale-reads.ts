@@ -6,9 +6,6 @@
  * time t after that if its own delay is longer than the k-th smallest plus t. The delays are those that were drawn for the very writes
  * that were read, and t is the time at which the read was really sent, so measurement and prediction differ only by what the software adds.
  * Source: P. Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB 2012 (t-visibility).
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. A *point* is the
- * result of all reads that were due at one time after their writes.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';

@@ -4,8 +4,6 @@
  *
  * A follower lacks a key until it has acknowledged the newest acknowledged write of that key. Failed writes, and keys that the load
  * did not write, are not considered.
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';

@@ -1,6 +1,6 @@
 /**
- * A measured value is exact, unknown, or only a *bound* of the true value. For example, an outage that had lasted 900 ms when its load
- * ended is shown as `≥900`. The entry of each metric says when its value is a bound (metric.ts).
+ * A measured value is exact, unknown, or only a bound of the true value. For example, an outage that had lasted 900 ms when its load ended
+ * is shown as `≥900`. The entry of each metric says when its value is a bound (metric.ts).
  */
 import type { Doubt } from '../verdict/finding.ts';
 

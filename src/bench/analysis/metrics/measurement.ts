@@ -1,7 +1,4 @@
-/**
- * A *measurement* is what the value of a metric is read from: a row, a phase of a load, the reads of a `stale-reads` step at one time, or
- * the total of the lost writes of a run. Reports treat all of them alike. A field that is absent was not measured.
- */
+/** The measurements from which metrics are read. Reports treat all of them alike. A field that is absent was not measured. */
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import type { Conditions } from '../conditions.ts';
 import { greatestLag } from '../followers/lag.ts';

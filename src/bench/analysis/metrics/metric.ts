@@ -1,9 +1,6 @@
 /**
  * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
  * docs/scenario-reference.md read that entry, and have no list of their own.
- *
- * A *threshold* is a condition on metrics, such as `failed<5`. A value is a *bound* if only a limit of the true value is known, as in
- * `≥14`.
  */
 
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';

@@ -9,7 +9,7 @@
  * - `needsOnly`: the metric also applies to a row of an existing database that has only the clients' records of their requests.
  * - `ideal`: the value on a machine that takes no time, by which kvctl tells whether a slow machine explains a missed threshold.
  *
- * A `share` is a fraction from 0 to 1, and a *bound* says that only a limit of the true value is known.
+ * A `share` is a fraction from 0 to 1.
  */
 import { count } from '../../../lib/text.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';

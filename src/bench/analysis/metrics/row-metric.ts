@@ -1,8 +1,4 @@
-/**
- * What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share.
- *
- * kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
- */
+/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share. */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';

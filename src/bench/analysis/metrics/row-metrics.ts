@@ -11,9 +11,7 @@
  * Its `column` puts it into summary.csv, and its `compared…` field into `compare`. `npm run test:update test/docs/readme` adds it to the
  * manual.
  *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. The *floor* of a
- * write is the least latency that its simulated delays allow, and its *overhead* is the rest of its latency. The replicas are compared at
- * the last acknowledgement (`atLastAck`), and again after they had time to catch up (`settled`).
+ * The replicas are compared at the last acknowledgement (`atLastAck`), and again after they had time to catch up (`settled`).
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';

@@ -3,8 +3,6 @@
  * that a write did not wait for, so the time of the k-th ack is known for every k.
  *
  * All times are measured at the leader, from the admission of a write until it could be answered; the way to the client is not included.
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
  */
 
 import { responseTime, type WriteTrace } from '../../../cluster/model/write-trace.ts';

@@ -1,9 +1,8 @@
 /**
  * Infers how a leader sends writes to its followers. Each common strategy predicts a curve of latency by quorum from the simulated delays.
- * A strategy is reported only if its curve fits clearly better than the others, and the single writes do not contradict it. Single writes
- * are sent one at a time, apart from the load, and all followers are read after each.
+ * A strategy is reported only if its curve fits clearly better than the others, and the single writes do not contradict it.
  *
- * The leader is that of the user's own program, whose code kvctl does not know. A *row* is the load at one quorum, with its mean latency.
+ * The leader is that of the user's own program, whose code kvctl does not know.
  */
 import { type Distribution, meanOf } from '../../../lib/distribution.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';

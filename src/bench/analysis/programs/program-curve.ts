@@ -3,8 +3,6 @@
  *
  * A leader with a mistake, such as one that waits for all followers, is far from the curve of a correct leader on any machine. So
  * infer-fan-out.ts first finds the kind of leader whose curve fits. Only a mean far above that curve is blamed on a busy machine.
- *
- * In the code, such a program is called a *lab*. A *caveat* is a reason why the mean latency of a row is not reliable.
  */
 import { recordedDelays } from '../../../lib/delay-plan.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';

@@ -1,9 +1,4 @@
-/**
- * Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts).
- *
- * A *sweep* is a table with a row for each quorum. On an existing database, a row may be a *forecast*: it is computed from writes that
- * waited for no replica. The *placement* lists the nodes with their zones and delays.
- */
+/** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
 import { toleratedOutagesIn } from '../rows/row-values.ts';

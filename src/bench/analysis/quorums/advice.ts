@@ -1,9 +1,6 @@
 /**
  * Advises which setting a database should have, such as `synchronous_standby_names`. The rules of each database are in databases/advice.
  * This file gives them their input from a run or a forecast: the topology, and a function that returns the latency of a setting.
- *
- * A *setting* is a quorum with the list of the replicas that count for it. The *topology* lists the primary and the replicas. A
- * *descriptor* has the rules of one kind of database. An *existing* database is the user's own, as in `bench --database`.
  */
 import { advise, type Costs } from '../../../databases/advice/advise.ts';
 import { hasSameList } from '../../../databases/advice/compare.ts';

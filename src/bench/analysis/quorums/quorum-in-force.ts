@@ -1,4 +1,4 @@
-/** A scenario can change the write quorum during a load. The *marks* of the run (the events on its timeline) say when it did. */
+/** A scenario can change the write quorum during a load. The marks of the run say when it did. */
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Mark } from '../schemas/result-schema.ts';

@@ -6,9 +6,6 @@
  * The increase is a paired difference: write i of one quorum is compared with write i of the next. Both normally drew the same simulated
  * delays, so most noise cancels out, and the difference can be significant even if the intervals of the two means overlap. If the delays
  * were independent, the interval of the difference is wider, but still valid.
- *
- * The *placement* lists the nodes with their zones and delays. The *advice* for a database has a *candidate* for a quorum: the setting of
- * that database which waits for so many replicas, with its latency and the failures that it tolerates.
  */
 
 import { candidateAt } from '../../../databases/advice/advise.ts';

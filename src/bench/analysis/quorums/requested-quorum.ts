@@ -1,7 +1,7 @@
 /**
  * kvctl sets the quorum of a user's program with the user's `--quorum-cmd`, or with an environment variable whose name it has guessed.
  * Neither proves that the quorum is in force. The measurement confirms it if writes take clearly longer at the highest quorum than at the
- * lowest. Otherwise each row gets a *caveat*, a reason why its mean is unreliable.
+ * lowest. Otherwise each row gets a caveat.
  */
 import { reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';

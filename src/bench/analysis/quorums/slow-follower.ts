@@ -1,8 +1,4 @@
-/**
- * Names the follower that makes a write quorum expensive.
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
- */
+/** Names the follower that makes a write quorum expensive. */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { type DelayPlan, delaysOf, recordedDelays } from '../../../lib/delay-plan.ts';
 import { meanOf } from '../../../lib/distribution.ts';

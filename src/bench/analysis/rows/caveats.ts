@@ -1,6 +1,6 @@
 /**
- * A *caveat* is a reason why the mean of a row is not reliable, as a code with data. Decisions read only the codes. The sentence of each
- * caveat is made here once, and stored in `reasons` of the row, in the same order.
+ * The caveats of a row, each as a code with data. Decisions read only the codes. The sentence of each caveat is made here once, and stored
+ * in `reasons` of the row, in the same order.
  */
 import { z } from 'zod';
 import type { Document } from '../../../lib/document.ts';

@@ -1,8 +1,6 @@
 /**
  * Detects when the usual way to compute the rate of a row, or the interval of its mean, does not hold. The report then adds a note, and
  * the verdict stays the same.
- *
- * In a *closed loop*, each client waits for its response before it sends again. An *open loop* sends at a given rate.
  */
 import { latencyOf, type Sample } from '../../../store/client/sample.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';

@@ -1,8 +1,6 @@
 /**
  * Records the conditions of a row (../conditions.ts) as texts, from its workload, its cluster and its faults. Reports compare these texts,
  * so equal conditions must get equal texts, whatever their source is.
- *
- * A *mark* is an event on the timeline of the run, such as a kill or a promotion.
  */
 import { type Action, describeAction, type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
 import { describeFaults, lossInForce, type SettingsInForce } from '../../../cluster/model/settings-in-force.ts';

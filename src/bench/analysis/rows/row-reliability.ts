@@ -1,10 +1,8 @@
 /**
- * Decides which values of a benchmark can be trusted. An unreliable mean makes its row `inconclusive`, with *caveats* that say why. A
+ * Decides which values of a benchmark can be trusted. An unreliable mean makes its row `inconclusive`, with caveats that say why. A
  * percentile of too few values is marked in its cell, and neighbouring quorums whose means cannot be distinguished are listed.
  *
- * The *floor* of a write is the least latency that its simulated delays allow, and its *overhead* is the rest of its latency. `model_ms` is
- * the mean floor that the delays predict. kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
- * `still_ms` is the longest such time.
+ * `model_ms` is the mean floor that the delays predict. `still_ms` is the longest time for which kvctl was suspended.
  */
 import { percentileRank } from '../../../lib/quantile.ts';
 import type { Phase, ReadResult, Row } from '../schemas/result-schema.ts';

@@ -1,13 +1,6 @@
 /**
- * Computes a row of a benchmark's table from the requests of its load, and from the leader's *trace*, which records for each write the
- * simulated delay and the acknowledgement of each follower. Every testbed calls `summarizeRow` after a load.
- *
- * The *floor* of a write with quorum k is the k-th smallest of its delays: no system could have acknowledged it sooner. Its *overhead* is
- * the latency minus the floor. With delays of 20, 50 and 90 ms and quorum 2, a write that took 53 ms has a floor of 50 ms and an overhead
- * of 3 ms. The *model* is the mean floor that the distributions of the delays predict.
- *
- * In a *closed loop*, each client waits for its response before it sends again. An *open loop* sends at a given rate. A *caveat* is a
- * reason why the mean latency of a row is not reliable. *Parity* is the result of comparing the followers with the leader.
+ * Computes a row of a benchmark's table from the requests of its load, and from the leader's trace. Every testbed calls `summarizeRow`
+ * after a load.
  */
 import type { ParityTotals } from '../../../cluster/model/parity-schema.ts';
 import { replicationTimes, type WriteTrace } from '../../../cluster/model/write-trace.ts';

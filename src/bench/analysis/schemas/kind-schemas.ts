@@ -2,7 +2,7 @@
  * What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See
  * result-schema.ts.
  *
- * kvctl is *suspended* while its process does not run at all, as when the machine sleeps. `still_ms` is the length of that time.
+ * `still_ms` is the time for which kvctl was suspended.
  */
 import { z } from 'zod';
 import { latencySchema, topologySchema } from '../../../databases/advice/topology.ts';

@@ -5,8 +5,6 @@
  * The types follow from these schemas, which also check folders that are read again. A value that does not exist is null, never
  * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
  * p of n values is the ceil(p n / 100)-th smallest.
- *
- * kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
  */
 
 import { z } from 'zod';

@@ -1,12 +1,4 @@
-/**
- * The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts.
- *
- * A *sweep* is a table whose rows differ in one parameter. A load whose quorum or network changes on the way is *split*, and has a row for
- * each *segment* between two changes. In a *closed loop*, each client waits for its response before it sends again. An *open loop* sends at
- * a given rate. The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement.
- * *Parity* is the result of comparing the followers with the leader. kvctl is *suspended* while its process does not run at all, as when
- * the machine sleeps.
- */
+/** The tables of a run's document: their rows, what other quorums would have cost, and which quorum to choose. See result-schema.ts. */
 
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../../cluster/model/parity-schema.ts';

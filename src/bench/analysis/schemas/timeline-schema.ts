@@ -51,7 +51,7 @@ const phase = z.object({
   lag: peakLagSchema.optional(),
 });
 
-/** A time in which writes were due, and none succeeded. */
+/** A gap in which writes failed or stalled (write-outage.ts). */
 const outage = z.object({
   from_ms: z.number(),
   ms: z.number(),

@@ -1,8 +1,7 @@
 /**
- * The findings of a `chaos` run, which speak against its success: a wrong or undecided history, and faults that did not happen.
+ * The findings of a `chaos` run: a wrong or undecided history, and faults that did not happen.
  *
- * The *history* lists all requests of the clients with their responses. Several *judges* (consistency checkers) examine it, and `judgement`
- * has their results. `local_reads` has the result for the reads at followers.
+ * `judgement` has the results of the judges. `local_reads` has the result for the reads at followers.
  */
 import type { Judgement } from '../../../history/judgement.ts';
 import { formatMs } from '../../../lib/units.ts';

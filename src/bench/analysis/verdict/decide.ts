@@ -1,10 +1,10 @@
 /**
- * Decides the verdict of a run from its *findings*: what speaks against its success, such as failed writes (finding.ts).
+ * Decides the verdict of a run from its findings (finding.ts).
  *
  * A rule can *accept* a finding. For example, 3 failed writes are accepted if the scenario expects `failed<5`. `CONSEQUENCES` lists the
  * rules for each kind of finding, and `RULES` defines them. The worst finding that no rule accepts gives the verdict.
  *
- * The `threshold` rule is that example: a met threshold *covers* the findings of its own kind, as `failed<5` covers failed writes.
+ * The `threshold` rule is that example: a met threshold covers the findings of its own kind, as `failed<5` covers failed writes.
  */
 import type { Metric } from '../metrics/metric.ts';
 import { MAX_FAILED_SHARE } from '../rows/row-reliability.ts';

@@ -1,9 +1,6 @@
 /**
- * The findings of a load: what speaks against its success (finding.ts). Failed requests and unreliable means belong to a row, and the
- * other findings to the whole load. Lost writes and dropped requests are counted once, at the end of a load, so its last row has them.
- *
- * A *caveat* is a reason why the mean latency of a row is not reliable. A finding of the kind `unchecked` is only a remark in the report,
- * and does not fail the run.
+ * The findings of a load (finding.ts). Failed requests and unreliable means belong to a row, and the other findings to the whole load. Lost
+ * writes and dropped requests are counted once, at the end of a load, so its last row has them.
  */
 import { count } from '../../../lib/text.ts';
 import { EFFECTS } from '../compare/bounds.ts';

@@ -1,10 +1,4 @@
-/**
- * Concludes a run after its last step: collects its *findings* (what speaks against its success), has decide.ts judge them, and words the
- * reason for the verdict.
- *
- * An *expectation* is a threshold, such as `failed<5`, with its result. Its *subject* is the row or step to which it applies. A finding of
- * the kind `unchecked` is only a remark in the report, and does not fail the run.
- */
+/** Concludes a run after its last step: collects its findings, has decide.ts judge them, and words the reason for the verdict. */
 import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Run, withLoads } from '../loads.ts';
 import { withBound } from '../metrics/bound.ts';

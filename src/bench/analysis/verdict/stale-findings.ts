@@ -15,7 +15,7 @@ export function staleFindings(step: StaleReads, reads: readonly StaleRead[], dow
   const responding = new Set(successfulReads.map(({ follower }) => follower));
   const stopped = [...readFollowers].filter((follower) => down.has(follower) && !responding.has(follower));
   const leftOut = responding.size === 0 ? [] : stopped.sort();
-  // The writes belong to the whole step. A *point* has the reads that were sent at one time after their writes, such as 50 ms.
+  // The writes belong to the whole step.
   const findings = failedRequests(wholeStep(name), 'write', failed, writes);
   for (const point of points) {
     const sent = reads.filter(({ afterMs, follower }) => afterMs === point.after_ms && !leftOut.includes(follower));

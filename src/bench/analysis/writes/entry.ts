@@ -1,9 +1,4 @@
-/**
- * What the ledger records: an entry for each acknowledged write, and a tally for each step. Times are on the clock of the run.
- *
- * The *ledger* (ledger.ts) finds the acknowledged writes that were lost. For that, kvctl *reads* the leader: it fetches the versions of the
- * written keys. A *sweep* repeats one load with several values of a parameter, and each of these loads is a *row*.
- */
+/** What the ledger records: an entry for each acknowledged write, and a tally for each step. Times are on the clock of the run. */
 import type { Ms } from '../../../lib/units.ts';
 import type { DumpedRow } from '../../../store/api/api.ts';
 

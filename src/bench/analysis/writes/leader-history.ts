@@ -1,8 +1,7 @@
 /**
  * What has happened to the leader of one cluster, and what that means for a write. Each query is a bisection.
  *
- * A *mark* is an event on the timeline of the run, such as a kill or a promotion. Its `at_ms` is when it was done, and `beginningOf`
- * returns when it began. A `takeover` is an automatic failover.
+ * The `at_ms` of a mark is when it was done, and `beginningOf` returns when it began. A `takeover` is an automatic failover.
  */
 import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';

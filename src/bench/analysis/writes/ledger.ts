@@ -1,17 +1,15 @@
 /**
  * Records each acknowledged write on one cluster, with its step and its fate (entry.ts).
  *
- * A write is `open` at first. After a change of the leader, write-audit.ts reads the rows of the new leader, and passes this *reading* (a
- * `LeaderSnapshot`) to `judge`.
- * A final reading *settles* the ledger: each write becomes `lost` (loss-proof.ts), `unknown` or `kept`. A later change of the
+ * A write is `open` at first. After a change of the leader, write-audit.ts reads the rows of the new leader, and passes this reading (a
+ * `LeaderSnapshot`) to `judge`. After a final reading, each write is `lost` (loss-proof.ts), `unknown` or `kept`. A later change of the
  * leader can still lose a kept write, so the next reading judges it again.
  *
  * The kept writes of a key form a stack. A leader that has a write also has those below it, so a reading looks only at the top. Its
  * cost therefore depends on the keys and on the new writes, and not on the writes that earlier readings have settled.
  *
- * A reading is *final* if its leader accepts writes, and so has all that the cluster has. A version has the form `epoch.seq`, and each new
- * leader begins a new epoch. A *mark* is an event such as a kill. A *step* is a step of the plan, and each row of a sweep is one.
- * A write's kind is `put`, `delete`, `warmup` in a load's own warm-up, or `fill` if it fills the keys or warms up the cluster.
+ * A *step* is a step of the plan, and each row of a sweep is one. A write's kind is `put`, `delete`, `warmup` in a load's own warm-up, or
+ * `fill` if it fills the keys or warms up the cluster.
  */
 import { compareDumpedVersions, isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
@@ -23,6 +21,10 @@ import { LeaderHistory, threatTo } from './leader-history.ts';
 import { type LeaderRows, LossProof, type Traits } from './loss-proof.ts';
 import { SnapshotChain } from './snapshot-chain.ts';
 
+/**
+ * A *reading* of the leader: its versions of the written keys. It is *final* if the leader accepts writes, and so has all that the cluster
+ * has. A final reading *settles* the ledger, which then has judged each write.
+ */
 export interface LeaderSnapshot {
   readonly atMs: Ms;
   readonly epoch: number;
@@ -188,7 +190,6 @@ export class WriteLedger {
       step.acknowledged += 1;
       step.own.lost += 1;
     }
-    // A write is *protected* if its quorum should have kept it. It is not, for example, at quorum 0 or after a forced promotion.
     const unprotected = lost.filter((entry) => !this.history.isProtected(entry, entry.sentMs, entry.acknowledgedMs));
     return { lost: lost.length, unprotected: unprotected.length };
   }

@@ -5,8 +5,7 @@
  * - There is a write 2.15. kvctl's own nodes continue the sequence numbers in a new epoch, so that leader had only the writes up to 14.
  * - Another write was acknowledged as 1.17 later, as after a restart of all nodes without their data.
  *
- * A version has the form `epoch.seq`, and each new leader begins a new epoch. The ledger (ledger.ts) lists the acknowledged writes, and is
- * *settled* whenever it has judged all of them by the data of a working leader. A write is *recent* if it was acknowledged since then.
+ * A write is *recent* if it was acknowledged since the ledger (ledger.ts) was last settled.
  */
 import { isNewer } from '../../../cluster/model/key-verdict.ts';
 import type { StoreTraits } from '../../../databases/traits.ts';

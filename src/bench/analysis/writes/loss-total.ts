@@ -1,9 +1,5 @@
 /**
  * Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts.
- *
- * A *tally* (entry.ts) counts the writes of one step that are lost, or whose fate is unknown. Its part `own` has those that the step lost
- * itself, `later` those that later steps lost, and `ofEarlierRows` the writes of earlier rows of its sweep that it lost. A *doubt* is a
- * finding that says why a count may be too low.
  */
 import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';

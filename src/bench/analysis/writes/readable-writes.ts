@@ -2,11 +2,10 @@
  * Decides which writes the reads of a load should have seen. A read that misses such a write is stale (staleness.ts), unless the write had
  * been lost by then. So each write that may not have survived gets a `loss`, with the time from which it may be gone.
  *
- * The *ledger* (ledger.ts) lists the acknowledged writes, and a *proof* (loss-proof.ts) says which are certainly lost. A *succession* is a
- * restart or a replacement of the leader, and the *threat* to a write is the first succession that could have lost it.
+ * The *threat* to a write is the first succession (leader-history.ts) that could have lost it.
  *
  * If the last leader has overwritten a key, its data do not show whether an earlier write of that key survived. That write counts as having
- * survived if it was *protected*: it waited for a quorum, and no promotion was forced. Otherwise it may be lost.
+ * survived if it was protected (`isProtected` in leader-history.ts). Otherwise it may be lost.
  */
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';

@@ -1,8 +1,7 @@
 /**
  * The bar charts of a sweep: one metric of each row, and the state of the replicas at the last acknowledgement.
  *
- * A sweep has one row for each value of a parameter. `facts.rows` are all its rows, and `facts.measured` those in which a write succeeded.
- * *Parity* says which followers have the same data as the leader.
+ * `facts.rows` are all rows of the sweep, and `facts.measured` those in which a write succeeded.
  */
 
 import { capitalised } from '../../../lib/text.ts';

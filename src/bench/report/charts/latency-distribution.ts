@@ -2,7 +2,7 @@
  * Histograms of the write latencies, one per row of the sweep, with an outline of what the delays alone predict. The prediction uses the
  * same bins, because a constant delay has no density that could be drawn as a curve.
  *
- * That prediction is called the *model*. The histograms are stacked below each other in one plot.
+ * The histograms are stacked below each other in one plot.
  */
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';

@@ -1,9 +1,8 @@
 /**
  * The line chart of latency against the write quorum, or against another parameter of a sweep.
  *
- * The leader draws a random delay for each write and follower. The *model* (`model_ms`) is the mean latency that the configured delays
- * predict, and the *floor* (`floor_ms`) is what the delays cost that this run drew. A row whose `verdict` is not `ok` has an unreliable
- * mean.
+ * `model_ms` follows from the configured delays, and `floor_ms` from the delays that this run drew. A row whose `verdict` is not `ok` has
+ * an unreliable mean.
  */
 
 import { isDisturbed } from '../../analysis/loads.ts';

@@ -1,8 +1,8 @@
 /**
- * Line charts of sweeps of one parameter, with a panel for each metric. A series (`bench --runs`) repeats a sweep; its chart has the single
- * runs as faint curves behind the pooled ones.
+ * Line charts of sweeps of one parameter, with a panel for each metric. The chart of a series (`bench --runs`) has the single runs as faint
+ * curves behind the pooled ones.
  *
- * *Pooled* rows combine the values of all runs. A panel is one plot of a chart, and a point with a `mark` has an unreliable value.
+ * A point with a `mark` has an unreliable value.
  */
 
 import { list } from '../../../lib/text.ts';

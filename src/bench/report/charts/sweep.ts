@@ -1,8 +1,7 @@
 /**
  * The charts of a sweep: an overview, and each of its panels as a chart of its own.
  *
- * A sweep has one measured row for each value of a parameter, such as the quorum. A panel is one plot. The *model* is the latency that the
- * simulated delays predict. In file names, `gap` stands for an outage of writes.
+ * In file names, `gap` stands for an outage of writes.
  */
 
 import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';

@@ -1,8 +1,7 @@
 /**
  * The horizontal axis of a sweep: where its values lie, and which of them get a label.
  *
- * A sweep has one row for each value of a parameter, and `x` is that value: a number, or a text such as `0-100`. The `pitch` is the
- * distance between two neighbouring values in px.
+ * `x` is the swept value of a row: a number, or a text such as `0-100`. The `pitch` is the distance between two neighbouring values in px.
  */
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';

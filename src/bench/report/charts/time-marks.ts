@@ -2,7 +2,7 @@
  * The strip above the chart over time. It shows what was done to the cluster, and below that the loads that ran. If the labels do not fit,
  * each kind of mark gets its own lanes, with its name at the left.
  *
- * A `Mark` is an action or a fault of the run. The field `mark` of a vega-lite layer is unrelated: it is the shape that the layer draws.
+ * The field `mark` of a vega-lite layer is unrelated to a `Mark` of the run: it is the shape that the layer draws.
  *
  * A *lane* is one horizontal line of the strip. Marks that would overlap go into different lanes. A fault lasts from `at_ms` to `until_ms`;
  * for an action without a duration, `until_ms` is null.

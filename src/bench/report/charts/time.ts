@@ -2,9 +2,6 @@
  * The chart of a whole run over time: the latency of every request at the time when it was to start, with what was done to the cluster.
  *
  * A failed request has no latency. It is shown as a cross in a row above the others, or as a triangle if it is unreplicated.
- *
- * An *unreplicated* write is one that a database has committed without the copies that its quorum asks for. A *mark* of the run is an event
- * such as `kill n2`.
  */
 
 import { count } from '../../../lib/text.ts';

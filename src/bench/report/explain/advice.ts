@@ -2,9 +2,8 @@
  * The advice for a database in words. The sentences state what a setting guarantees when a commit returns. None of them promises
  * anything about a failover, which kvctl neither performs nor sees there.
  *
- * A *setting* says for how many of which replicas a commit waits. An `Evaluation` is a setting with its latency (`ms`), the number of
- * `copies` of a write, and how many replicas may be down. The `Topology` describes the primary and its replicas. A *zone* is a group of
- * nodes that can fail together, and a *manager* is a failover manager that runs the server.
+ * An `Evaluation` is a setting with its latency (`ms`), the number of `copies` of a write, and how many replicas may be down. The
+ * `Topology` describes the primary and its replicas.
  */
 import { isConnected, leavesZone, membersOf } from '../../../databases/advice/evaluate.ts';
 import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';

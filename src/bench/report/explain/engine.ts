@@ -1,8 +1,8 @@
 /**
  * Sentences about a real database: what its locks cost, and how its delays differ from those of kvctl's own store.
  *
- * The *model* (`model_ms`) is the latency that the simulated delays alone predict. `row_locks_ms` is the estimated wait of a write for a
- * locked table row. A measured row whose `verdict` is not `ok` has an unreliable mean.
+ * `row_locks_ms` is the estimated wait of a write for a locked table row. A measured row whose `verdict` is not `ok` has an unreliable
+ * mean.
  */
 
 import { descriptorOf, traitsOf } from '../../../databases/traits.ts';

@@ -7,8 +7,6 @@
  * - `ends` are the rows of the lowest and the highest quorum. `changeMs` is the difference of their means, and `noiseMs` its uncertainty.
  * - `trend` is the direction of that change; it is `undecided` if the noise is too large to tell.
  * - `exception` is a pair of neighbouring rows that contradicts the trend.
- *
- * The *model* is the latency that the simulated delays predict, and the *overhead* is what a write took beyond its delays.
  */
 
 import { capitalised, count } from '../../../lib/text.ts';

@@ -1,8 +1,7 @@
 /**
  * Sentences about the load: why writes failed, and which rows cannot be trusted.
  *
- * A row is one measured load, and its `errors` count the failed writes by their error code. A *caveat* is a reason why its mean is not
- * reliable.
+ * The `errors` of a row count the failed writes by their error code.
  */
 import { capitalised, count, list, oneLine } from '../../../lib/text.ts';
 import { isDisturbed, totalOf } from '../../analysis/loads.ts';

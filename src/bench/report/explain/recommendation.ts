@@ -3,8 +3,7 @@
  * protects. The table beside these sentences has the values of all quorums.
  *
  * In an entry of that list, `ms` is the mean latency, `is_doubted` marks it as unreliable, and `more` is its increase over the quorum
- * before. Only a database has `answer.advice`, which evaluates its replication settings. A *zone* is a group of nodes that can fail
- * together.
+ * before. Only a database has `answer.advice`, which evaluates its replication settings.
  */
 import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf } from '../../../lib/majority.ts';

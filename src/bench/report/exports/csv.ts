@@ -1,8 +1,8 @@
 /**
  * Flattens the result of a run into rows for summary.csv, requests.csv, `-o csv` and `-o ndjson`.
  *
- * The names of the columns are stored names, which docs/run-files.md explains. `share` is a fraction, `alone` stands for an unsafe
- * promotion, and a *mark* is an event such as `kill n2`. The kind `run` is a scenario, unless the run compares engines.
+ * The names of the columns are stored names, which docs/run-files.md explains. `share` is a fraction, and `alone` stands for an unsafe
+ * promotion. The kind `run` is a scenario, unless the run compares engines.
  */
 
 import { columnsOf } from '../../../lib/csv.ts';

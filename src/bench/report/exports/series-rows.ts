@@ -1,8 +1,7 @@
 /**
  * The rows of a series (`bench --runs`) in CSV, NDJSON and JSON. Programs read columns by their position, so a new field goes to the end.
  *
- * A series repeats the same sweep. A `PooledRow` combines one row of that sweep, such as quorum 3, over all runs. Its *spread* also lists
- * the mean latency of each run. *Parity* counts the followers that were in sync with the leader.
+ * The `spread` of a `PooledRow` also lists the mean latency of each run. The parity counts the followers that were in sync with the leader.
  */
 
 import { greatestLag, lagBound } from '../../analysis/followers/lag.ts';

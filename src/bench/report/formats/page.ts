@@ -1,7 +1,7 @@
 /**
  * Lays out a report as one web page.
  *
- * The page has the headline, the *parts* (each answers one question about a sweep), the *summary*, and then folded *sections*. A chart has
+ * The page has the headline, the parts (each answers one question about a sweep), the summary, and then folded sections. A chart has
  * variants for the page: `large` for a wide screen, and `onPage`, which is one small picture for each of its panels. The `answer` of a
  * table is the note that states its result.
  */

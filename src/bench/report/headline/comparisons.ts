@@ -2,8 +2,7 @@
  * Words for the headline how the metrics of one experiment, such as a sweep, differ. A sentence says what followed what, and claims no
  * cause.
  *
- * A *measurement* is a load or a phase of a load, and its *place* says where in the run it was made. A *series* is measurements that differ
- * in only one thing. A metric can differ within a series in two ways:
+ * A metric can differ within a series in two ways:
  * - *Changes* are differences between one phase or load and the next: "rises from 128 ms to 762 ms after "kill n2"".
  * - *Levels* divide the rows of a sweep into low, middle and high ones: "is 100 ms at quorum 1, and 700 ms at quorum 2".
  *

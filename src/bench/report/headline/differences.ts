@@ -1,8 +1,7 @@
 /**
  * Finds how a metric differs within a series: between neighbours in time, or between the rows of a sweep.
  *
- * A *series* is measurements that differ in only one thing, its `variable`: the phase of a load, the step, a swept parameter, or the time
- * of a read after its write. *Noise* is a difference that chance can explain.
+ * *Noise* is a difference that chance can explain.
  */
 
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';

@@ -1,9 +1,6 @@
 /**
  * The headline of a scenario: its failure, or else the claim of its file, or else how its measurements differ. Lost writes and outages
  * are named in each case.
- *
- * The *claim* is the sentence in the field `shows` of the scenario file. An *experiment* is measurements that can be compared, such as the
- * loads of one sweep. The *focus* is the experiment that the headline is about. Loads are *steady* if nothing happened during them.
  */
 
 import { count } from '../../../lib/text.ts';

@@ -1,9 +1,7 @@
 /**
  * Chooses the experiment and the metrics that the headline is about. The first plot and the optional columns show the same ones.
  *
- * An *experiment* is measurements that can be compared, such as the loads of one sweep. A metric is *notable* if it shows a failure, if it
- * differs between the measurements, or if the run was set up to measure it. `hasBadValue` is true if a metric that counts something bad,
- * such as failed writes, is above 0.
+ * `hasBadValue` is true if a metric that counts something bad, such as failed writes, is above 0.
  */
 
 import {

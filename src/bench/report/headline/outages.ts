@@ -1,9 +1,7 @@
 /**
  * Words the outages of all steps. One outage does not show how much the next one would differ, so no sentence ranks them.
  *
- * An *outage* is a time in which writes were due and none succeeded. Events such as `kill n1` divide a load into *phases*. `ended_in` is
- * the phase in which an outage ended; it is null if the outage lasted until the end of its load. The name of a step is empty if no other
- * step has a load.
+ * The name of a step is empty if no other step has a load.
  */
 
 import { capitalised, count, list } from '../../../lib/text.ts';

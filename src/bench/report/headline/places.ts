@@ -1,9 +1,4 @@
-/**
- * Words where measurements were made, like `at quorum 2`, `in "crash"` or `after "kill n2"`.
- *
- * The *place* of a measurement is its step, its swept values, the `events` of its load so far (null for a whole load), and for a
- * `stale-reads` step the time after the acknowledgement. A *series* is measurements that differ in only one of these, its `variable`.
- */
+/** Words where measurements were made, like `at quorum 2`, `in "crash"` or `after "kill n2"`. */
 
 import { count, list } from '../../../lib/text.ts';
 import { quorums } from '../format.ts';

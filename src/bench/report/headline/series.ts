@@ -1,14 +1,11 @@
 /**
- * Arranges the measurements of an experiment in series. The places of a series differ in one variable, and a sentence compares only
- * within a series. In this sweep, each line and each column is a series, and a diagonal is none:
+ * Arranges the measurements of an experiment in series. A sentence compares only within a series. In this sweep, each line and each column
+ * is a series, and a diagonal is none:
  *
  *               start    kill n2    kill n4
  *   quorum 1     128   →   762    →   711
  *                 │         │          │
  *   quorum 2     140   →   790    →   805
- *
- * The *place* of a measurement says where in the run it was made: its `step`, its `swept` values, the `events` before its phase, and the
- * time of its reads (`afterMs`). Measurements form a series if their places are equal once the variable is removed.
  */
 
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
@@ -23,6 +20,10 @@ export type Variable =
   /** The time of a read after the acknowledgement, in a `stale-reads` step. */
   | { readonly kind: 'time' };
 
+/**
+ * Measurements whose places differ in only one thing, the `variable`: the phase of a load, the step, a swept parameter, or the time of a
+ * read after its write.
+ */
 export interface MeasurementSeries {
   readonly variable: Variable;
   readonly measurements: readonly PlacedMeasurement[];

@@ -2,7 +2,6 @@
  * The sentence that the page of a judged history begins with: which client got a wrong answer. It names one only if no order of the
  * operations makes the answer right.
  *
- * A *history* is the recorded operations of all clients. A *violation* is some operations on one key that a consistency check has rejected.
  * Of an operation, `f` is the kind (`cas` is compare-and-set). `call` and `end` are the positions of its beginning and its end in the order
  * of all events; `end` is null if it may still take effect.
  */

@@ -5,9 +5,7 @@
  * operations of microseconds may be followed by pauses of seconds. All text from outside passes escapeHtml. There are no scripts: details
  * are the titles of the bars.
  *
- * A *history* is the recorded operations of all clients, and a *judge* is one consistency check of it. A *moment* is a call or a
- * completion. The `outcome` of an operation is `ok`, `fail`, or `info` if it is unknown, and `f` is its kind. `visible` escapes control
- * characters.
+ * The `outcome` of an operation is `ok`, `fail`, or `info` if it is unknown, and `f` is its kind. `visible` escapes control characters.
  */
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
 import { capitalised, visible } from '../../../lib/text.ts';

@@ -1,9 +1,8 @@
 /**
  * Texts about a judged history: names of violations, the table of the judges, and timelines for the terminal.
  *
- * A *history* is the recorded operations of all clients, and a *judge* is one consistency check of it. The *nemesis* is what injects the
- * faults. Of an operation, `f` is the kind, and the outcome `info` means that it is unknown whether it took effect. `call` and `end` are
- * its positions among the *moments*, which are all calls and completions in their order.
+ * Of an operation, `f` is the kind, and the outcome `info` means that it is unknown whether it took effect. `call` and `end` are its
+ * positions in the order of all calls and completions.
  */
 
 import type { Judgement, JudgeName, JudgeRow, ShownOperation, ShownOrder, ShownViolation } from '../../../history/judgement.ts';

@@ -1,8 +1,8 @@
 /**
  * The report of `bench` on a cluster that kvctl has started.
  *
- * The run has one *sweep*: a measured row for each quorum, or for each number of followers. Its report has two *parts*, about the latency
- * and about the replicas, and then *sections* with details.
+ * The run has one sweep: a measured row for each quorum, or for each number of followers. Its report has two parts, about the latency and
+ * about the replicas, and then sections with details.
  */
 
 import { sharedConditions } from '../../analysis/conditions.ts';

@@ -1,8 +1,8 @@
 /**
  * The report of `bench --database`. A terminal begins with its headline, because an outage of the database matters more than any table.
  *
- * kvctl changes no setting of this database, so the latencies of quorums at which it could not write are *estimates*. The `advice`
- * evaluates the present replication setting and the other possible ones. *Parity* says which replicas were in sync.
+ * kvctl changes no setting of this database, so the latencies of quorums at which it could not write are estimates. The `advice` evaluates
+ * the present replication setting and the other possible ones.
  */
 import type { Advice } from '../../../databases/advice/topology.ts';
 import { withLoads } from '../../analysis/loads.ts';

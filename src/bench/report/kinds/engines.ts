@@ -1,6 +1,6 @@
 /**
- * The report of `bench` with several engines, such as PostgreSQL and Redis. Each engine has one *sweep*, with a measured row for each
- * quorum. The *compared* sweeps are those in which a write succeeded; there are none unless at least two engines have one.
+ * The report of `bench` with several engines, such as PostgreSQL and Redis. Each engine has one sweep, with a measured row for each quorum.
+ * The *compared* sweeps are those in which a write succeeded; there are none unless at least two engines have one.
  */
 
 import { list } from '../../../lib/text.ts';

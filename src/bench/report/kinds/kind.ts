@@ -1,8 +1,7 @@
 /**
  * What a kind of run contributes to its report, and the parts that all kinds share.
  *
- * A *threshold* is a condition such as `mean<200`. An *expectation* is one threshold applied to one *subject*, which is a row or a step,
- * and whose name is stored as `step`. `got` is the value that was measured; it is null if there is none.
+ * The name of an expectation's subject is stored as `step`. `got` is the value that was measured; it is null if there is none.
  */
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';

@@ -1,8 +1,7 @@
 /**
  * The parts of a report that every run with loads has: its charts, the parity table, and the details of each sweep.
  *
- * A *sweep* has one measured row for each value of a parameter. *Parity* is the comparison of the followers' data with the leader's. The
- * names of a sweep's chart files begin with a *prefix* if the run has several sweeps.
+ * The names of a sweep's chart files begin with a *prefix* if the run has several sweeps.
  */
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';

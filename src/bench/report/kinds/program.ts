@@ -1,7 +1,7 @@
 /**
  * The report of `bench` on a user's own program.
  *
- * `lab` is the stored name for the data about that program. The run has one *sweep*, with a row for each quorum. A *difference* is a key
+ * `lab` is the stored name for the data about that program. The run has one sweep, with a row for each quorum. A *difference* is a key
  * whose value on a follower stayed different from the leader's.
  */
 import type { Run } from '../../analysis/loads.ts';

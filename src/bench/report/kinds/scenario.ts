@@ -1,9 +1,8 @@
 /**
  * Arranges the report of `run`. headline/ makes its headline, and loads/ its verdict and its first charts and tables.
  *
- * A *sweep* has one load for each value of a parameter. A load has a `timeline` if events such as `kill n2` have divided it into phases;
- * otherwise it is *steady*. *Parity* is the comparison of the followers with the leader, and `outOfOrderSection` is about replication
- * messages that arrived out of order. `fileCharts` get their files even if the report does not show them.
+ * `outOfOrderSection` is about replication messages that arrived out of order. `fileCharts` get their files even if the report does not
+ * show them.
  */
 
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';

@@ -1,8 +1,7 @@
 /**
  * The report of `bench --runs`. It is made from the results of the runs, which keep their own reports.
  *
- * The repeated runs are called a *series*. Its *pooled* sweeps combine each row, such as quorum 3, over all runs. There is one pooled sweep
- * for each engine. A *violation* is lost or wrong data, and replaces the usual headline.
+ * There is one pooled sweep for each engine. A violation, such as lost or wrong data, replaces the usual headline.
  */
 
 import { count } from '../../../lib/text.ts';

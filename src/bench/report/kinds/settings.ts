@@ -1,7 +1,7 @@
 /**
  * The replication settings of a database as blocks of a report: a table that compares them, and the statements that apply them.
  *
- * `answer` is the stored list of what each quorum costs and protects. Only a database has `answer.advice`: its *candidates* are the
+ * `answer` is the stored list of what each quorum costs and protects. Only a database has `answer.advice`: its `candidates` are the
  * possible settings, and its `lines` are the statements that apply the recommended one.
  */
 import type { Advice } from '../../../databases/advice/topology.ts';

@@ -1,11 +1,6 @@
 /**
- * Divides the measurements of a run into experiments. An experiment is a sweep, or several steady sweeps of the same parameter; a load with
- * phases; single loads that follow each other; or a `stale-reads` step. The headline compares only within one experiment, because two of
- * them may differ in everything.
- *
- * Events such as `kill n2` divide a load into *phases*, which are stored in its `timeline`. A load without events is *steady*. A *single*
- * load is a steady one that belongs to no sweep. The *conditions* of a load are the settings and faults under which it ran. `load.sweep`
- * exists for every load, because a single load is stored as a sweep of one row.
+ * Divides the measurements of a run into experiments. The headline compares only within one experiment, because two of them may differ in
+ * everything.
  */
 
 import { type ConditionName, differingConditions } from '../../analysis/conditions.ts';

@@ -1,10 +1,10 @@
 /**
- * Chooses the table and the charts with which the report of a scenario begins. `focus` is the experiment that the headline is about, such
- * as one sweep; its chart comes first, because the terminal names that file.
+ * Chooses the table and the charts with which the report of a scenario begins. The chart of the focus comes first, because the terminal
+ * names that file.
  *
- * A load has a `timeline` if events such as `kill n2` happened during it; otherwise it is *steady*. The *changes* chart compares the loads
- * of the focus by the metrics of the headline, and the *timeline* chart draws loads over time. Unless these two charts show every load, the
- * steady loads that are not drawn over time get charts of their latency and their stale reads.
+ * The changes chart (row-charts.ts) compares the loads of the focus by the metrics of the headline, and the timeline chart
+ * (timeline-chart.ts) draws loads over time. Unless these two charts show every load, the steady loads that are not drawn over time get
+ * charts of their latency and their stale reads.
  */
 
 import type { Run } from '../../analysis/loads.ts';

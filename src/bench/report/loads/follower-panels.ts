@@ -1,7 +1,7 @@
 /**
  * The plots of a timeline that show the followers: their lag, and what the reads at each node returned. The time is in the field `s`.
  *
- * A `LagSample` is the lag of one follower at one time. If `lagMs` is null, the lag was unknown, and the line has a *gap*. A *piece* is the
+ * A `LagSample` is the lag of one follower at one time. If `lagMs` is null, the lag was unknown, and the line has a gap. A *piece* is the
  * part of a line between two gaps.
  */
 import { compareNodeIds } from '../../../lib/node-order.ts';
@@ -116,7 +116,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
     return { data: { values }, mark, encoding: { y } };
   });
   const names = byNode.map(([node, ofNode], lane) => {
-    // An *unjudged* read has missed a write that may have been lost, so it is not counted as stale.
+    // An unjudged read is not counted as stale.
     const stale = staleText(countStale(ofNode) ?? 0, countUnjudged(ofNode));
     const failed = ofNode.filter(({ ok }) => !ok).length;
     const failures = failed === 0 ? '' : `, ${failed} failed`;

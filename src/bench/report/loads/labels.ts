@@ -1,9 +1,7 @@
 /**
  * Labels the loads of a scenario with the names of their steps and with their swept values: in tables, charts and the headline.
  *
- * The *conditions* of a load are the settings and faults under which it ran, such as its delay and the nodes that were down. Every load has
- * a `sweep`, because a single load is stored as a sweep of one row. `sweep.sweep` has the swept `parameter`, and in `fixed` the values of
- * the other parameters that the same step sweeps.
+ * `sweep.sweep` has the swept `parameter`, and in `fixed` the values of the other parameters that the same step sweeps.
  */
 
 import { list } from '../../../lib/text.ts';

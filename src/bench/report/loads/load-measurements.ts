@@ -4,9 +4,7 @@
  * Events divide a load into phases: a load with `kill n2` after 3 s has two measurements. A load without events has one, with the same
  * fields as a phase.
  *
- * The `timeline` of a load has its phases and its *outages*, the times in which no write succeeded. `began_in` and `ended_in` of an outage
- * are indexes of phases; `ended_in` is null if it lasted until the end of the load. A load has one stored row, unless it is *split*: then
- * it has a row for each period between two changes of its quorum or its network.
+ * The `timeline` of a load has its phases and its outages.
  */
 
 import { partAt } from '../../analysis/boundary.ts';

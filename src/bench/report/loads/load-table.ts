@@ -2,9 +2,7 @@
  * The table of what happened in a scenario, with one measurement (a phase, or a whole load) per line. A column appears only if a
  * measurement has a value for it. A narrow terminal never leaves out failed, lost or stale requests.
  *
- * Events such as `kill n2` divide a load into *phases*, which are stored in its `timeline`. There are two tables: `loadTable` begins the
- * report, and `phasesTable` has every phase and every column. A metric is *notable* if it shows a failure, differs between the lines, or is
- * what the run was set up to measure. An *unreplicated* write was committed without its copies.
+ * There are two tables: `loadTable` begins the report, and `phasesTable` has every phase and every column.
  */
 
 import { list } from '../../../lib/text.ts';

@@ -1,6 +1,6 @@
 /**
- * Decides which metrics of some measurements (rows or phases) are notable: those that show a failure, or that differ between any two
- * measurements. These get their optional columns, and are the candidates for the headline.
+ * Decides which metrics of some measurements (rows or phases) are notable: those that show a failure, that differ between any two
+ * measurements, or that the run was set up to measure. These get their optional columns, and are the candidates for the headline.
  *
  * A difference must be beyond chance. If a value is only a lower bound, the difference must hold for every value that the bound allows: 5 s
  * does not exceed "at least 1 s".

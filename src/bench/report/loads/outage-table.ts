@@ -1,9 +1,4 @@
-/**
- * The outages of a scenario's loads, with their times and events.
- *
- * An *outage* is a time in which writes were due and none succeeded. Events such as `kill n1` divide a load into *phases*. `began_in` and
- * `ended_in` are indexes of phases; `ended_in` is null if the outage lasted until the end of the load.
- */
+/** The outages of a scenario's loads, with their times and events. */
 
 import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import type { Outage } from '../../analysis/schemas/result-schema.ts';

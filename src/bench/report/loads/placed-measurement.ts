@@ -4,6 +4,7 @@ import type { Conditions } from '../../analysis/conditions.ts';
 import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 
+/** Where in the run a measurement was made. */
 export interface MeasurementPlace {
   /** The name of its step. */
   readonly step: string;

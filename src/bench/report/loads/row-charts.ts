@@ -1,9 +1,7 @@
 /**
  * Charts that compare whole loads of a scenario by one metric: a line for each sweep, or a bar for each single load.
  *
- * The *changes* chart has a panel for each metric in which loads differ. The `focus` is the group of loads that the headline is about. A
- * load is *steady* if no event happened during it; otherwise it has a `timeline` of phases. Every load has a `sweep`, because a single load
- * is stored as a sweep of one row; `isSwept` is false for it.
+ * The *changes* chart has a panel for each metric in which loads differ. `isSwept` is false for a single load.
  */
 
 import { capitalised, list } from '../../../lib/text.ts';

@@ -2,8 +2,8 @@
  * The stale reads of a scenario: a row for each step and quorum, with the conditions in which the rows differ.
  *
  * A `stale-reads` step writes keys, and reads each write at a follower at given times after its acknowledgement. Its result (`StaleReads`)
- * has one *point* for each of these times, with the number of `reads`, the number of `stale` ones, their fraction (`share`), and the
- * fraction that the delays predict (`model`).
+ * has one point for each of these times, with the number of `reads`, the number of `stale` ones, their fraction (`share`), and the fraction
+ * that the delays predict (`model`).
  */
 
 import { list } from '../../../lib/text.ts';

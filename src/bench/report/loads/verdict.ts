@@ -1,8 +1,7 @@
 /**
  * What a scenario's report says about its own success: failed steps, missed expectations, and failures that it does not expect.
  *
- * A *finding* is a problem of the run, such as failed writes. It is *open* if nothing in the scenario file accepts it. The *claim* of a
- * scenario is the sentence in its field `shows`.
+ * A finding is *open* if nothing in the scenario file accepts it.
  */
 
 import type { Run } from '../../analysis/loads.ts';

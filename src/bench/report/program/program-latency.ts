@@ -3,8 +3,7 @@
  * its followers (`fanOut`). If one way fits, the sentences name it; otherwise they list possible causes.
  *
  * A `LabCurve` is the program's mean latency by quorum, with the `delays` of its followers and the way that fits. It also has the `single`
- * writes: test writes that were sent one at a time, and read at each follower right after their acknowledgement. The *holders* of such a
- * write are the followers that had it then.
+ * writes.
  */
 import { capitalised, count, list, visible } from '../../../lib/text.ts';
 import { hadBusyMachine } from '../../analysis/compare/bounds.ts';

@@ -2,9 +2,8 @@
  * The parts of a report that only the user's own program has: its headline, its settings and the method. A stored result has the
  * data about the program in `lab`. program-latency.ts and program-differences.ts explain what was measured.
  *
- * A *submission* is a program that kvctl has started from its Compose file. `set_with` names the variables or the command with which kvctl
- * set its quorum and its delays. A row has `not_set`, with the reason, if its quorum could not be set. `visible` escapes control characters
- * in texts that come from the program.
+ * `set_with` names the variables or the command with which kvctl set its quorum and its delays. A row has `not_set`, with the reason, if
+ * its quorum could not be set. `visible` escapes control characters in texts that come from the program.
  */
 
 import { capitalised, count, list, shellWord, visible } from '../../../lib/text.ts';

@@ -1,9 +1,9 @@
 /**
  * The evaluated settings of a database as a table, and the lines that set them.
  *
- * A *setting* says for how many of which replicas a commit waits, and an `Evaluation` adds what it costs and protects. The `Advice` has the
- * `present` setting of the server, all possible ones (`candidates`), and the recommended one (`chosen`). Its `topology` describes the
- * servers: it is `observed` on an existing database, and otherwise `given` by options. A *zone* is a group of nodes that can fail together.
+ * An `Evaluation` is a setting with what it costs and protects. The `Advice` has the `present` setting of the server, all possible ones
+ * (`candidates`), and the recommended one (`chosen`). Its `topology` describes the servers: it is `observed` on an existing database, and
+ * otherwise `given` by options.
  */
 import { isSameSetting, type Loss, lossesOf } from '../../../databases/advice/compare.ts';
 import { awaitedCount, leavesZone } from '../../../databases/advice/evaluate.ts';

@@ -1,10 +1,8 @@
 /**
  * The one list of columns for the tables of loads. To add a column, add an entry that names the tables in which it appears.
  *
- * The *model* is the latency that the simulated delays predict. *Sampling* is how far the delays that a run drew are from the model, and
- * the *overhead* is what a write took beyond its delays. A percentile is *thin* if it rests on too few requests. A narrow terminal leaves
- * out the columns with the lowest `priority`, and a phone shows only the *brief* ones. `tradeoff.more` is the increase of the mean over the
- * quorum before.
+ * *Sampling* is how far the delays that a run drew are from the model. A narrow terminal leaves out the columns with the lowest `priority`,
+ * and a phone shows only the brief ones. `tradeoff.more` is the increase of the mean over the quorum before.
  */
 
 import { percent } from '../../../lib/units.ts';

@@ -1,8 +1,7 @@
 /**
  * The table of `bench` with several engines: the mean latency of each store, with one row per quorum.
  *
- * Each store has one sweep, whose rows are its quorums. The *model* is the latency that the simulated delays alone predict. A row with the
- * verdict `inconclusive` has an unreliable mean.
+ * Each store has one sweep, whose rows are its quorums. A row with the verdict `inconclusive` has an unreliable mean.
  */
 
 import { driveCacheCaveat } from '../../../databases/traits.ts';

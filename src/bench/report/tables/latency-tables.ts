@@ -4,8 +4,7 @@
  * Each table begins with label columns, which identify the load. The value columns follow: columns.ts chooses them by the id of the
  * table, and by `TableFacts` such as whether a fault happened.
  *
- * A *sweep* has one row for each value of a parameter, and its `answer` is what each quorum costs and protects. A percentile is *thin* if
- * it rests on too few writes. The *model* is the latency that the simulated delays predict.
+ * The `answer` of a sweep is what each quorum costs and protects.
  */
 
 import { traitsOf } from '../../../databases/traits.ts';

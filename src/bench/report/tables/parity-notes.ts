@@ -1,9 +1,7 @@
 /**
  * The title and the notes of the parity table. They say how exact its numbers are, and claim only what every comparison showed.
  *
- * *Parity* is the comparison of each follower's data with the leader's. A load has two: one at its last acknowledgement, and `settled`,
- * which is made after the followers had time to catch up. A `ParityRow` is the result for one follower. The leader's *trace* records every
- * acknowledgement of a follower.
+ * A `ParityRow` is the result for one follower.
  */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';

@@ -2,9 +2,9 @@
  * The parity table of a run: one row per load, one column per follower. A cell has the number of keys that the follower lacked at the
  * last acknowledgement, and what it still lacked in the end. The title says how exact these numbers are.
  *
- * *Parity* is the comparison of each follower's data with the leader's. A load has two: `atLastAck`, and `settled`, which is made after the
- * followers had time to catch up. The status of a follower is `match`, `lag` (behind), `mismatch` (wrong data), `unknown` or `unreachable`.
- * A comparison is *exact* if it is computed from the leader's trace of acknowledgements, and not from reads after the load.
+ * A load has two comparisons: `atLastAck`, and `settled`, which is made after the followers had time to catch up. The status of a follower
+ * is `match`, `lag` (behind), `mismatch` (wrong data), `unknown` or `unreachable`. A comparison is *exact* if it is computed from the
+ * leader's trace of acknowledgements, and not from reads after the load.
  */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';

@@ -1,9 +1,4 @@
-/**
- * The reads of all loads of a run: a line for each row and node.
- *
- * A row is one measured load. A value is a *bound* if the true value may be greater, and a percentile is *thin* if it rests on too few
- * reads.
- */
+/** The reads of all loads of a run: a line for each row and node. */
 
 import { lagBound, type PeakLag } from '../../analysis/followers/lag.ts';
 import { staleBound } from '../../analysis/followers/staleness.ts';

@@ -1,8 +1,7 @@
 /**
  * The latency table of a series: the mean of its runs, and how far they are apart.
  *
- * A *series* is the repeated runs of `--runs`. A *pooled* row combines one row, such as quorum 3, over all runs, and its `spread` has the
- * resulting values: the mean, its interval, and the lowest and the highest mean of a run.
+ * The `spread` of a pooled row has the resulting values: the mean, its interval, and the lowest and the highest mean of a run.
  */
 
 import { list } from '../../../lib/text.ts';

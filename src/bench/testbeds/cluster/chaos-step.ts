@@ -2,9 +2,7 @@
  * Runs a chaos test: clients record all their requests while faults happen. Then all faults are undone, and once the replicas are equal,
  * every key is read on every node. At the end the recorded history is judged.
  *
- * The *history* lists all requests with their responses, and consistency checkers *judge* it. Reads at followers have their own, *local*
- * history. The *nemesis* injects the faults. A *takeover* is an automatic failover. *Parity* is the result of comparing the followers with
- * the leader.
+ * Reads at followers have their own, *local* history.
  */
 
 import { readFileSync } from 'node:fs';

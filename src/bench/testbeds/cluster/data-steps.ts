@@ -2,7 +2,7 @@
  * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get` and `del`,
  * `wait`, and `parity`. The results of the comparisons go to the recorder.
  *
- * Writes and reads are also passed to the *audit* (write-audit.ts), which finds the lost writes of the run.
+ * Writes and reads are also passed to the audit (write-audit.ts).
  */
 
 import { isDeepStrictEqual } from 'node:util';

@@ -9,8 +9,7 @@
  * A trial counts only if the write was acknowledged and n1 ended by itself. Anything else ends the run with an error.
  *
  * The `way` of a trial is its kind of promotion. In a `safe` one, the follower first collects the writes of the other nodes. With `alone`,
- * it is forced to lead with only its own data. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves
- * the HTTP API for all its nodes.
+ * it is forced to lead with only its own data.
  */
 
 import { driverOf, observeNodes } from '../../../cluster/drivers/select-driver.ts';

@@ -1,9 +1,6 @@
 /**
  * Runs after a load on a cluster: judges whether each read was stale, and computes the replication lag of the followers from the polls of
  * the leader, the stale reads and the trace of the writes.
- *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. A read is
- * *unjudged* if it missed only writes that may be lost.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';

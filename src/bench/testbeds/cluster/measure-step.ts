@@ -1,9 +1,8 @@
 /**
  * Measures one row on a cluster of kvctl. `measureRow` connects to the leader, warms up, and sends the load with its planned actions. It
- * then compares the replicas, fetches the leader's *trace* (the delays and acknowledgements of each write), enters the writes in the
- * ledger that counts lost writes, and records the row.
+ * then compares the replicas, fetches the leader's trace, enters the writes in the ledger that counts lost writes, and records the row.
  *
- * `step.during` has the planned actions. The *audit* owns the ledger. *Parity* is the result of comparing the followers with the leader.
+ * `step.during` has the planned actions.
  */
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
@@ -166,10 +165,7 @@ async function judgeLoad(
   return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace }), losses };
 }
 
-/**
- * The *floor* of a write is the least latency that its simulated delays allow. It leaves out retransmissions and a slow disk, so it is not
- * stored for a row that has those.
- */
+/** The floor of a write leaves out retransmissions and a slow disk, so it is not stored for a row that has those. */
 function withoutFloors(data: StepData): StepData {
   return { ...data, samples: (data.samples ?? []).map((sample) => ({ ...sample, floorMs: null })) };
 }

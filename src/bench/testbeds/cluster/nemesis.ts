@@ -5,10 +5,7 @@
  * A restarted node can need longer than planned, so two faults may overlap that the schedule had kept apart. The later fault then waits
  * for up to 2 s, and is skipped after that. This keeps the number of unavailable nodes within the limit of the schedule.
  *
- * An *episode* is one fault of the schedule, with its time and its duration. The fault has an action that begins it, and usually one that
- * ends it. Its *victims* are the nodes that it takes away.
- *
- * kvctl is *suspended* while its process does not run at all, as when the machine sleeps.
+ * Each fault has an action that begins it, and usually one that ends it. Its *victims* are the nodes that it takes away.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';

@@ -112,7 +112,7 @@ export async function openRunningCluster(
   const atLeader = createAtLeader(cluster);
   // `atLeader` finds the leader, and calls a function with it.
   const initial = await atLeader(async (target) => target);
-  // The *lease* reserves the cluster for this benchmark, and saves the settings that its release restores.
+  // The lease reserves the cluster for this benchmark, and saves the settings that its release restores.
   const lease = await SettingsLease.acquire(cluster, atLeader);
   // Another benchmark has taken the cluster since the wait.
   if (lease === null) return openRunningCluster(cluster, signal, onWait);

@@ -1,11 +1,4 @@
-/**
- * Detects what other clients do to a running cluster during a benchmark: their writes, and their changes of its settings.
- *
- * The *lease* is the benchmark's reservation of the cluster, and knows the settings that the benchmark has made. The leader's *trace*
- * records, for each write and each follower, the simulated delay and the time of the acknowledgement. A *caveat* is a reason why the mean
- * latency of a row is not reliable. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP
- * API for all its nodes.
- */
+/** Detects what other clients do to a running cluster during a benchmark: their writes, and their changes of its settings. */
 import type { SettingsLease } from '../../../cluster/admin/settings-lease.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { LOG_GRACE_MS, waitForLog } from '../../../cluster/parity/log-parity.ts';

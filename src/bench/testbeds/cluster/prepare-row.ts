@@ -7,9 +7,6 @@
  *
  * A row without a lowered delay and without unmeasured writes waits for no follower, because a scenario may want to measure right after
  * its previous step.
- *
- * A *sweep* measures several rows that differ in one parameter. A *refill* writes each key again, so that the reads of a row find values of
- * its own size. The *audit* gets every acknowledged write, to find lost ones later.
  */
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { traitsOf } from '../../../databases/traits.ts';

@@ -1,8 +1,6 @@
 /**
  * Reads which versions of the written keys the leader has. The ledger (analysis/writes/ledger.ts) compares them with the acknowledged
  * writes, to find lost ones. write-audit.ts decides when to read.
- *
- * A reading is *final* if its leader has all that the cluster has. A leader is *open* once it accepts writes.
  */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';

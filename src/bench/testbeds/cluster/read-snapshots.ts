@@ -1,9 +1,6 @@
 /**
  * Gets the snapshots of promotions from the gateway of a database, for the ledger. Without a snapshot, the count of lost writes is only a
  * lower bound, so a failure here does not fail the run.
- *
- * A *snapshot* shows which writes a promoted replica had before its first own write. The *gateway* is the process of kvctl that promotes
- * it. The *ledger* (analysis/writes/ledger.ts) lists the acknowledged writes of a cluster, and finds the lost ones.
  */
 import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';

@@ -2,12 +2,9 @@
  * Computes the values of a load from what was observed, and records them. If the settings changed during the load, each segment between
  * two changes gets a row of its own.
  *
- * The *model* is the mean latency that the distributions of the simulated delays predict. The *floor* of one write is the latency that
- * its own delays cause: the k-th smallest delay of the followers that were up.
+ * The floor of a write counts only the followers that were up.
  *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. *Parity* is the
- * result of comparing the followers with the leader. `step.during` has the actions that were planned during the load. A load is *steady* if
- * neither these nor other clients changed anything.
+ * `step.during` has the actions that were planned during the load. `isSteady` is true if neither these nor other clients changed anything.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';

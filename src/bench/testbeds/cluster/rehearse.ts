@@ -1,6 +1,5 @@
 /**
- * A *rehearsal* is the last part of the initial warm-up: it measures a short row again and again, until the rate of the writes is steady
- * (plan/rehearsal.ts). The result keeps only the number of these writes and the rate of each round.
+ * Carries out the rehearsal that plan/rehearsal.ts has planned. The result keeps only the number of its writes and the rate of each round.
  */
 import type { StepData, StepProgress } from '../../execute/execute-plan.ts';
 import { Recorder } from '../../execute/recorder.ts';

@@ -6,8 +6,7 @@
  * time after the last acknowledgement, when the followers may have caught up. So if the leader's trace covers the load, the numbers of
  * missing and stale keys at that moment are taken from the trace.
  *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. To *settle* is
- * to catch up after the load. `gone` names the nodes that a fault keeps from that, and that are not waited for.
+ * To *settle* is to catch up after the load. `gone` names the nodes that a fault keeps from that, and that are not waited for.
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';

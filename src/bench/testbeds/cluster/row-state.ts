@@ -1,9 +1,4 @@
-/**
- * Reads the state of the cluster right before the load of a row and after it, and says what has changed in between.
- *
- * A *row* is the result of one load. A *caveat* is a reason why the mean latency of a row is not reliable. A cluster of a real database has
- * a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP API for all its nodes.
- */
+/** Reads the state of the cluster right before the load of a row and after it, and says what has changed in between. */
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';

@@ -1,9 +1,4 @@
-/**
- * Detects a disk whose syncs slow the writes of a cluster, by the same limit as `kvctl doctor`.
- *
- * A *caveat* is a reason why the mean latency of a row is not reliable. The *overhead* of a write is its latency without the simulated
- * delays. A cluster of a real database has a *gateway* (`hasGateway`): a process of kvctl that serves the HTTP API for all its nodes.
- */
+/** Detects a disk whose syncs slow the writes of a cluster, by the same limit as `kvctl doctor`. */
 
 import { stateHome } from '../../../cluster/state/paths.ts';
 import { traitsOf, waitsForDriveOn } from '../../../databases/traits.ts';

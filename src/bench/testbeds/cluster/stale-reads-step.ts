@@ -2,8 +2,7 @@
  * Measures stale reads: writes keys at the leader, and reads each at a follower at fixed times after the write was acknowledged. Several
  * writers work at the same time, each with its own keys, so that no later write of a key hides an earlier one.
  *
- * The leader's *trace* records, for each write and each follower, the simulated delay and the time of the acknowledgement. The expected
- * fraction of stale reads is computed from it. A *point* is the result of all reads at one of the fixed times.
+ * The expected fraction of stale reads is computed from the leader's trace.
  */
 
 import { versionOf } from '../../../cluster/model/key-verdict.ts';

@@ -1,6 +1,6 @@
 /**
  * The context that each step on a cluster gets, and what several kinds of steps do with it: they carry out an action, such as a kill,
- * record it as a *mark* on the timeline of the run, and ask which faults are in force.
+ * record it as a mark on the timeline of the run, and ask which faults are in force.
  */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';

@@ -1,9 +1,8 @@
 /**
- * The *testbed* for a cluster of kvctl: it carries out the steps of a plan there, and passes each kind of step to its own file. The
- * cluster is temporary and removed after the run, or it was already running and gets its settings back.
+ * The testbed for a cluster of kvctl: it carries out the steps of a plan there, and passes each kind of step to its own file. The cluster
+ * is temporary and removed after the run, or it was already running and gets its settings back.
  *
- * The *audit* finds the lost writes of the run. A running cluster has a *lease*, which reserves it for this run and saves its settings. A
- * *sweep* measures several rows, and an `undo` step between two of them undoes the faults of the first.
+ * An `undo` step between two rows of a sweep undoes the faults of the first.
  */
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';

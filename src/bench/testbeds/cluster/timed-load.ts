@@ -1,9 +1,8 @@
 /**
  * Sends the load of a row, and carries out the planned actions meanwhile.
  *
- * In a *closed loop*, each client waits for its response before it sends again. An *open loop* sends at a given rate. The `executor` of a
- * load is its kind, by its name in k6: `ramping-vus` changes the number of clients over time, and `per-vu-iterations` gives each client the
- * same number of writes.
+ * The `executor` of a load is its kind, by its name in k6: `ramping-vus` changes the number of clients over time, and `per-vu-iterations`
+ * gives each client the same number of writes.
  */
 
 import { idsOf } from '../../../cluster/spec/selector.ts';
@@ -161,7 +160,7 @@ async function performActions(
       const done = Promise.allSettled(earlierActions).then(async () => {
         if (signal.aborted) return;
         await perform(context, action, beganMs + atMs);
-        // A *split* load gets a row for each period between two changes of its settings, so it needs the new ones.
+        // A split load gets a row for each segment, so it needs the new settings.
         if (isSplit && changesSettings(action)) await onSettingsChanged(atMs);
       });
       for (const id of nodes) lastActionByNode.set(id, done);

@@ -1,9 +1,8 @@
 /**
  * Undoes the actions of a row, so that the next row of the sweep begins in the same condition. The data stay.
  *
- * The *condition* of a cluster consists of its settings, its leader, and the nodes that are down or paused. Each *stage* returns the
- * actions that restore one part of it. First all nodes are brought back, then the leader and the quorum are restored, and last the faults
- * that the row began with are injected again.
+ * The stages are those of plan/condition.ts. First all nodes are brought back, then the leader and the quorum are restored, and last
+ * the faults that the row began with are injected again.
  */
 import { describeAction } from '../../../cluster/model/action.ts';
 import { type ClusterCondition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES, type RestoreStage } from '../../plan/condition.ts';

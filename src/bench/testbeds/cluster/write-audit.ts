@@ -1,6 +1,6 @@
 /**
- * Finds the lost writes of a run on a cluster. It enters each acknowledged write, and each *mark* (an event such as a kill), in the ledger
- * of the cluster (analysis/writes/ledger.ts), and decides when to read the data of the leader, with which the ledger compares the writes.
+ * Finds the lost writes of a run on a cluster. It enters each acknowledged write and each mark in the ledger of the cluster
+ * (analysis/writes/ledger.ts), and decides when to read the data of the leader, with which the ledger compares the writes.
  *
  * After the leader was killed, restarted or replaced, the audit reads the leader's data:
  * - at the end of the load;
@@ -13,9 +13,7 @@
  * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
  * the leader collects these.
  *
- * A reading is *final* if its leader accepts writes, and so has all that the cluster has. Such a reading *settles* the ledger: each write
- * is judged as kept, lost or unknown. A *proof* says which writes a reading shows to be lost. A *succession* is a restart or a replacement
- * of the leader. `lost` is the count of one load, and the *total* is that of the whole scenario.
+ * `lost` is the count of one load, and the *total* is that of the whole scenario.
  */
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { traitsOf } from '../../../databases/traits.ts';

@@ -3,8 +3,7 @@
  * that each replica took to store them. Where this method does not hold, the result is a reason instead of a latency. `npm run bench
  * existing` compares the estimates with real clients.
  *
- * The *lag* of a replica is the time that it took to store one write. `untimed` is set if the server shows only whether a replica has a
- * write, and not since when. It gives the reason. `alwaysWaits` is set if the server makes even kvctl's own writes wait for replicas.
+ * `alwaysWaits` is set if the server makes even kvctl's own writes wait for replicas.
  */
 import type { Setting, SettingLatency } from '../../../databases/advice/topology.ts';
 import type { ExternalDatabase, FoundDatabase } from '../../../databases/existing.ts';

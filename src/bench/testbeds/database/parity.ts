@@ -5,9 +5,9 @@
  * The parity at the last acknowledgement is about stored writes, which survive a failover. The settled one is about applied writes,
  * which readers see.
  *
- * *Parity* says which replicas are in sync (`match`), and which are behind (`lag`). `lags` has the time that each replica took to store a
- * write, `applyLags` the time to apply it, and `levelLags` the time until what PostgreSQL's `synchronous_commit` waits for. A time is null
- * if the replica did not get that far within the timeout, `WRITE_MS`. `applyStateOf` names the cases in which `applyLags` has no time.
+ * A replica is in sync (`match`) or behind (`lag`). `lags` has the time that each replica took to store a write, `applyLags` the time to
+ * apply it, and `levelLags` the time until what PostgreSQL's `synchronous_commit` waits for. A time is null if the replica did not get that
+ * far within the timeout, `WRITE_MS`. `applyStateOf` names the cases in which `applyLags` has no time.
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';

@@ -2,9 +2,7 @@
  * Builds `database`, the part of a result that only a run on an existing database has: its replicas, their lags, and the estimated latency
  * of each setting. It runs once, after the last step.
  *
- * The *lag* of a replica is the time that it took to store one write. A *setting* is a quorum with the replicas that count for it, and a
- * *level* is a value of PostgreSQL's `synchronous_commit`. The `review` is the check at the end of the run whether the replicas still
- * replicate.
+ * The `review` is the check at the end of the run whether the replicas still replicate.
  */
 import { settingsOf } from '../../../databases/advice/advise.ts';
 import type { Setting, SettingLatency, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';

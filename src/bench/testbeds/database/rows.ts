@@ -1,10 +1,9 @@
 /**
- * Computes the rows of a run on an existing database: from a load that was sent, or as a *forecast* from single writes that waited for no
+ * Computes the rows of a run on an existing database: from a load that was sent, or as a forecast from single writes that waited for no
  * replica.
  *
- * The *lag* of a replica is the time that it took to store one write. `levelLags` are the times until what PostgreSQL's
- * `synchronous_commit` waits for, and `applyLags` those until a replica applied the write. `untimed` is set if the server shows only
- * whether a replica has a write, and not since when. It gives the reason. *Parity* says which replicas are in sync.
+ * `levelLags` are the times until what PostgreSQL's `synchronous_commit` waits for, and `applyLags` those until a replica applied the
+ * write.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { type ExternalDatabase, type FoundDatabase, type Lags, WRITE_MS } from '../../../databases/existing.ts';

@@ -2,9 +2,7 @@
  * Carries out the steps of a plan on an existing database. Each step sends its writes (writes.ts) by its `MeasuringMethod` (plan.ts), and
  * records a row (rows.ts). Closing the database removes what the run wrote.
  *
- * The *lag* of a replica is the time that it took to store one write. A *forecast* is a row that is computed from these lags instead of
- * being measured. A *level* is a value of PostgreSQL's `synchronous_commit`. `database.unreplicated` is set if a write was not replicated
- * as the server's settings say, which ends the run.
+ * `database.unreplicated` is set if a write was not replicated as the server's settings say, which ends the run.
  */
 
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';

@@ -1,8 +1,6 @@
 /**
  * The connection of a load to the leader of the user's own program. Each request opens a new connection, because small servers close
  * idle ones without notice, and answer late on those that are used again.
- *
- * In the code, such a program is called a *lab*.
  */
 import { Api, type LabRead, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';

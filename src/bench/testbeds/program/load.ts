@@ -1,8 +1,4 @@
-/**
- * Sends a measured load to the user's own program.
- *
- * In the code, such a program is called a *lab*.
- */
+/** Sends a measured load to the user's own program. */
 import type { Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Distribution } from '../../../lib/distribution.ts';

@@ -1,8 +1,7 @@
 /**
  * Plans the benchmark of the user's own program, as far as that is known before it runs.
  *
- * In the code, such a program is called a *lab*. A *submission* is a directory with the program, which kvctl builds and starts itself.
- * After one load, a single client makes a few *single writes*, which show how the leader sends a write to its followers.
+ * After one load, a single client makes a few single writes, which show how the leader sends a write to its followers.
  */
 import type { DelayRange } from '../../../labs/submission/file-settings.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';

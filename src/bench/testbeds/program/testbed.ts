@@ -1,8 +1,6 @@
 /**
- * The *testbed* for the user's own program (a *lab*): it carries out each step of a plan by setting the quorum, sending the load, and
- * comparing the replicas.
- *
- * A *submission* is a directory with the program, which kvctl builds and starts itself.
+ * The testbed for the user's own program: it carries out each step of a plan by setting the quorum, sending the load, and comparing the
+ * replicas.
  */
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { repeatAfterSuspension } from '../../../io/suspension.ts';

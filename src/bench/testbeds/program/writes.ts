@@ -1,8 +1,4 @@
-/**
- * Sends writes that are not part of a measured load to the user's own program.
- *
- * In the code, such a program is called a *lab*.
- */
+/** Sends writes that are not part of a measured load to the user's own program. */
 import { randomBytes } from 'node:crypto';
 import { Api, type Reply } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
