@@ -232,6 +232,7 @@ const INTERFACES = {
   ],
   cli: [
     'context.ts',
+    'exit-codes.ts',
     'open-page.ts',
     'select-cluster.ts',
     'target.ts',
