@@ -76,6 +76,15 @@ export async function warnOfMissedContainers(context: Context): Promise<void> {
   context.out.once('warn', `${finding}. Another engine or user may have started it.\nTo use it, add \`--leader ${url}\`.`);
 }
 
+/** For a command that goes on with a temporary cluster, so that no error names the containers. */
+export async function warnOfFailedContainers(context: Context): Promise<void> {
+  const [project] = await composeProjectsOf(context);
+  if (project === undefined || isRunning(project)) return;
+  const { explainFailure } = await import('../cluster/inspect/compose-trouble.ts');
+  const failure = await explainFailure(project);
+  if (failure !== null) context.out.once('warn', failure);
+}
+
 function warnOfRefusal({ out }: Context, { finding }: KvctlError): void {
   out.once(
     'warn',

@@ -19,7 +19,7 @@ import { readState } from '../../cluster/state/state-file.ts';
 import type { DelayPlan } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { warnOfMissedContainers } from '../compose-target.ts';
+import { warnOfFailedContainers, warnOfMissedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { selectCluster } from '../select-cluster.ts';
 import { interactiveQuery, openRunning, warnOfMemberChange } from '../target.ts';
@@ -123,8 +123,10 @@ async function runningCluster(context: Context, options: ClusterChoiceOptions): 
   const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
   const selection = await selectCluster(context, { containers: fits, temporary: true });
   const cluster = await openRunning(context, selection, { needs: 'all' });
-  if (cluster === null) await warnOfMissedContainers(context);
-  return cluster;
+  if (cluster !== null) return cluster;
+  await warnOfMissedContainers(context);
+  await warnOfFailedContainers(context);
+  return null;
 }
 
 interface ClusterShape {

@@ -157,9 +157,9 @@ class Writer {
         },
         (refusal: KvctlError) => {
           const error = withClusterOfQuorum(refusal, this.#cluster, this.#options.quorum);
-          this.fail(
-            new KvctlError(error.code, `${this.#source.name}: entry ${entry.number}: ${reasonOf(error, entry)}`, error.detail, error),
-          );
+          const failure = `${this.#source.name}: entry ${entry.number}`;
+          const text = { message: `${failure}: ${reasonOf(error, entry)}`, outline: { failure } };
+          this.fail(new KvctlError(error.code, text, error.detail, error));
         },
       )
       .finally(() => {
@@ -177,11 +177,13 @@ class Writer {
     await Promise.all(this.#inFlight.values());
     (await this.#leader.catch(() => null))?.close();
     if (this.#error === null) return;
-    const { code, message, detail } = this.#error;
-    const failure = `the import of ${this.#source.name} has stopped`;
+    const { code, message, detail, definite, outline } = this.#error;
+    const failure = outline?.failure ?? this.#source.name;
+    const caveat = 'this write and others that had begun may still be committed';
+    const afterwards = definite ? this.#progress() : `${caveat}\n${this.#progress()}`;
     const longDelay = code === 'quorum_not_met' ? await this.#findLongDelay() : null;
-    const explained = longDelay === null ? message : `${failure}: ${longDelay.cause}\ngive the import a longer --timeout`;
-    const text = { message: `${explained}\n${this.#progress()}`, outline: { failure, afterwards: this.#progress() } };
+    const explained = longDelay && `${failure}: ${longDelay.cause}\ngive the import a longer --timeout\n${afterwards}`;
+    const text = { message: explained ?? `${message}\n${this.#progress()}`, outline: { failure, afterwards } };
     throw new KvctlError(code, text, { ...detail, keys_written: this.written }, this.#error);
   }
 

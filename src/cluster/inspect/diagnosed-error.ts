@@ -13,7 +13,7 @@ export async function withDiagnosis(error: KvctlError, cluster: Cluster): Promis
   const found = await explain(error, cluster).catch(() => null);
   if (found === null) return error;
   const { trouble, silentNode } = found;
-  const { failure = silentNode && `${silentNode} did not respond`, cause = trouble.cause, afterwards } = error.outline ?? {};
+  const { failure = failureOf(error, silentNode), cause = trouble.cause, afterwards } = error.outline ?? {};
   const finding = failure ? `${failure}: ${cause}` : cause;
   const message = [finding, trouble.advice, afterwards].filter(Boolean).join('\n');
   return new KvctlError(error.code, { message, finding, next: trouble.next, isDiagnosed: true }, error.detail, error);
@@ -25,6 +25,12 @@ export function whatLacks({ code, detail, outline }: KvctlError): NonNullable<Er
   if (code === 'quorum_not_met') return 'followers';
   const isUnansweredRequest = code === 'unreachable' && detail.method !== undefined;
   return isUnansweredRequest || NOT_LEADING_ERRORS.has(code) ? 'leader' : null;
+}
+
+/** A follower's refusal is kept, because the user may have named that node, which a new leader does not help. */
+function failureOf({ code }: KvctlError, silentNode: string | null): string | null {
+  if (code === 'not_leader') return 'a follower has refused the request';
+  return silentNode && `${silentNode} did not respond`;
 }
 
 interface Explanation {

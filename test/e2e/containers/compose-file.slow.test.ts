@@ -122,6 +122,7 @@ test.for([
       if (exitCode !== 0) expect(stderr.trimEnd(), line).toMatch(advice);
       if (line === 'status') expect(stdout.trimEnd()).toMatch(advice);
     }
+    if (state === 'failed') expect((await kvctl('bench --dry-run')).stderr).toMatch(/warning: [\s\S]*WRITE_QUORUM/);
     await followAdviceOf('get a');
     expect(await kvctl('status')).toMatchObject({ exitCode: 0 });
     await expect.poll(async () => (await kvctl('get greeting --node n2')).stdout, { timeout: 120_000 }).toContain('hello');

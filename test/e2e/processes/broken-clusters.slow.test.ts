@@ -23,6 +23,7 @@ const STATES: Readonly<Record<string, readonly string[]>> = {
 const KEEPS_STATE = /^(put|get|del|list|parity|status|ls|logs|token|network$|quorum$)/;
 /** These need a majority, or the votes of all nodes with a write, which is more than a write needs. So they name that as their cause. */
 const NEEDS_MORE_THAN_A_WRITE = /^(promote|quorum \d)/;
+const BENCHMARK_LACKS_MAJORITY = 'restoring the quorum after the benchmark needs 3 of 5 nodes';
 const LONG = { timeout: 900_000 };
 
 async function type(home: Home, line: string): Promise<Ran> {
@@ -81,11 +82,14 @@ describe.each(Object.entries(STATES))('if %s', (_, faults) => {
       const explanation = explanationOf(ran);
       const story = `kvctl ${line}\n${ran.stdout}${ran.stderr}`;
       // The table of `parity` names the state of each follower that it could not read.
-      const isOwnCause = NEEDS_MORE_THAN_A_WRITE.test(line) || (line === 'parity' && ran.stdout !== '');
+      const isOwnCause =
+        NEEDS_MORE_THAN_A_WRITE.test(line) || explanation.includes(BENCHMARK_LACKS_MAJORITY) || (line === 'parity' && ran.stdout !== '');
       const isCutOffFollower = line.startsWith('restart') && faults.includes('partition n1');
       const isSlowCatchUp = line.startsWith('restart') && faults.includes(LONG_DELAY);
       if (!isOwnCause && !isCutOffFollower && !isSlowCatchUp)
         expect(explanation.replaceAll(/\s+/g, ' '), story).toContain(await causeOfStatus(home));
+      if (line.startsWith('put --from') && !`${faults}`.includes('n1'))
+        expect(explanation, story).toMatch(/entry 1: [\s\S]*may still be committed/);
       expect(explanation, story).not.toMatch(/\b(GET|POST|PUT|DELETE) \/|the end of its log/);
       for (const [index, commands] of advisedCommands(explanation).entries()) {
         if (typedAdvice.has(`${commands}`) || isSlowCatchUp) continue;
@@ -113,7 +117,7 @@ describe.each(Object.entries(STATES))('if %s', (_, faults) => {
     expect(story).not.toMatch(/\b(GET|POST|PUT|DELETE) \//);
     // The rows of a benchmark only say that another client has changed the network.
     if (faults.includes(LONG_DELAY)) return expect(story).toContain('another client changed delays');
-    expect(explanationOf(ran), story).toContain(await causeOfStatus(home));
+    if (!explanationOf(ran).includes(BENCHMARK_LACKS_MAJORITY)) expect(explanationOf(ran), story).toContain(await causeOfStatus(home));
     const [commands = []] = advisedCommands(explanationOf(ran));
     await typeAdvice(home, commands, story);
     expect(JSON.parse(await succeed(home, 'status', '-o', 'json')).trouble, story).toBeNull();

@@ -192,7 +192,8 @@ async function requireMajority({ cluster, client, leader }: ClusterWithLeader, o
   const remedies = [recovery, canMeasureOriginal ? `measure only the quorum that it has, with \`--quorums ${originalQuorum}\`` : ''];
   const finding = `restoring the quorum after the benchmark needs ${majorityOf(nodeCount)} of ${nodeCount} nodes, and only ${reached} can take part`;
   const message = `${finding}: ${remedies.filter((text) => text !== '').join(', or ')}`;
-  throw new KvctlError('node_failed', { message, outline: { lacks: 'followers', failure: finding } });
+  // A majority can be more than a write needs, so only a missing leader replaces this cause.
+  throw new KvctlError('node_failed', { message, outline: { lacks: 'leader' } });
 }
 
 function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
