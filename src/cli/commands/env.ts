@@ -56,16 +56,16 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
 
 /**
  * Without quotes, `eval $(kvctl env)` joins the lines into one `export`. zsh and fish would then export the names of the `unset` line as
- * empty variables, so `;#` turns the rest into a comment. It has no space, because `export $(kvctl env | xargs)` accepts only names and
- * assignments.
+ * empty variables, so `;true` takes the rest as its arguments. A comment would also swallow a command that the user appends, as in a recipe
+ * of make. There is no space, because `export $(kvctl env | xargs)` accepts only names and assignments.
  */
 function shellLines(variables: ConnectionVariables, overriding: readonly string[], clusterName: string): string[] {
   const lines = Object.entries(variables).map(([name, value]) => host.exportLine(name, value));
   if (overriding.length === 0) return lines;
   const nameLine = host.exportLine('KVCTL_NAME', clusterName);
-  // The last line corrects the value for loaders that take `;#` as a part of it. It also gives `eval` the status 0 in fish, which has no
-  // `unset`.
-  return [...lines, `${nameLine};#`, `unset ${overriding.join(' ')}`, nameLine];
+  // The last line corrects the value for loaders that take `;true` as a part of it. It also gives `eval` the status 0 in fish, which has
+  // no `unset`.
+  return [...lines, `${nameLine};true`, `unset ${overriding.join(' ')}`, nameLine];
 }
 
 /** kvctl cannot see how its output is loaded, and only some ways run the `unset` line. */

@@ -188,6 +188,18 @@ describe('env', () => {
     },
   );
 
+  test.for([...SHELLS, 'fish'])('%s runs a command that follows the output on one line', async (shell, ctx) => {
+    const files = { rest: `&& ${ask('DATABASE_URL')}` };
+    const { reached, stderr } = await attempt(ctx, shell, `${shell} -c "$(kvctl env | xargs) $(cat rest)"`, { env, files });
+    expect(reached, stderr).toBe('the cluster');
+  });
+
+  test('make runs the rest of a recipe that begins with the output', async (ctx) => {
+    const files = { Makefile: 'test:\n\t@$(shell kvctl env) && sh test.sh\n', 'test.sh': ask('DATABASE_URL') };
+    const { reached, stderr } = await attempt(ctx, 'sh', 'make -s test', { env, files, needs: 'make' });
+    expect(reached, stderr).toBe('the cluster');
+  });
+
   test.for(inEachShell([...QUOTED_FORMS, ...UNQUOTED_FORMS]))("$shell has the cluster's name after $form", async ({ shell, form }, ctx) => {
     const { reached, stderr } = await attempt(ctx, shell, `${form} && test "$KVCTL_NAME" = default && ${ask('DATABASE_URL')}`);
     expect(reached, stderr).toBe('the cluster');
