@@ -36,7 +36,7 @@ export interface Lab {
   readonly setWith: { readonly quorum: string | null; readonly delays: readonly string[] };
   /** True if the quorum's variable is an assumption, which the measurement has to confirm. */
   readonly isQuorumAssumed: boolean;
-  /** Why the data of the followers cannot be read, as a clause; null if they can. */
+  /** Why reads at the followers seem not to show their own data, as a clause; null if they do. */
   readonly whyUnreadable: string | null;
   /** True if a node gives different responses to the same read (api/split-node.ts), so that its differences have no other cause. */
   readonly hasSplitNode: boolean;
@@ -106,8 +106,7 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
     await submission.control.stop([leader]);
     return work().finally(() => starter.startAgain());
   };
-  const searched = describesFollowers(plan.findings.mapping?.parts ?? {}) ? null : texts;
-  const reads = await examineReads(found, withoutLeader, searched, signal);
+  const reads = await examineReads(found, { given: plan.findings.mapping?.parts ?? {}, withoutLeader, texts }, signal);
   return {
     ...reads,
     delay,
@@ -156,14 +155,24 @@ function uniform(min: Ms, max: Ms): DelayRange {
   return { kind: 'uniform', min, max };
 }
 
-/** Finds the reads that show what each node stores. The arguments are those of `verifyLocalReads`. */
+interface ReadSearch {
+  /** The calls of the mapping file. Its `followerRead` is trusted. */
+  readonly given: Partial<Servers['mapping']>;
+  /** As for `verifyLocalReads`, like `texts`. */
+  readonly withoutLeader: WithoutLeader | null;
+  readonly texts: readonly SourceFile[] | null;
+}
+
+/** Finds the reads that show what each node stores. */
 async function examineReads(
   found: Lab['servers'],
-  withoutLeader: WithoutLeader | null,
-  texts: readonly SourceFile[] | null,
+  { given, withoutLeader, texts }: ReadSearch,
   signal: AbortSignal,
 ): Promise<Pick<Lab, 'servers' | 'whyUnreadable' | 'hasSplitNode' | 'remarks'>> {
-  const { asksLeader, ...local } = await verifyLocalReads(found, withoutLeader, texts, signal);
+  const { asksLeader, ...local } =
+    given.followerRead === undefined
+      ? await verifyLocalReads(found, withoutLeader, describesFollowers(given) ? null : texts, signal)
+      : { asksLeader: false };
   const servers = { ...found, ...local };
   const split = await findSplitNode(servers, signal);
   return {
@@ -192,7 +201,8 @@ export async function openLab(running: RunningServers, { quorum, command }: Quor
   options.onStep('detecting their HTTP API');
   const given = await givenCalls(options, options.signal);
   const calls: KnownCalls = await learnCalls({ leader, followers }, given, [], options.signal);
-  const reads = await examineReads({ ...calls, leader, timeoutMs: options.timeout }, null, null, options.signal);
+  const search = { given: given.calls ?? {}, withoutLeader: null, texts: null };
+  const reads = await examineReads({ ...calls, leader, timeoutMs: options.timeout }, search, options.signal);
   const { servers } = reads;
   return {
     ...reads,

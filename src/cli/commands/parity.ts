@@ -152,9 +152,9 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
     json: { parity: rows, ...runFields },
     rows,
   });
-  if (whyNotChecked === null) return exitCodeOf(rows, true);
-  out.warn(`parity was not checked: ${whyNotChecked}`);
-  return EXIT.ok;
+  const checked = rows.filter(({ why }) => why !== whyNotChecked);
+  if (checked.length < rows.length) out.warn(`parity was not checked: ${whyNotChecked}`);
+  return exitCodeOf(checked, true);
 }
 
 async function findCauses(target: TargetNode, rows: readonly ParityRow[], cutOff: readonly string[]): Promise<Map<string, Cause>> {

@@ -6,7 +6,7 @@ import { failedWriteLines } from '../../bench/report/program/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../bench/report/program/program-differences.ts';
 import { type CauseExperiment, findCause } from '../../bench/testbeds/program/cause-experiment.ts';
 import { failedWriteOf } from '../../bench/testbeds/program/failed-write.ts';
-import { settle } from '../../bench/testbeds/program/settle.ts';
+import { doubtAfter, settle, withoutDoubtfulMatches } from '../../bench/testbeds/program/settle.ts';
 import { freshPrefix, LabWriter } from '../../bench/testbeds/program/writes.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { assignments } from '../../labs/api/exchange.ts';
@@ -36,7 +36,7 @@ interface ParityRun {
 
 export interface ProgramParity {
   readonly rows: readonly ParityRow[];
-  /** Why the followers were not compared, as a clause; null if they were. */
+  /** Why followers that matched are unknown in `rows`, as a clause; null if matches count. */
   readonly whyNotChecked: string | null;
   readonly run: ParityRun;
   /** The quorum, the delays and the writes, one line each. */
@@ -64,8 +64,10 @@ export async function compareProgram(
     );
     const acknowledged = writer.writes.filter(({ ok }) => ok).length;
     const failed = acknowledged === 0 && writer.lastFailure !== null ? await failedWriteOf(lab, writer.lastFailure) : undefined;
-    const { settled: rows, example } = await out.step('comparing the replicas', () => settle(lab, writer.writes, signal));
+    const replicas = await out.step('comparing the replicas', () => settle(lab, writer.writes, signal));
     signal.throwIfAborted();
+    const whyNotChecked = doubtAfter(replicas, lab.whyUnreadable);
+    const { settled: rows, example } = withoutDoubtfulMatches(replicas, whyNotChecked);
     const quorum = file?.quorum ?? null;
     const experiment =
       example === null ? null : await out.step('looking for the cause of the differences', () => findCause(lab, quorum, signal));
@@ -78,7 +80,7 @@ export async function compareProgram(
     const run = { quorum, delay: lab.delay === null ? null : formatDistribution(lab.delay), writes: WRITES, acknowledged, experiment };
     return {
       rows,
-      whyNotChecked: lab.whyUnreadable,
+      whyNotChecked,
       run,
       settings: [...settingLines(file), ...writeLines(run), ...lab.remarks, ...failedWriteLines(failed)].join('\n'),
       explanation: shown === null ? [] : [causes.join(' '), shown.sentence, out.reportTable(shown.table)],

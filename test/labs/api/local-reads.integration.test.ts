@@ -1,5 +1,6 @@
 /** Followers that answer reads by asking the leader are not taken for replicas. */
 
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
@@ -18,10 +19,12 @@ interface Kind {
   readonly isForwarding?: boolean;
   /** Where the delay of each message is. */
   readonly delays: 'before' | 'after';
+  /** True if the second follower keeps the first value of each key. */
+  readonly losesUpdates?: boolean;
 }
 
 /** Starts a leader that waits for both of its followers. `stops` counts how often it was stopped. */
-async function start({ isForwarding = false, delays }: Kind) {
+async function start({ isForwarding = false, delays, losesUpdates = false }: Kind) {
   const stores = [0, 1, 2].map(() => new Map<string, unknown>());
   const down = new Set<string>();
   const found = { stops: 0 };
@@ -33,7 +36,10 @@ async function start({ isForwarding = false, delays }: Kind) {
     if (node > 0) return [403];
     const send = async (store: Map<string, unknown>) => {
       if (delays === 'before') await delay(DELAY_MS);
-      await usual(request, store);
+      const kept = losesUpdates && store === stores[2] ? [...store] : [];
+      const stored = usual(request, store);
+      for (const [key, value] of kept) store.set(key, value);
+      await stored;
       if (delays === 'after') await delay(DELAY_MS);
     };
     const stored = usual(request, stores[0]!);
@@ -98,14 +104,39 @@ test('nothing is said of replicas that were not seen', async () => {
   expect(report.checks.find(({ id }) => id === 'parity')?.why).toContain('seems to ask it');
 });
 
-test.for(['bench', 'parity'] as const)('%s says that parity was not checked, and exits with 0', async (command) => {
-  const { servers } = await start({ isForwarding: true, delays: 'before' });
+const COMMANDS = ['bench', 'parity'] as const;
+
+/** Runs the command on servers of this kind, with a mapping file if its text is given. */
+async function runOn(kind: Kind, command: (typeof COMMANDS)[number], mapping?: string) {
+  const { servers } = await start(kind);
   using home = new Home();
-  const nodes = ['--leader', servers.leader.url, '--follower', servers.followers.map(({ url }) => url).join()];
-  const load = ['--quorums', '2', '--writes', '10', '--out', join(home.path, 'run')];
-  const { exitCode, stdout, stderr } = await runHere(home, [command, ...nodes, ...(command === 'bench' ? load : [])]);
-  expect(`${stdout}${stderr}`.replace(/\s+/g, ' ')).toMatch(/not checked.*forward reads to the leader/i);
-  expect(stdout).not.toMatch(/matched|are in sync|was read|read at/);
+  const args = [command, '--leader', servers.leader.url, '--follower', servers.followers.map(({ url }) => url).join()];
+  if (command === 'bench') args.push('--quorums', '2', '--writes', '20', '--out', join(home.path, 'run'));
+  if (mapping !== undefined) {
+    const file = join(home.path, 'mapping.yaml');
+    writeFileSync(file, mapping);
+    args.push('--mapping', file);
+  }
+  const { exitCode, stdout, stderr } = await runHere(home, args);
   // 5: the machine was too busy for a reliable mean.
-  expect(command === 'bench' ? [0, 5] : [0]).toContain(exitCode);
+  return { exitCode: command === 'bench' && exitCode === 5 ? 0 : exitCode, stdout, text: `${stdout}${stderr}`.replace(/\s+/g, ' ') };
+}
+
+test.for(COMMANDS)('%s says that parity was not checked, and exits with 0', async (command) => {
+  const { exitCode, stdout, text } = await runOn({ isForwarding: true, delays: 'before' }, command);
+  expect(text).toMatch(/not checked.*forward reads to the leader/i);
+  expect(stdout).not.toMatch(/matched|are in sync|was read|read at/);
+  expect(exitCode).toBe(0);
+});
+
+test.for(COMMANDS)('%s finds the lost updates of followers that only seem to forward reads', { timeout: 90_000 }, async (command) => {
+  const { exitCode, text } = await runOn({ delays: 'after', losesUpdates: true }, command);
+  expect(text).not.toMatch(/not checked|forward reads/i);
+  expect(exitCode).toBe(3);
+});
+
+test.for(COMMANDS)('%s trusts the `followerRead` of a mapping file', async (command) => {
+  const { exitCode, text } = await runOn({ delays: 'after' }, command, JSON.stringify({ followerRead: USUAL.read }));
+  expect(text).not.toMatch(/not checked|forward reads/i);
+  expect(exitCode).toBe(0);
 });

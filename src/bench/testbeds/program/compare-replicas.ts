@@ -60,14 +60,6 @@ export async function compareFollowers(
   return { rows: found.map(({ row }) => row), differences, example };
 }
 
-/** Returns the rows of followers whose data cannot be read. */
-export function unreadRows({ servers }: Pick<Lab, 'servers'>, why: string): ParityRow[] {
-  return servers.followers.map((node) => {
-    const { compared_keys: _, ...row } = toParityRow(node, [], [], false);
-    return { ...row, status: 'unknown', why, compared_by: null };
-  });
-}
-
 async function readAll(api: Api, node: LabNode, keys: readonly string[]): Promise<LabRead[]> {
   const readings: LabRead[] = [];
   for (const key of keys) readings.push(await api.read(node, key));

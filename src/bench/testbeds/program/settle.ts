@@ -6,7 +6,7 @@ import { pollFor } from '../../../io/wait.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
-import { type ComparedReplicas, compareFollowers, unreadRows } from './compare-replicas.ts';
+import { type ComparedReplicas, compareFollowers } from './compare-replicas.ts';
 import type { LabWrite } from './writes.ts';
 
 /** If no follower changes for this long plus twice the longest delay, its differences count as permanent. */
@@ -30,14 +30,10 @@ const NOT_COMPARED: SettledReplicas = { atLastAck: [], settled: [], settleMs: nu
 
 /** `writes` are in the order of their responses. Compares nothing if it is interrupted before the end of the first reading. */
 export async function settle(
-  lab: Pick<Lab, 'servers' | 'longestDelayMs'> & Partial<Pick<Lab, 'whyUnreadable' | 'hasSplitNode'>>,
+  lab: Pick<Lab, 'servers' | 'longestDelayMs'> & Partial<Pick<Lab, 'hasSplitNode'>>,
   writes: readonly LabWrite[],
   signal: AbortSignal,
 ): Promise<SettledReplicas> {
-  if (lab.whyUnreadable != null) {
-    const rows = unreadRows(lab, lab.whyUnreadable);
-    return { ...NOT_COMPARED, atLastAck: rows, settled: rows };
-  }
   const lastAckMs = lastAckOf(writes);
   // Holds only the first and the latest reading.
   const readings: TimedComparison[] = [];
@@ -77,6 +73,32 @@ export async function settle(
     method: { source: 'read', read_after_ms: first.afterMs, waited_ms: last.afterMs },
     differences: isPermanent ? last.differences : [],
     example: isPermanent ? last.example : null,
+  };
+}
+
+/**
+ * Returns why the matches of a comparison prove nothing; null if they count. A lasting mismatch shows that followers are read from their
+ * own data, whatever they seemed to do before.
+ */
+export function doubtAfter({ settled }: SettledReplicas, whyUnreadable: string | null): string | null {
+  return settled.some(({ status }) => status === 'mismatch') ? null : whyUnreadable;
+}
+
+/** Makes each match unknown, unless `doubt` is null. The leader may have been compared with itself. */
+export function withoutDoubtfulMatches(replicas: SettledReplicas, doubt: string | null): SettledReplicas {
+  if (doubt === null) return replicas;
+  const unlessMatch = (row: ParityRow): ParityRow => {
+    const { compared_keys: _, ...rest } = row;
+    return row.status === 'match' ? { ...rest, status: 'unknown', why: doubt, compared_by: null } : row;
+  };
+  const { atLastAck, settled, method } = replicas;
+  const hasOnlyMatches = [...atLastAck, ...settled].every(({ status }) => status === 'match');
+  return {
+    ...replicas,
+    atLastAck: atLastAck.map(unlessMatch),
+    settled: settled.map(unlessMatch),
+    settleMs: null,
+    method: hasOnlyMatches ? null : method,
   };
 }
 

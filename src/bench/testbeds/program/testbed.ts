@@ -26,8 +26,9 @@ import { othersBusyBetween, readMachineTimes } from '../cluster/machine-load.ts'
 import { type CauseExperiment, findCause } from './cause-experiment.ts';
 import { failedWriteOf } from './failed-write.ts';
 import { delaysOf, sendLoad } from './load.ts';
-import { settle } from './settle.ts';
+import { doubtAfter, type SettledReplicas, settle, withoutDoubtfulMatches } from './settle.ts';
 import { writeSingly } from './single-writes.ts';
+import type { LabWrite } from './writes.ts';
 
 /** How long the CPU usage of other programs is sampled before each load. */
 const IDLE_SAMPLE_MS = 600;
@@ -50,17 +51,19 @@ export class LabTestbed implements Testbed {
   #warmUpWrites = 0;
   #connections: LabResult['connections'];
   #failedWrite: LabResult['failed_write'];
+  /** That of the lab, until a comparison refutes it. */
+  #whyUnreadable: string | null;
+  #hasReportedDoubt = false;
   #isOpen = true;
 
   constructor(options: LabTestbedOptions, lab: Lab) {
     this.#options = options;
     this.#lab = lab;
+    this.#whyUnreadable = lab.whyUnreadable;
   }
 
   async prepare({ recorder }: PlanRun): Promise<void> {
     recorder.cluster = this.#clusterFacts();
-    const { whyUnreadable } = this.#lab;
-    if (whyUnreadable !== null) recorder.recordFindings([runFinding('unchecked', `parity: ${whyUnreadable}`)]);
   }
 
   async execute(step: Step, run: PlanRun): Promise<StepOutcome | null> {
@@ -124,7 +127,8 @@ export class LabTestbed implements Testbed {
       const areSingleWritesDue = this.#singleWrites === undefined && quorum > 0;
       if (canFitCurve && areSingleWritesDue) {
         progress({ phase: 'acting', text: 'making single writes' });
-        this.#singleWrites = await repeatAfterSuspension(() => writeSingly(this.#lab, quorum, signal));
+        const lab = { servers: this.#lab.servers, whyUnreadable: this.#whyUnreadable };
+        this.#singleWrites = await repeatAfterSuspension(() => writeSingly(lab, quorum, signal));
       }
       const hasDifferences = this.#differences.at(-1)?.row === step;
       if (hasDifferences && this.#needsExperiment(quorum)) {
@@ -163,7 +167,7 @@ export class LabTestbed implements Testbed {
     if (acknowledged.length === 0 && lastFailure !== null) this.#failedWrite ??= await failedWriteOf(this.#lab, lastFailure);
     const atLastAck = run.nowMs();
     run.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
-    const { example, method, differences: _, ...replicas } = await settle(this.#lab, writes, run.signal);
+    const { example, method, differences: _, ...replicas } = await this.#compare(writes, run);
     const comparedAtMs = { atLastAck, settled: run.nowMs() };
     if (example !== null) this.#differences.push({ row: step.step, ...example });
     await this.#countConnections(acknowledged.length);
@@ -194,6 +198,16 @@ export class LabTestbed implements Testbed {
     run.recorder.recordRow(step, { row, cluster: facts, trace: [], latencies, ...replicas, comparedAtMs, endedWithoutLeader });
     await run.keep({ row: step.step, samples: outcome.samples });
     return row;
+  }
+
+  async #compare(writes: readonly LabWrite[], { recorder, signal }: PlanRun): Promise<SettledReplicas> {
+    const replicas = await settle(this.#lab, writes, signal);
+    this.#whyUnreadable = doubtAfter(replicas, this.#whyUnreadable);
+    if (this.#whyUnreadable !== null && !this.#hasReportedDoubt) {
+      recorder.recordFindings([runFinding('unchecked', `parity: ${this.#whyUnreadable}`)]);
+      this.#hasReportedDoubt = true;
+    }
+    return withoutDoubtfulMatches(replicas, this.#whyUnreadable);
   }
 
   /** Records that the program does not take this quorum. */
