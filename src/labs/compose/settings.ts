@@ -73,12 +73,14 @@ export function settingsOf(
   const all = [...new Set([...certain, ...sources.map(({ name }) => name)])];
   // What is certain comes before what only may be read, however well its name fits.
   const isCertain = (name: string): boolean => certain.includes(name);
-  const isPlausible = (name: string): boolean => !isNamedQuorumLimit(name) && mayBeQuorum(environment.get(name) ?? '', nodes);
   const quorumNames =
-    named.quorum === undefined ? preferred(all.filter(isNamedQuorum), isCertain, isAssigned, isPlausible) : [named.quorum ?? []].flat();
-  const quorums = quorumNames
-    .toSorted((a, b) => Number(isAboutWrites(b)) - Number(isAboutWrites(a)))
-    .map((name) => quorumSettingOf(name, environment.get(name)));
+    named.quorum === undefined ? preferred(all.filter(isNamedQuorum), isCertain, isAssigned) : [named.quorum ?? []].flat();
+  const hasPlausibleValue = (name: string): boolean => mayBeQuorum(environment.get(name) ?? '', nodes);
+  const isPlausible = (name: string): boolean => hasPlausibleValue(name) && !isNamedQuorumLimit(name);
+  // An implausible variable stays a candidate: the quorum may be `majority`, or be named DEFAULT_QUORUM.
+  const quorums = sortedBy(quorumNames, hasPlausibleValue, isAboutWrites, isPlausible).map((name) =>
+    quorumSettingOf(name, environment.get(name)),
+  );
   const pairs = preferred(
     named.delay === undefined ? delayPairs(all) : [named.delay],
     ({ min, max }) => isCertain(min) && isCertain(max),
@@ -103,6 +105,11 @@ export function settingsOf(
 /** Keeps the items that meet the first preference, then those of them that meet the next. A preference that none meets is skipped. */
 function preferred<T>(items: readonly T[], ...preferences: readonly ((item: T) => boolean)[]): readonly T[] {
   return preferences.reduce((left, isMet) => (left.some(isMet) ? left.filter(isMet) : left), items);
+}
+
+/** Puts the items that meet the first preference first. The next preference decides among equals. */
+function sortedBy<T>(items: readonly T[], ...preferences: readonly ((item: T) => boolean)[]): readonly T[] {
+  return preferences.reduceRight((sorted, isMet) => sorted.toSorted((a, b) => Number(isMet(b)) - Number(isMet(a))), items);
 }
 
 /** A leader that counts itself may have the number of all nodes. A variable without a value has a default in the program. */
