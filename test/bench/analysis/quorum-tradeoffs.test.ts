@@ -165,10 +165,10 @@ describe('of a run', () => {
   });
 
   test('what writes wait for row locks counts as a part of the delays', () => {
-    const [, locked, free] = [5, 5, 1_000].map(
-      (keys) => makeBench({ quorums: [1, 2], store: 'postgres', keys }).result.answer!.quorums[1]!.more!,
+    const [locked, free] = [5, 1_000].map(
+      (keys) => makeBench({ quorums: [1, 2], store: 'postgres', hasRowLocks: true, keys }).result.answer!.quorums[1]!.more!,
     );
-    expect(locked!.ci95_ms![1]).toBeGreaterThan(free!.ci95_ms![1] + 50);
+    expect(locked!.ci95_ms![0]).toBeGreaterThan(free!.ci95_ms![0] + 50);
   });
 
   test('the recommended quorum of an existing PostgreSQL has the line and the figures of the chosen setting', () => {
