@@ -177,4 +177,9 @@ export type ActionResponse =
       readonly error: string;
       /** What was expected, what was got, and what to do next: the sentence that the command line would print. */
       readonly message: string;
+      /**
+       * Of a restart with the error `not_ready`: the node runs, and the cluster only lacks a leader. Nodes that are restarted one by one
+       * have to pass through this, so a page shows no error, and a lesson goes on.
+       */
+      readonly lacksOnlyLeader?: true;
     };

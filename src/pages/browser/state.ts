@@ -246,7 +246,7 @@ function stableFingerprint({ cluster }: ClusterLine): string {
 
 function withResponse(state: State, action: PageAction, response: ActionResponse): State {
   const commands = response.command === null ? state.commands : [response.command, ...state.commands].slice(0, MAX_COMMANDS);
-  if (response.ok) return { ...state, commands };
+  if (response.ok || response.lacksOnlyLeader) return { ...state, commands };
   if (action.kind === 'promote' && response.error === 'not_lossless') return { ...state, question: action.nodes };
   return { ...state, commands, failure: response.message };
 }

@@ -11,7 +11,7 @@ import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
 import { namedNodes, nodesOf, type PageAction } from '../../cluster/model/action.ts';
 import { delayAction, formatAction, leftoverWarning, parseAction } from '../../cluster/model/action-text.ts';
-import type { ActionResponse, ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
+import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -29,8 +29,6 @@ export interface ActionsOptions {
   readonly load: Load;
   /** Looks at the cluster, so that the stream tells what an action has done before the action is answered. */
   readonly look: () => Promise<void>;
-  /** Returns what the last look has found. */
-  readonly shown: () => ShownCluster | null;
   /** Prints a warning in the terminal of the dashboard. */
   readonly warn: (text: string) => void;
   readonly signal: AbortSignal;
@@ -83,23 +81,21 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
     return { ok: true, command, version: null };
   } catch (error) {
     if (!(error instanceof KvctlError)) throw error;
-    if (action.kind === 'restart' && (await lackedLeader(action.nodes, error, options))) return { ok: true, command, version: null };
+    const lacksOnlyLeader = action.kind === 'restart' && isOnlyLeaderMissing(error);
+    if (lacksOnlyLeader) await options.look();
     const cluster = options.find();
     const explained = cluster === null ? error : await withDiagnosis(error, cluster);
     // The page has no buttons for the processes of a cluster that kvctl did not start.
     const { message } = cluster?.target === 'remote' ? explained : explained.shownAt('page');
-    return { ok: false, command, error: error.code, message };
+    return { ok: false, command, error: error.code, message, ...(lacksOnlyLeader && { lacksOnlyLeader }) };
   }
 }
 
-/** A page restarts nodes one by one, so the first ones run without a leader. That is no failure, and the headline says what is missing. */
-async function lackedLeader(id: string, { code, detail }: KvctlError, { look, shown }: ActionsOptions): Promise<boolean> {
-  if (code !== 'not_ready') return false;
-  await look();
-  const cluster = shown();
-  const isRunning = cluster?.nodes.some((node) => node.id === id && node.condition !== 'stopped') ?? false;
-  // Another click may have brought a leader back since the error.
-  return isRunning && (detail.is_leaderless === true || cluster?.leader === null);
+/** Returns true if a restart has found that no node leads, or has waited in vain for a leader while its node responded. */
+function isOnlyLeaderMissing({ code, detail, outline }: KvctlError): boolean {
+  if (code !== 'not_ready' || outline?.lacks !== 'leader') return false;
+  // An error with `missing` came before the timeout. Without `is_leaderless`, it is that of a leader that has lost its data.
+  return detail.is_leaderless === true || detail.missing === undefined;
 }
 
 /** What changes the cluster, or the load on it. */

@@ -60,7 +60,6 @@ export class Dashboard {
       find: setup.cluster.find,
       load: this.load,
       look: () => this.observer.refresh(),
-      shown: () => this.#feed.cluster,
       warn: setup.warn,
       signal: this.#signal,
       entry: nodeEntry(),

@@ -53,7 +53,7 @@ export class LessonRunner {
       const answer = await this.#hooks.perform(action);
       responses.push({ action, answer });
       // The refusal may be the point of the step.
-      if (!answer.ok) break;
+      if (!answer.ok && !answer.lacksOnlyLeader) break;
     }
     this.#move({ isDone: true });
     return responses;

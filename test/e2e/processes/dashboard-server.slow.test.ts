@@ -155,6 +155,21 @@ test('it knows the last leader and the quorum without a leader, and blames a new
   await dashboard.interrupt();
 });
 
+test('a restart without a leader fails with not_ready, and says whether only the leader is missing', async () => {
+  const home = homeOfTest();
+  await up(parseSpec({ followers: 2, quorum: 2, delay: '0', port: await freePorts(3) }), { home: home.path });
+  const dashboard = await Dashboard.start(home);
+  const failure = { ok: false, error: 'not_ready', message: expect.any(String) };
+  expect(await home.kvctl(['put', 'a', '1'])).toMatchObject({ exitCode: 0 });
+  expect(await home.kvctl(['kill', 'n1,n3'])).toMatchObject({ exitCode: 0 });
+  expect(await dashboard.act({ command: 'restart n3' })).toEqual({ ...failure, command: 'kvctl restart n3', lacksOnlyLeader: true });
+
+  // The leader loses its data, which no further restart repairs.
+  expect(await home.kvctl(['restart', 'n1', '--purge', '--force'])).toMatchObject({ exitCode: 4 });
+  expect(await dashboard.act({ command: 'restart n1' })).toEqual({ ...failure, command: 'kvctl restart n1' });
+  await dashboard.interrupt();
+});
+
 describe('on a cluster that runs', () => {
   const home = sharedHome();
   let dashboard: Dashboard;

@@ -74,6 +74,12 @@ test('a promotion that may lose writes becomes a question, and any other refusal
   expect([failed.question, failed.failure]).toEqual([null, 'expected 4 nodes, got 3']);
 });
 
+test('a restart after which only the leader is missing shows its command, and no failure', () => {
+  const answer = { ok: false, command: 'kvctl restart n3', error: 'not_ready', message: 'no leader', lacksOnlyLeader: true } as const;
+  const { commands, failure } = after({ kind: 'answered', action: { kind: 'restart', nodes: 'n3' }, answer });
+  expect([commands, failure]).toEqual([['kvctl restart n3'], null]);
+});
+
 test('the last ten commands are kept, the newest first', () => {
   const clicks = Array.from({ length: 12 }, (_, quorum) => {
     const action = { kind: 'quorum', quorum } as const;
