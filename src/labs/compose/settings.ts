@@ -10,6 +10,7 @@ import {
   isAssigned,
   isNamedQuorum,
   isNamedQuorumLimit,
+  joinedDelayPairs,
   MS_OF,
   mayCountFollowers,
   type Unit,
@@ -81,8 +82,9 @@ export function settingsOf(
   const quorums = sortedBy(quorumNames, hasPlausibleValue, isAboutWrites, isPlausible).map((name) =>
     quorumSettingOf(name, environment.get(name)),
   );
+  const joinedPairs = joinedDelayPairs(all);
   const pairs = preferred(
-    named.delay === undefined ? delayPairs(all) : [named.delay],
+    named.delay === undefined ? [...delayPairs(all), ...joinedPairs] : [named.delay],
     ({ min, max }) => isCertain(min) && isCertain(max),
     ({ max }) => isAssigned(max),
   );
@@ -90,7 +92,7 @@ export function settingsOf(
   const [quorum = null] = quorums;
   const [delay = null] = delays;
   const isQuorumOpen = quorums.length > 1 || quorumNames.some((name) => name !== named.quorum && !isAssigned(name) && !isPlausible(name));
-  const isDelayOpen = delays.length > 1;
+  const isDelayOpen = delays.length > 1 || pairs.some((pair) => joinedPairs.includes(pair));
   return {
     quorum,
     delay,

@@ -104,6 +104,23 @@ export function delayPairs(names: readonly string[]): DelayNames[] {
     });
 }
 
+/**
+ * Returns the pairs that `delayPairs` misses, because MIN and MAX are joined to an unknown word, as in `APP_MINSYNCDELAY`. These letters may
+ * also be a part of another word, so such a pair is only a guess.
+ */
+export function joinedDelayPairs(names: readonly string[]): DelayNames[] {
+  const isOther = (name: string): boolean => OTHER_DELAY.some((other) => name.toUpperCase().includes(other));
+  const delays = names.filter((name) => hasWord(name, DELAYS) && !isOther(name));
+  const withoutBound = (name: string): string => name.replace(/MIN(IMUM)?|MAX(IMUM)?/i, '');
+  const paired = delayPairs(names).map(({ min }) => min);
+  return delays
+    .filter((min) => /MIN/i.test(min) && !paired.includes(min))
+    .flatMap((min) => {
+      const max = delays.find((name) => name !== min && /MAX/i.test(name) && withoutBound(name) === withoutBound(min));
+      return max === undefined ? [] : [{ min, max }];
+    });
+}
+
 /** A unit is the last word apart from the bound, as in `DELAY_MS_MAX`. So `US_EAST_MAX_DELAY` has none. */
 export function unitInName(name: string): Unit | null {
   const last = wordsOfName(name).findLast((word) => !LEAST.includes(word) && !MOST.includes(word)) ?? '';
