@@ -180,7 +180,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await promotion;
     // PostgreSQL's old primary had to end before the promotion was noted. That of Redis goes on as a replica.
     if (engine === 'postgres') await until('the old primary has ended', () => findProcess(pidOf(old)) === null);
-    expect((await home.kvctl(['put', 'a', '7'])).stderr).toContain('has ended: `kvctl restart` starts it again');
+    expect((await home.kvctl(['put', 'a', '7'])).stderr).toContain('has ended\nstart it again with `kvctl restart`');
     expect(await run('restart', '--wait-timeout', '100s')).toContain('runs again');
     expect(await client.status(urlOf('n2'))).toMatchObject({ role: 'leader', epoch: epoch + 1 });
     await killGateway();

@@ -33,13 +33,13 @@ test('a leader that lost the end of its log does not lead, and the advised promo
   cut();
   expect(await kvctl('restart n1')).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringMatching(/there is no leader, because n1 lost stored writes: .*`kvctl promote n2`/),
+    stderr: expect.stringMatching(/there is no leader, because n1 lost stored writes\n.*`kvctl promote n2`/),
   });
   expect((await kvctl('status')).stdout).toMatch(/^cluster "default": no leader\n(.*\n)+n1 +candidate +outdated /);
   expect(await kvctl('parity')).toMatchObject({
     exitCode: 1,
     stdout: '',
-    stderr: expect.stringContaining('there is no leader to compare with'),
+    stderr: 'kvctl: there is no leader\nmake another node lead with `kvctl promote n2`\n',
   });
   await succeed('promote n2', 'parity --full --wait 20s');
   expect(await kvctl('get late --node n1')).toMatchObject({ stdout: '2\n' });
@@ -94,7 +94,7 @@ test('data files that are restored without their hard state are not a first star
   for (const node of ['n1', 'n2', 'n3']) rmSync(fileOf(node, 'hard-state.json'));
   expect(await kvctl('up')).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringMatching(/n1 has data, but the file hard-state.json is missing: .*`kvctl promote n1 --force`/),
+    stderr: expect.stringMatching(/n1 has data, but the file hard-state.json is missing\n.*`kvctl promote n1 --force`/),
   });
   await succeed('promote n1 --force', 'put late new', 'parity --full --wait 20s');
   expect(await kvctl('get late')).toMatchObject({ stdout: 'new\n' });
