@@ -105,7 +105,10 @@ test('on a running cluster it is killed and its settings are restored (failure 2
   // The nodes have stored the quorum, and start with it again.
   for (const verb of ['down', 'up']) await succeed(home, verb);
   expect(await succeed(home, 'status')).toContain('an earlier `kvctl bench` left quorum 2 instead of 1');
-  expect(await succeed(home, 'bench', '--restore')).toBe('restored the quorum and the delays\n');
+  expect(await succeed(home, 'bench', '--restore')).toMatch(
+    /^restored the quorum and the delays\n(removed \d+ keys? of earlier benchmarks\n)?$/,
+  );
+  expect(await succeed(home, 'list')).not.toContain('kvctl_bench_');
 
   await succeed(home, 'kill', 'n3');
   const failed = await runHere(home, ['bench', '--quorums', '2', '--writes', '10', '-o', 'json', '--out', join(home.path, 'failed')]);

@@ -249,7 +249,7 @@ test('bench names the followers that are down, and the command that starts them,
   await succeed(home, 'kill', 'n3', 'n4');
   const { marked } = await runHere(home, ['bench', '--quorums', '3-4', '--writes', '5', '--initial-warmup', '0']);
   expect(marked).toContain('so writes will miss quorums 3 and 4: start n3, n4 again with `kvctl restart n3,n4`\n');
-  expect(marked).toContain('\nWrites failed with quorum_not_met: 2 of 4 followers were unreachable.\n');
+  expect(marked).toContain('\nWrites failed with quorum_not_met: n3 and n4 were down.\n');
   expectEachCommandOnce(marked, []);
 });
 
@@ -258,5 +258,5 @@ test('up and bench name a delay that exceeds the quorum timeout', async () => {
   const options = ['--followers', '1', '--delay', '2000', '--set', 'QUORUM_TIMEOUT_MS=200', '--port', `${await freePorts(2)}`];
   expect((await runHere(home, ['up', ...options])).stderr).toContain(`writes will fail: ${cause} (QUORUM_TIMEOUT_MS)`);
   const { stdout } = await runHere(home, ['bench', '--writes', '2', '--initial-warmup', '0']);
-  expect(stdout).toContain(`Writes failed with quorum_not_met: ${cause}. Raise QUORUM_TIMEOUT_MS`);
+  expect(stdout).toContain(`Writes failed with quorum_not_met: ${cause}. To raise the timeout, stop the cluster with \`kvctl down\``);
 });
