@@ -34,6 +34,7 @@ export const EXTENDED_TESTS: readonly string[] = [
   'test/databases/operations.integration.test.ts',
   'test/docs/dry-runs.integration.test.ts',
   'test/grader/checks.integration.test.ts',
+  'test/grader/forwarded-reads.integration.test.ts',
   'test/grader/odd-servers.integration.test.ts',
   'test/labs/api/local-reads.integration.test.ts',
   'test/labs/compose/text.test.ts',
