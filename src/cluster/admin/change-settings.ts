@@ -8,7 +8,7 @@
  */
 
 import { traitsOf } from '../../databases/traits.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -123,7 +123,11 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
     const { refineNextSteps } = await import('../inspect/advice.ts');
-    throw await refineNextSteps(error, cluster);
+    const refined = await refineNextSteps(error, cluster);
+    if (refined.isDiagnosed || !NOT_LEADING_ERRORS.has(refined.code)) throw refined;
+    // The node says why it cannot lead. The diagnosis would only say that there is no leader, which is why it was promoted.
+    const { code, message, finding, next, detail, cause } = refined;
+    throw new KvctlError(code, { message, finding, next, isDiagnosed: true }, detail, cause);
   });
   // Only a leader that accepts writes has the phase `open`.
   const wasLeader = before.phase === 'open';
