@@ -375,9 +375,13 @@ function recoverFollowers(needed: readonly SeenNode[], allNodes: readonly SeenNo
 
 /** A lower quorum is no plan here, because the writes that such a leader acknowledges are lost if another node takes over. */
 function diagnoseCutOffLeader(cluster: SeenCluster, leader: string): Diagnosis {
+  const conditionAfterHeal = (node: SeenNode): NodeCondition => {
+    if (node.id === leader) return 'running';
+    return isAvailable(node) && needsRepair(node) ? 'stuck' : node.condition;
+  };
   const connect = (node: SeenNode): SeenNode => ({
     ...node,
-    condition: node.id === leader ? 'running' : node.condition,
+    condition: conditionAfterHeal(node),
     cutFrom: node.id === leader ? [] : (node.cutFrom ?? []).filter((id) => id !== leader),
   });
   // Followers may be missing even after the heal.

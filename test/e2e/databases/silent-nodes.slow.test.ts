@@ -84,7 +84,7 @@ test('postgres: a standby that is cut off and ahead of the new primary needs a h
   await run('put', 'a', '1', '--timeout', '60s');
   await run('kill', 'n1');
   await run('promote', 'n2', '--force', '--quorum', '2');
-  await followPlan('heal', 'restart n1', 'restart n3');
+  await followPlan('heal n2', 'restart n1', 'restart n3');
 });
 
 test('postgres: a paused standby that has missed a promotion returns before the next one is forced', async (context) => {
