@@ -1,4 +1,4 @@
-/** The settings with which a replica can have other data than its primary, at the same position of the log. */
+/** Says which settings of each database are data settings. */
 import type { SettingDrift } from './engine.ts';
 
 /** Of Redis. */

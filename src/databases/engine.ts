@@ -321,7 +321,7 @@ export interface Engine {
    * @param quorum the one that the node was given as the primary; null for a replica
    */
   readSettings?(node: number, quorum: number | null): Promise<SettingsReading>;
-  /** Reads only those of a replica's drifts that data-settings.ts describes. Absent if the engine has no such setting. */
+  /** Reads only those of a replica's drifts that are data settings. Absent if the engine has no such setting. */
   readDataSettings?(replica: number): Promise<readonly SettingDrift[]>;
   /**
    * Rejects if the write certainly did not happen, with `bad_request` for a key that the engine cannot hold, and

@@ -1,8 +1,8 @@
 /**
- * Detects when this process was suspended, as during a sleep of the machine or after Ctrl-Z. The monotonic clock goes on meanwhile, so
- * every timeout would expire, and another program would get the blame.
+ * Detects a suspension of this process. The monotonic clock goes on meanwhile, so every timeout would expire, and another program would
+ * get the blame.
  *
- * A timer looks at the clock ten times a second. A *stall* is the time by which it is late. A *suspension* is a long stall in which the
+ * A timer looks at the clock ten times a second. A *stall* is the time by which it is late. A long stall counts as a suspension if the
  * process neither worked nor waited for a processor, so a busy machine causes none. Only Linux reports that wait: elsewhere, a wait of
  * more than a second counts as a suspension. On every system, so does a synchronous wait of that length for a child process.
  *

@@ -2,8 +2,6 @@
  * The plan of a run, as plain data: on which cluster it runs, which steps it takes in which order, and what it is expected to show. A
  * plan is made before anything is started, so that it can be printed, and tested without a cluster. command-plans.ts makes the plans of
  * `bench` and `chaos`, scenario/plan-scenario.ts those of `run`, and execute/execute-plan.ts executes them.
- *
- * A *selector* is a text that names nodes, such as `n2,n3` or `followers`.
  */
 
 import type { Action, NetworkChange } from '../../cluster/model/action.ts';

@@ -1,7 +1,6 @@
 /**
- * A database's quorum is *weakened* if the database waits for fewer of kvctl's replicas than the quorum says, for example after a user has
- * changed its settings. Its success then does not show that a write has its copies. Only the gateway can tell that, so for that time
- * the writes of a load go through the gateway.
+ * While a database's quorum is weakened, its success does not show that a write has its copies. Only the gateway can tell that, so for
+ * that time the writes of a load go through the gateway.
  */
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';

@@ -7,7 +7,6 @@
  *
  * Fields of a node's status that this file reads:
  * - `head` has the form `epoch.number`. The number 0 means that the epoch has no write yet.
- * - `is_blank` is true if the node has lost its data, and no leader has filled it again.
  * - `reported_by` is set if kvctl cannot reach the node, and knows of it only from another node.
  *
  * In a state file, `born_at` is null until the cluster has been ready once.

@@ -1,7 +1,6 @@
 /**
  * The settings that were last read from each server. An administrator may have changed a setting on purpose, so the gateway reports a
- * drift, and does not undo it. A *data setting* is one with which a replica can get other data than the primary, such as a replication
- * filter (data-settings.ts).
+ * drift, and does not undo it.
  *
  * `READ_ONLY` is the data setting of Redis whose drift lets clients write to a replica.
  *
@@ -19,7 +18,7 @@ interface ServerSettings extends SettingsReading {
 export class SettingsReadings {
   readonly #leadership: Leadership;
   readonly #byNode = new Map<number, ServerSettings>();
-  /** By node: the last reading that had a setting of data-settings.ts. */
+  /** By node: the last reading that had a data setting. */
   readonly #lastWithDataSetting = new Map<number, ServerSettings>();
   /** By node: the incarnation of the primary when the node was last seen to accept the writes of clients. */
   readonly #writableUnder = new Map<number, string | null>();

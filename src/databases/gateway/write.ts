@@ -1,8 +1,7 @@
 /**
  * Sends a write of kvctl's HTTP API to the primary, and acknowledges it only if it certainly has its quorum.
  *
- * Usually the server's success shows that. It does not if a promotion came in between, or if the quorum is *weakened*: an administrator has
- * changed a setting (a drift), or has attached an external replica that the server counts, too.
+ * Usually the server's success shows that. It does not if a promotion came in between, or if the quorum is weakened.
  *
  * The *copies* of a write are the replicas that have received it.
  */

@@ -115,7 +115,7 @@ const ENTRIES = {
   outage: {
     names: ['gap'],
     headings: ['write outage', 'longest outage'],
-    meaning: 'longest outage (downtime): the longest time without a successful write',
+    meaning: 'longest time without a successful write in the whole row, even if the table shows no outage (downtime)',
     needsOnly: 'timed requests',
     column: 'gap_ms',
     whenSlow: 'higher',

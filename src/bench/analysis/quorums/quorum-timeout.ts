@@ -1,6 +1,6 @@
 /**
- * The *quorum timeout* is the time for which the leader waits for the quorum of a write. This file has what the warnings about longer
- * delays share: the timeout's setting and value, the smallest fraction of timeouts that is reported, and the wording.
+ * What the warnings about delays beyond the quorum timeout share: the timeout's setting and value, the smallest fraction of timeouts that
+ * is reported, and the wording.
  */
 
 import { recordedDelays } from '../../../lib/delay-plan.ts';

@@ -1,8 +1,4 @@
-/**
- * Finds how a metric differs within a series: between neighbours in time, or between the rows of a sweep.
- *
- * *Noise* is a difference that chance can explain.
- */
+/** Finds how a metric differs within a series: between neighbours in time, or between the rows of a sweep. */
 
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetricName, readMetricValues } from '../../analysis/metrics/reported-metrics.ts';
