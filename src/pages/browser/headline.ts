@@ -151,8 +151,9 @@ function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available
     const risk = isSafeNow && !hasForcedQuorum ? 'no acknowledged write is lost' : 'acknowledged writes may be lost';
     return `Promote another node${alternative}. ${withAvailable}, ${risk}.`;
   }
+  if (available === 0) return `${capitalised(recovery)}: no node is available.`;
   if (available < majorityOf(nodes.length) && !hasStep('ask'))
-    return `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes are available, too few to promote another leader.`;
+    return `${capitalised(recovery)}: only ${available} of ${nodes.length} nodes ${available === 1 ? 'is' : 'are'} available, too few to promote another leader.`;
   if (nodes.some(({ candidacy }) => candidacy?.kind === 'unsafe'))
     return `${capitalised(recovery)}. ${withAvailable}, a promotion may lose acknowledged writes.`;
   const asking = 'The other nodes are asked whether one of them can lead.';
