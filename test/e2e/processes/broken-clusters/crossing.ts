@@ -1,25 +1,18 @@
-/** Crosses the commands with the states of a broken cluster. A command that fails gives the cause of `status`, and its advice works. */
+/**
+ * Crosses the commands with a state of a broken cluster. A command that fails gives the cause of `status`, and its advice works.
+ *
+ * These tests mostly wait for timeouts, and `runHere` allows only one at a time in a worker. So the states are divided among several files.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
-import { advisedCommands, USES } from '../../cli/broken-clusters.ts';
-import { runHere, succeed } from '../../cli/here.ts';
-import { finished, type Home, type Ran } from '../../cli/kvctl.ts';
-import { freePorts, until } from '../../cluster/sandbox.ts';
-import { homeOfTest } from '../home-per-test.ts';
+import { expect, test } from 'vitest';
+import { advisedCommands, USES } from '../../../cli/broken-clusters.ts';
+import { runHere, succeed } from '../../../cli/here.ts';
+import { finished, type Home, type Ran } from '../../../cli/kvctl.ts';
+import { freePorts, until } from '../../../cluster/sandbox.ts';
+import { homeOfTest } from '../../home-per-test.ts';
 
-const LONG_DELAY = 'network --delay 60s';
-/** The commands that bring a cluster of five nodes with quorum 2 into each state. */
-const STATES: Readonly<Record<string, readonly string[]>> = {
-  'the leader is dead': ['kill n1'],
-  'no majority runs': ['kill n1,n3,n4,n5'],
-  'the leader has no majority after its restart': ['kill n1,n3,n4,n5', 'restart n1 --wait-timeout 2s'],
-  'the leader is cut off': ['partition n1'],
-  'three followers are cut off': ['partition n3,n4,n5'],
-  'three followers are paused': ['pause n3,n4,n5'],
-  'the leader is paused': ['pause n1'],
-  'the delay exceeds the timeout': [LONG_DELAY],
-};
+export const LONG_DELAY = 'network --delay 60s';
 const KEEPS_STATE = /^(put|get|del|list|parity|status|ls|logs|token|network$|quorum$)/;
 /** These need a majority, or the votes of all nodes with a write, which is more than a write needs. So they name that as their cause. */
 const NEEDS_MORE_THAN_A_WRITE = /^(promote|quorum \d)/;
@@ -62,7 +55,8 @@ async function typeAdvice(home: Home, commands: readonly string[], story: string
   }
 }
 
-describe.each(Object.entries(STATES))('if %s', (_, faults) => {
+/** @param faults the commands that bring a cluster of five nodes with quorum 2 into the state */
+export function testBrokenCluster(faults: readonly string[]): void {
   test('a command that fails gives the cause of status, and no advice that is refused', LONG, async () => {
     const home = homeOfTest();
     const port = await freePorts(5);
@@ -122,4 +116,4 @@ describe.each(Object.entries(STATES))('if %s', (_, faults) => {
     await typeAdvice(home, commands, story);
     expect(JSON.parse(await succeed(home, 'status', '-o', 'json')).trouble, story).toBeNull();
   });
-});
+}
