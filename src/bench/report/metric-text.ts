@@ -1,4 +1,4 @@
-/** Formats the value of a metric for tables and sentences. A bound is a value that the run could prove only in part, like `≥4.1 s`. */
+/** Formats the value of a metric for tables and sentences. */
 import { percent } from '../../lib/units.ts';
 import { type Bound, withBound } from '../analysis/metrics/bound.ts';
 import { type Measurement, NO_REQUESTS, readCounts } from '../analysis/metrics/measurement.ts';

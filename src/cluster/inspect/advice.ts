@@ -225,7 +225,6 @@ export async function adviceOnDamage(cluster: Cluster, changed: readonly string[
 async function readDamage({ damage, data_dir }: NodeRow, epoch: number, isChanged: boolean): Promise<SeenDamage | null> {
   if (damage === undefined && !isChanged) return null;
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
-  // The hard state is the file in which a node stores the newest epoch that it has promised to a candidate.
   const hardState = data_dir === null ? null : await new HardStateFile(data_dir).load().catch(() => null);
   // If the node has promised a newer epoch than the running nodes report, they may lack its writes.
   const isAhead = (hardState?.promisedEpoch ?? 0) > epoch;

@@ -104,7 +104,6 @@ async function inspectOtherNodes(state: ClusterState, ids: readonly string[], le
 async function isStoppedWithData({ node, state }: ObservedNode): Promise<boolean> {
   const { data_dir: directory } = node;
   if (state !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;
-  // The hard state is the file in which a node stores its epoch, and whether it is blank.
   const hard = await new HardStateFile(directory).load().catch(() => null);
   return hard !== null && !hard.blank;
 }

@@ -49,7 +49,7 @@ function haveJoined(answers: readonly NodeStatus[]): boolean {
   if (leader === null || leader.phase === 'looking') return true;
   return answers.every(({ node, watermark, cut_from: cutFrom }) => {
     const isCut = leader.cut_from?.includes(node) || cutFrom?.includes(leader.node);
-    // The watermark is the version, as `epoch.number`, up to which the node has every write.
+    // The watermark has the form `epoch.number`.
     const hasJoinedEpoch = watermark.startsWith(`${leader.epoch}.`);
     return isCut || hasJoinedEpoch;
   });

@@ -78,7 +78,6 @@ async function withLastLeader(plan: ClusterPlan, state: ClusterState): Promise<C
   const { HardStateFile } = await import('../../store/node/store/hard-state.ts');
   const localNodes = state.target === 'local' ? state.nodes : [];
   const directories = localNodes.map((node) => node.data_dir).filter((directory) => directory !== null);
-  // The hard state of a node has the newest epoch that it has promised, and to which leader.
   const hardStates = await Promise.all(directories.map((directory) => new HardStateFile(directory).load().catch(() => null)));
   const [newest] = hardStates.filter((hard) => hard !== null).sort((a, b) => b.promisedEpoch - a.promisedEpoch);
   const { leader: runningLeader } = await findLeader(state);

@@ -1,6 +1,6 @@
 /**
- * Turns the observer's results into the lines that pages read (src/cluster/model/dashboard-protocol.ts), and keeps those of the last minute for
- * pages that open later.
+ * Turns the results of src/pages/dashboard/observer.ts into the lines that pages read (dashboard-protocol.ts), and keeps those of the last
+ * minute for pages that open later.
  *
  * A line is one JSON message of the stream. A mark is a labelled event on the timeline, such as "n2 paused". Under a high load,
  * only every `stride`-th write is shown.

@@ -3,7 +3,7 @@
  * that none of them recommends a command that would be refused. The caller (inspect/advice.ts) collects the facts as a `SeenCluster`.
  *
  * Begin at `diagnose`. Its result has alternative plans, each a list of next steps that is enough by itself, such as "restart n2" or "lower
- * the quorum to 2". A node is blank if it has lost its data, and to refill it is to send it the data of a leader.
+ * the quorum to 2".
  *
  * The kinds of steps whose names are not commands:
  * - `ask`: make a dry run of a promotion, which shows why the node cannot lead.

@@ -1,7 +1,4 @@
-/**
- * Writes the warnings about drifts. A drift is a setting of a database that was changed outside kvctl, for example with ALTER SYSTEM. Each
- * warning has the command that restores the setting.
- */
+/** Writes the warnings about drifts, such as one by ALTER SYSTEM. Each warning has the command that restores the setting. */
 import { isDataSetting, READ_ONLY } from '../../databases/data-settings.ts';
 import { isExternalReplica } from '../../databases/external-replicas.ts';
 import { suggest } from '../../lib/suggested-command.ts';

@@ -174,6 +174,5 @@ function respondsToHealthCheck(url: string, isRunning = false): Promise<boolean>
 
 /** The address of a node may lead to a node of another cluster, if the cluster runs elsewhere and uses addresses of its own network. */
 function isReplicaOf(leader: DumpHeader, dump: DumpHeader, id: string): boolean {
-  // The lineage is the random id that the nodes of one cluster share.
   return dump.node === id && (dump.lineage === null || leader.lineage === null || dump.lineage === leader.lineage);
 }

@@ -1,7 +1,6 @@
 /**
  * Finds reasons to doubt that a promotion keeps all writes. An assessment (assessment.ts) assumes that equal positions in the log mean
- * equal data. A setting of a replica can break that, such as a replication filter that skips some writes (data-settings.ts).
- * This file only reads.
+ * equal data. A data setting can break that. This file only reads.
  */
 import { tryWithin } from '../../io/wait.ts';
 import type { Doubt } from '../../store/api/api.ts';

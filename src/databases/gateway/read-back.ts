@@ -15,9 +15,9 @@ export async function readBack(context: GatewayContext, node: number): Promise<b
   const quorum = role.name === 'primary' ? role.quorum : null;
   const reading = await servers.awaitResponse(node, NODE_STATUS_TIMEOUT_MS, engine.readSettings(node, quorum));
   tracker.recordContact(node, time.now());
-  // The incarnation identifies one start of the server. A reading counts only for that start.
+  // A reading counts only for one incarnation.
   const incarnation = await servers.incarnationOf(node);
-  // Only the primary has a quorum, and `phase.incarnation` is the start of the primary that was opened.
+  // Only the primary has a quorum, and `phase.incarnation` is the one in which it was opened.
   const hasPrimaryRestarted = quorum !== null && incarnation !== phase.incarnation;
   if (!isUnchanged() || hasPrimaryRestarted) return false;
   const known = readings.of(node).drifts;

@@ -182,7 +182,7 @@ export class Servers {
     const { primary } = state.leadership.roles;
     const excluded = this.whyNeverOpens(node) ?? state.replicas.whyExcluded(node, await this.incarnationOf(node), primary);
     if (excluded === null) return engine.whyReplicaIsStuck(node, behind, primary);
-    // `next` lists alternative repairs, and may be empty. The first is to reseed the replica, which gives it a new copy of the data.
+    // `next` lists alternative repairs, and may be empty. The first is to reseed the replica.
     // A database for which a restart is not always enough has `withRemedy`, whose steps replace that first repair.
     const [reseeding, ...otherPlans] = excluded.next;
     if (reseeding === undefined || engine.control?.withRemedy === undefined) return excluded;

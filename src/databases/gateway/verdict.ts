@@ -121,7 +121,7 @@ export async function whyNotReplaying({ servers, replicas, engine }: GatewayCont
   if (replicas.isPrimaryOutdated || appliesOwnLog) return null;
   const stuck = await servers.whyReplicaIsStuck(node);
   if (stuck === null) return null;
-  // To reseed a replica is to give it a new copy of the data. That needs a primary that runs, so the advice leaves such plans out.
+  // Reseeding needs a primary that runs, so the advice leaves such plans out.
   const next = stuck.next.filter((steps) => steps.every(({ kind }) => kind !== 'reseed'));
   return formatAdvice({ ...stuck, next: next.length > 0 ? next : [[{ kind: 'status' }]] }, currentCluster());
 }

@@ -201,9 +201,8 @@ function slowestLatencies({ writes, doubt }: TimedRow): number[] {
 }
 
 /**
- * Returns the latencies that an undisturbed run might have had. The overhead of a write is its time above its simulated delay, and
- * `overheadFraction` of it is in doubt. With a latency of 120 ms, a delay of 100 ms and a fraction of 0.5, the result is 110 ms. A timeout keeps
- * its whole time.
+ * Returns the latencies that an undisturbed run might have had. `overheadFraction` of the overhead of a write is in doubt. With a
+ * latency of 120 ms, a floor of 100 ms and a fraction of 0.5, the result is 110 ms. A timeout keeps its whole time.
  */
 function fastestLatencies({ writes, doubt }: TimedRow): number[] {
   return writes.map(({ latencyMs, delayMs, isTimeout }) =>

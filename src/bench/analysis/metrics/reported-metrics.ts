@@ -4,10 +4,7 @@
  *
  * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
  *
- * `ReportedMetric` inherits the fields for thresholds from metric.ts and row-metric.ts. Three of them do not explain themselves:
- * - `covers`: the problem that no longer fails the run if a threshold on the metric is met.
- * - `needsOnly`: the metric also applies to a row of an existing database that has only the clients' records of their requests.
- * - `ideal`: the value on a machine that takes no time, by which kvctl tells whether a slow machine explains a missed threshold.
+ * `ReportedMetric` inherits the fields for thresholds from metric.ts and row-metric.ts.
  *
  * A `share` is a fraction from 0 to 1.
  */
@@ -115,7 +112,7 @@ const ENTRIES = {
   outage: {
     names: ['gap'],
     headings: ['write outage', 'longest outage'],
-    meaning: 'longest time without a successful write in the whole row, even if the table shows no outage (downtime)',
+    meaning: 'longest time of the row in which writes were due and none succeeded, even if the table shows no outage (downtime)',
     needsOnly: 'timed requests',
     column: 'gap_ms',
     whenSlow: 'higher',

@@ -37,13 +37,7 @@ export interface RowMetric extends Metric<RowEvidence> {
   readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowValues) => Trials };
 }
 
-// The groups of fields that entries include with `...`. Their fields mean:
-// - `covers`: the problem that no longer fails the run if a threshold on the metric is met, as failed writes with `failed<5`.
-// - `isMeasured`: if it returns false, no threshold is met, so that `failed==0` does not pass without a write.
-// - `omitsFailed`: the kind of failed requests that the value leaves out. A met threshold must not hide these failures.
-// - `whenSlow`: how a slow machine changes the value.
-// - `whyPartial`: returns what the value leaves out, in words that follow the threshold; null if the value is complete.
-// - `needs`: completes the hint "NAME needs …" for a threshold that got no value.
+// The groups of fields that entries include with `...`.
 export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
 export const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
 export const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;

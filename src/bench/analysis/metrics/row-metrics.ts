@@ -1,11 +1,7 @@
 /**
  * The metrics of a row of a load, in the order of their columns. The entries of the metrics that reports show are in reported-metrics.ts.
  *
- * Thresholds use the `names` of an entry. These fields need an explanation (metric.ts and row-metric.ts declare all fields):
- * - `needsOnly` is set if the metric needs only what the clients saw. Some rows of an existing database have nothing else.
- * - `whenSlow` says how a slow machine changes the value, and `ideal` returns the value on a machine that takes no time.
- * - `omitsFailed` names the failed requests that the value leaves out, and `whyPartial` says what else it leaves out.
- * - `covers` names the problem that no longer fails the run if a threshold on this metric is met.
+ * Thresholds use the `names` of an entry. metric.ts and row-metric.ts explain its other fields.
  *
  * To add a metric, compute it in summarize-row.ts, store it in an optional field of the row in sweep-schema.ts, and append an entry.
  * Its `column` puts it into summary.csv, and its `compared…` field into `compare`. `npm run test:update test/docs/readme` adds it to the

@@ -1,8 +1,6 @@
 /**
  * Decides which values of a benchmark can be trusted. An unreliable mean makes its row `inconclusive`, with caveats that say why. A
  * percentile of too few values is marked in its cell, and neighbouring quorums whose means cannot be distinguished are listed.
- *
- * `model_ms` is the mean floor that the delays predict. `still_ms` is the longest time for which kvctl was suspended.
  */
 import { percentileRank } from '../../../lib/quantile.ts';
 import type { Phase, ReadResult, Row } from '../schemas/result-schema.ts';

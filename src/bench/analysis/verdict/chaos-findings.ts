@@ -42,7 +42,6 @@ function missedFaults({ faults, named_kinds: named = [] }: ChaosResult): Finding
   const planned = new Set([...named, ...faults.map(({ kind }) => kind)]);
   const missed = [...planned].filter((kind) => !faults.some((fault) => fault.kind === kind && fault.took_effect));
   if (missed.length === 0) return [];
-  // `still_ms` is how long kvctl did not run at all, as when the machine sleeps.
   const stillMs = Math.max(0, ...faults.filter(({ kind }) => missed.includes(kind)).map(({ still_ms: ms = 0 }) => ms));
   const advice = stillMs > 0 ? `, and kvctl was suspended for ${formatMs(stillMs)}: run it again` : ': try a longer --for';
   return [runFinding('missed_fault', `no fault of the kind ${missed.join(', ')} took effect${advice}`)];

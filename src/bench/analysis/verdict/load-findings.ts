@@ -41,7 +41,6 @@ function failedReads(row: Row): Finding[] {
   return row.reads === null ? [] : failedRequests(placeOfRow(row), 'read', row.reads.fails, row.reads.requests);
 }
 
-/** A read is *unjudged* if it missed only writes that may be lost, so that it is unknown whether it was stale. */
 function unjudgedReads(row: Row): Finding[] {
   const bound = staleBound(row.reads?.unjudged);
   return bound === null ? [] : [findingAt(placeOfRow(row), 'unchecked', bound.doubt)];
@@ -63,7 +62,7 @@ function placeOfRow({ load, row }: Row): FindingPlace {
 }
 
 function lostWrites({ name, lastRow }: Load): Finding[] {
-  // An *unprotected* write had quorum 0, or came before a forced promotion. Its loss breaks no promise of the store.
+  // The loss of an unprotected write (`isProtected` in leader-history.ts) breaks no promise of the store.
   const { lost = 0, lost_unprotected: unprotected = 0 } = lastRow;
   if (lost === 0) return [];
   const text = `${count(lost, 'acknowledged write')} ${lost === 1 ? 'is' : 'are'} lost`;

@@ -24,7 +24,7 @@ export function enginesChart(sweeps: readonly BenchResult[]): Chart | null {
     style: 'strong',
     points: meanPoints(measured),
   }));
-  // The model is the latency that the simulated delays alone predict. The line is that of the first database.
+  // The line of the model is that of the first database.
   const model = latencyPoints(first.measured, (row) => row.model_ms);
   const all: ChartCurve[] = [{ label: 'model', color: COLORS.model, style: 'dashed', points: model }, ...series];
   const alt = series.map(({ label, points }) => `${label}: ${list(points.map((point) => ms(point.y)))}`).join('; ');

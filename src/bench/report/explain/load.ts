@@ -82,7 +82,7 @@ function missingFollowersCause(row: Row): string | null {
   return isCause ? `${unreachable} of ${count(followersOf(row), 'follower')} ${unreachable === 1 ? 'was' : 'were'} unreachable` : null;
 }
 
-/** kvctl is suspended if its process does not run for a while, as after Ctrl-Z. The writes that wait meanwhile can time out. */
+/** The writes that wait during a suspension of kvctl can time out. */
 function suspensionCause({ fails, suspended_fails: suspended }: Row): string | null {
   return suspended === fails ? 'they timed out while kvctl was suspended' : null;
 }

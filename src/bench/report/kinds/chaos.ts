@@ -44,7 +44,7 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
 }
 
 function faultLines({ marks }: RunResult, { faults }: ChaosResult): string[] {
-  // A mark is an event of the run, and `takeover` is an automatic failover.
+  // `takeover` is an automatic failover.
   const successors = marks.filter(({ kind }) => kind === 'takeover').flatMap(({ nodes }) => nodes);
   const withoutEffect = faults.filter((fault) => !fault.took_effect);
   const lines = withoutEffect.map(({ text, planned_ms: at, effect }) => `${formatMs(at)}: ${text}: ${effect}`);

@@ -52,7 +52,6 @@ import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
   const loads = labelledLoads(run);
-  // The focus is the experiment, such as one sweep, that the headline and the first chart are about.
   const focus = chooseExperiment(findExperiments(run, loads));
   return { headline: scenarioHeadline(run, loads, focus), body: (input) => scenarioBody(input, loads, focus) };
 }

@@ -93,7 +93,7 @@ function tableFacts(
   { marks = [], showsProtection = true, showsReads = false, notable = [], named = [] }: LatencyOptions,
 ): TableFacts {
   const hasKnownRules = sweeps.every(({ cluster }) => traitsOf(cluster.store).hasKnownRules);
-  // A fault is a mark with an end, and `takeover` is an automatic failover. The `gap` of a row is its longest outage.
+  // A fault is a mark with an end, and `takeover` is an automatic failover.
   const disturbances = marks.filter(({ kind, until_ms: until }) => until !== null || kind === 'promote' || kind === 'takeover');
   const isDisturbed = ({ gap, began_ms: began, ended_ms: ended }: Row): boolean =>
     gap != null && disturbances.some(({ at_ms: at }) => began <= at && at <= ended);

@@ -42,7 +42,6 @@ async function observeFaults({ access }: ExperimentCluster, nodes: readonly Node
   ]);
   await client.close();
   const inOrder = nodes.flatMap(({ id }) => statuses.filter(({ node }) => node === id));
-  // A database is *held* if its replicas apply writes only on request (`kvctl exec --hold`).
   const isHeld = statuses.some((status) => status.is_held);
   return describeFaults({ cuts: cutsOf(links), slow_disks: slowDisksOf(inOrder), is_held: isHeld }).join(', ') || null;
 }

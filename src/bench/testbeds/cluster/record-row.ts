@@ -4,7 +4,7 @@
  *
  * The floor of a write counts only the followers that were up.
  *
- * `step.during` has the actions that were planned during the load. `isSteady` is true if neither these nor other clients changed anything.
+ * `step.during` has the actions that were planned during the load.
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';

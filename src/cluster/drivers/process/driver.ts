@@ -74,7 +74,7 @@ async function start({ nodes, paths, entry, signal, onStarted }: NodeStartOption
   return started;
 }
 
-/** Writes the new addresses of all nodes into each node's hard state, the file in which a node stores its epoch and the members. */
+/** Writes the new addresses of all nodes into each node's hard state. */
 async function changeMembers({ nodes }: ClusterPlan): Promise<void> {
   const members = nodes.map(({ id, url }) => ({ id, url }));
   for (const { data_dir } of nodes) {
