@@ -1,10 +1,10 @@
-/** `kvctl status` of a cluster in which the leader and most other nodes have lost their data. */
+/** What commands say about a cluster without a leader. */
 import { expect, test } from 'vitest';
 import { runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
-test('it names no leader, and advises one promotion, which works', async () => {
+test('if the leader and most nodes have lost their data, status names no leader, and advises a promotion that works', async () => {
   const home = homeOfTest();
   const kvctl = (line: string) => runHere(home, line.split(' '));
   expect(await kvctl(`up --followers 2 --quorum 2 --delay 0 --port ${await freePorts(3)}`)).toMatchObject({ exitCode: 0 });
@@ -24,4 +24,15 @@ test('it names no leader, and advises one promotion, which works', async () => {
   expect(await kvctl('promote n3 --force')).toMatchObject({ exitCode: 0 });
   expect((await kvctl('status')).stdout).toMatch(/^cluster "default": leader n3/);
   expect(await kvctl('get a')).toMatchObject({ stdout: '1\n' });
+});
+
+test('a committed read at a follower says that the follower has refused it, and that there is no leader', async () => {
+  const home = homeOfTest();
+  const kvctl = (line: string) => runHere(home, line.split(' '));
+  expect(await kvctl(`up --followers 2 --delay 0 --port ${await freePorts(3)}`)).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('kill n1')).toMatchObject({ exitCode: 0 });
+  expect(await kvctl('get a --node n2 --read committed')).toMatchObject({
+    exitCode: 1,
+    stderr: expect.stringMatching(/^kvctl: a follower has refused the request: there is no leader\n.*`kvctl restart n1`/),
+  });
 });
