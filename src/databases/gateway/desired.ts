@@ -58,13 +58,16 @@ export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node:
   return hold.isOn && !hold.isReleased && node !== leadership.roles.primary && !replicas.isConnecting(node);
 }
 
-/** A link gets its delay when its replica first streams from a primary, so that no delay makes `up` or a promotion time out. */
+/**
+ * A link gets its delay when its replica first streams from a primary, so that no delay makes `up` or a promotion time out. It gets its
+ * loss when its replica first streams through this gateway, so that `up` succeeds, and keeps it during a promotion.
+ */
 export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): DesiredLink {
   const { primary, source } = leadership.roles;
   return {
     // `linkGeneration` grows whenever all replicas have to connect again.
     delayMs: replicas.hasStreamed(node, leadership.linkGeneration) ? network.delayOf(node, primary) : 0,
-    loss: network.lossOf(node),
+    loss: replicas.hasEverStreamed(node) ? network.lossOf(node) : 0,
     isCut: network.isCut(node, source),
     isDelaySkipped: hold.skipsDelays,
   };

@@ -177,6 +177,10 @@ export class Replicas {
     return this.#streamedIn.get(node) === linkGeneration;
   }
 
+  hasEverStreamed(node: number): boolean {
+    return this.#streamedIn.has(node);
+  }
+
   isConnecting(node: number): boolean {
     return this.#connecting.has(node);
   }

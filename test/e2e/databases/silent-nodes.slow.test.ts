@@ -20,6 +20,21 @@ test('promote gets the result of a promotion that waits for silent nodes beyond 
   expect(marked).toMatch(/n2 leads now|the promotion goes on|to receive in time/);
 });
 
+test.for(['postgres', 'mariadb', 'redis', 'etcd'] as const)(
+  '%s: up succeeds with a stored loss of 1, which then applies',
+  async (engine, context) => {
+    requireEngine(context, engine);
+    await start(engine, '--followers', '2', '--quorum', '1');
+    await run('network', '--loss', '1');
+    await run('down');
+    await run('up');
+    expect((await runHere(home, ['put', 'a', '1', '--timeout', '1s'])).exitCode).not.toBe(0);
+    await run('network', '--loss', '0');
+    await expect.poll(async () => JSON.parse(await run('status', '-o', 'json')).trouble).toBeNull();
+    await run('put', 'b', '1', '--timeout', '60s');
+  },
+);
+
 test('without a leader, status does not count the gap between two epochs as missing writes', async (context) => {
   requireEngine(context, 'postgres');
   await start('postgres', '--followers', '3', '--quorum', '1');

@@ -225,9 +225,11 @@ export class Checker {
       this.must(!server.isWritable, 'one primary', `${id} takes writes beside ${primary.id}`);
       const [link, setting] = [links[node], this.network.links[node]];
       const isCut = this.network.cuts.has(pairOf(node, primary.node));
-      this.must(link?.isCut === isCut && link.loss === setting?.loss, 'in force', `the link of ${id} lacks its cut or its loss`);
-      if (server.isStuck || link?.source !== primary || isCut || link.loss > 0 || !primary.isHealthySince(since) || !primary.isWritable)
-        continue;
+      this.must(link?.isCut === isCut, 'in force', `the link of ${id} lacks its cut`);
+      // A link gets its loss and its delay only when its replica streams.
+      if (server.isStuck || link?.source !== primary || isCut || !primary.isHealthySince(since) || !primary.isWritable) continue;
+      this.must(link.loss === setting?.loss, 'in force', `the link of ${id} has the loss ${link.loss}, instead of ${setting?.loss}`);
+      if (link.loss > 0) continue;
       const delay = `${link.isDelaySkipped ? 0 : link.delayMs}`;
       this.must(delay === setting?.delay, 'in force', `the link of ${id} has the delay ${delay}, instead of ${setting?.delay}`);
       const isHeld = this.#cluster.flavor === 'redis' ? link.isHeld : server.isHeld;
