@@ -2,13 +2,16 @@
  * `kvctl heal [A B …]`: undoes all partitions, or those between the given groups, also those of `--disconnect`. Delays and loss do not
  * change. With `--hold`, it ends a hold instead. A plain `heal` keeps the hold, because tests under `exec --hold` may call it.
  */
+
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
 import { heal, readCuts } from '../../cluster/faults/partitions.ts';
 import { nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
 import { isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
+import { nameOption } from '../../cluster/spec/names.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -47,7 +50,6 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     () => heal(cluster, groups),
     (healed) => !isStopped && hasHealedAny(healed, cuts),
   );
-  // In a cluster of `kvctl up`, a node that is paused now gets the table when it is resumed.
   const stillCutAt = cluster.target === 'remote' ? outcome.unreached : [];
   if (stillCutAt.length > 0) {
     const finding = `${stillCutAt.join(',')} may still drop messages, because ${stillCutAt.length === 1 ? 'it is' : 'they are'} out of reach`;
@@ -56,6 +58,10 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const result = healResult(cluster.name, outcome, cuts, stillCutAt);
   const stopped = isStopped ? await describeStoppedCluster(context) : null;
   context.out.result(stopped === null ? result : { ...result, table: () => stopped });
+  if (cluster.target !== 'remote' && outcome.unreached.length > 0 && hasHealedAny(outcome, cuts))
+    context.out.note(
+      `${suggest(`resume ${outcome.unreached.join(',')}`, nameOption(cluster.name))} completes this, because a paused node keeps its cuts`,
+    );
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);
 }

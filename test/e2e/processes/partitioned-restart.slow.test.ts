@@ -59,3 +59,13 @@ test('a heal does not wait for the lock that a change of the quorum holds until 
   await withLock(join(home.path, 'locks', 'default.settings.lock'), { doing: 'kvctl' }, () => succeed(home, 'heal'));
   await succeed(home, 'put', 'a', '1', '--timeout', '60s');
 });
+
+test('heal says that a paused node keeps its cuts until it is resumed', async () => {
+  const home = homeOfTest();
+  await succeed(home, ...`up --followers 2 --quorum 2 --delay 0 --port ${await freePorts(3)}`.split(' '));
+  await succeed(home, 'partition', 'n3');
+  await succeed(home, 'pause', 'n3');
+  expect((await runHere(home, ['heal'])).stderr).toContain('`kvctl resume n3` completes this');
+  await succeed(home, 'resume', 'n3');
+  await succeed(home, 'put', 'a', '1', '--timeout', '60s');
+});
