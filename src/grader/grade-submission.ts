@@ -29,6 +29,7 @@ import type { SourceFile } from '../labs/submission/source-settings.ts';
 import { Submission } from '../labs/submission/submission.ts';
 import { type Distribution, formatDistribution } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
+import { fail, ok } from '../lib/result.ts';
 import { probeServers } from './harness/calibrate.ts';
 import { type Check, unknown } from './harness/check.ts';
 import type { GradedServers, HandedIn } from './harness/graded-servers.ts';
@@ -149,10 +150,12 @@ async function findLocallyReadableFollowers(
   const subject = new SystemUnderTest(servers, control, signal);
   const withoutLeader: WithoutLeader = async (work) => {
     try {
-      await subject.stop([subject.leader]);
-      return await work();
-    } finally {
-      await subject.revive([subject.leader]);
+      const working = subject.stop([subject.leader]).then(work);
+      return ok(await working.finally(() => subject.revive([subject.leader])));
+    } catch (error) {
+      // Grading also continues if the leader does not start again, so that the checks report it.
+      if (!(error instanceof KvctlError)) throw error;
+      return fail(error.message);
     }
   };
   return out.step('comparing the followers with the leader', () =>

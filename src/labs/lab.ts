@@ -103,8 +103,13 @@ async function openStarted(root: string, submission: Submission, options: LabOpt
     : await setDelays(starter, await chooseDelays(trial, true), options.delay);
   onStep('comparing its followers with the leader');
   const withoutLeader: WithoutLeader = async (work) => {
-    await submission.control.stop([leader]);
-    return work().finally(() => starter.startAgain());
+    try {
+      await submission.control.stop([leader]);
+    } catch (error) {
+      if (!(error instanceof KvctlError)) throw error;
+      return fail(error.message);
+    }
+    return ok(await work().finally(() => starter.startAgain()));
   };
   const reads = await examineReads(found, { given: plan.findings.mapping?.parts ?? {}, withoutLeader, texts }, signal);
   return {

@@ -1,7 +1,9 @@
 /** A store with two followers and delayed messages, whose followers may answer reads by asking the leader. */
+
 import { setTimeout as delay } from 'node:timers/promises';
 import type { WithoutLeader } from '../../src/labs/api/local-reads.ts';
 import type { LabNode } from '../../src/labs/servers.ts';
+import { ok } from '../../src/lib/result.ts';
 import { type Answer, type Request, startStore, usual } from './small-store.ts';
 
 const DELAY_MS = 150;
@@ -42,10 +44,10 @@ export async function startDelayedStore({ isForwarding = false, delays, losesUpd
     startStore((request) => (down.has(`n${node}`) ? null : answer(node, request)), { name: `n${node}` }),
   );
   const [leader, ...followers] = (await Promise.all(nodes)) as [LabNode, ...LabNode[]];
-  const withoutLeader: WithoutLeader = (work) => {
+  const withoutLeader: WithoutLeader = async (work) => {
     down.add(leader.name);
     found.stops += 1;
-    return work().finally(() => down.clear());
+    return ok(await work().finally(() => down.clear()));
   };
   const servers = { leader, followers, quorum: 2, delay: null, isDurable: false, timeoutMs: 2_000, otherFollowerCount: 0 };
   return { servers, withoutLeader, found, signal: new AbortController().signal };

@@ -5,7 +5,7 @@
  * A follower has data of its own if it lacks a value that the leader has shown before, or the other way round. With delays, the first write
  * shows that. Otherwise the leader is stopped, if possible, and the followers are read without it.
  */
-import { KvctlError } from '../../lib/errors.ts';
+import type { Result } from '../../lib/result.ts';
 import { FIRST_PACE } from '../polling-intervals.ts';
 import type { LabNode, Servers } from '../servers.ts';
 import type { SourceFile } from '../submission/source-settings.ts';
@@ -27,9 +27,9 @@ export const FORWARDS_READS =
 
 /**
  * Stops the leader for the duration of `work`. Afterwards it starts all nodes again, because followers that know a leader from before may
- * not follow one that begins again.
+ * not follow one that begins again. Fails if the leader cannot be stopped alone, for example because it shares its container.
  */
-export type WithoutLeader = <T>(work: () => Promise<T>) => Promise<T>;
+export type WithoutLeader = <T>(work: () => Promise<T>) => Promise<Result<T>>;
 
 export interface LocalReads extends Pick<Servers, 'followers' | 'mapping'> {
   /** True if the followers seem to ask the leader, and no other read was found. */
@@ -57,15 +57,11 @@ export async function verifyLocalReads(
     if (shows(await api.read(followers[0] as LabNode, seen.key), seen.value)) return followers;
     return readFound(followers, texts === null ? [] : readsToTry(mapping, texts), seen, signal);
   };
-  try {
-    const found = await withoutLeader(findRead);
-    const followerRead = found?.[0]?.read;
-    return { followers: found ?? followers, mapping: { ...mapping, ...(followerRead && { followerRead }) }, asksLeader: found === null };
-  } catch (error) {
-    // The leader may share its container with others, so that it cannot be stopped alone.
-    if (!(error instanceof KvctlError)) throw error;
-    return byTimes;
-  }
+  const result = await withoutLeader(findRead);
+  if (!result.ok) return byTimes;
+  const found = result.value;
+  const followerRead = found?.[0]?.read;
+  return { followers: found ?? followers, mapping: { ...mapping, ...(followerRead && { followerRead }) }, asksLeader: found === null };
 }
 
 interface SeenTogether {

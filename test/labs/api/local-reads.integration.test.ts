@@ -3,7 +3,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { areAnsweredLate, verifyLocalReads } from '../../../src/labs/api/local-reads.ts';
+import { areAnsweredLate, verifyLocalReads, type WithoutLeader } from '../../../src/labs/api/local-reads.ts';
+import { KvctlError } from '../../../src/lib/errors.ts';
+import { fail } from '../../../src/lib/result.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { type Kind, startDelayedStore } from '../delayed-store.ts';
@@ -20,6 +22,13 @@ test.each([
   const reads = await verifyLocalReads({ ...servers, mapping: USUAL }, withoutLeader, texts, signal);
   expect([...reads.followers.map(({ read }) => read?.path), reads.mapping.followerRead?.path]).toEqual([path, path, path]);
   expect([reads.asksLeader, found.stops]).toEqual([asksLeader, 1]);
+});
+
+test('if the leader cannot be stopped, the times decide; if it does not start again, that is the error', async () => {
+  const { servers, signal } = await startDelayedStore({ isForwarding: true, delays: 'before' });
+  const verify = (withoutLeader: WithoutLeader) => verifyLocalReads({ ...servers, mapping: USUAL }, withoutLeader, SOURCES, signal);
+  expect(await verify(async () => fail('it shares its container'))).toMatchObject({ mapping: USUAL, asksLeader: true });
+  await expect(verify(() => Promise.reject(new KvctlError('not_ready', 'it has ended')))).rejects.toThrow('it has ended');
 });
 
 test('a leader is not stopped if its followers get the writes later', async () => {
