@@ -42,8 +42,10 @@ export async function settle(
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
     // The time during which kvctl was suspended does not count.
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
+    // The differences of a split node vary from read to read, and no wait removes them.
+    const differences = lab.hasSplitNode ? [] : replicas.differences;
     // `compared_by` is null for a node that could not be read, so a node that begins or ceases to respond counts as a change.
-    const state = JSON.stringify([replicas.differences, replicas.rows.map(({ compared_by: by }) => by)]);
+    const state = JSON.stringify([differences, replicas.rows.map(({ compared_by: by }) => by)]);
     const before = readings.at(-1);
     const unchangedSinceMs = before?.state === state ? before.unchangedSinceMs : afterMs;
     const reading = { ...replicas, afterMs, state, unchangedSinceMs };
@@ -53,8 +55,7 @@ export async function settle(
   };
   const quietMs = QUIET_MS + 2 * lab.longestDelayMs;
   const hasStoppedChanging = ({ afterMs, unchangedSinceMs }: TimedComparison): boolean => afterMs - unchangedSinceMs > quietMs;
-  // The responses of a split node never stop changing.
-  const pollOptions = { withinMs: lab.hasSplitNode ? quietMs : SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
+  const pollOptions = { withinMs: SETTLE_MS, everyMs: POLL_MS, slowingToMs: SLOW_POLL_MS, signal };
   try {
     const isOver = (reading: TimedComparison): boolean => areInSync(reading) || hasStoppedChanging(reading);
     const found = await pollFor(() => read(false), isOver, pollOptions);

@@ -51,6 +51,17 @@ test('no follower is blamed if the leader responds to reads with an error', asyn
   expect(compared).toMatchObject({ rows: [{ node: 'leader', status: 'unknown' }], differences: [], example: null });
 });
 
+test('a follower whose workers have different data is a mismatch, although its differences change from reading to reading', async () => {
+  const right = holding({ a: 'a2', b: 'b2', c: 'c2', d: 'd2' });
+  let reads = 0;
+  // One of three workers has no data, and a reading has four keys.
+  const split: Store = (request, data) => (++reads % 3 === 0 ? [404] : right(request, data));
+  const [leader, follower] = [await startStore(right), await startStore(split, { name: 'f1' })];
+  const servers = { mapping: LAB_1, leader, followers: [follower], timeoutMs: 20_000 } as unknown as LabServers;
+  const { settled, example } = await settle({ servers, longestDelayMs: 0, hasSplitNode: true }, WRITES, new AbortController().signal);
+  expect([settled[0]?.status, example]).toEqual(['mismatch', null]);
+});
+
 test('a load has keys of its own, and a follower that keeps the first value of a key differs when nothing changes any more', async () => {
   stopClock();
   const [data, first, steps] = [new Map<string, unknown>(), new Map<string, unknown>(), new Set<string>()];
