@@ -1,13 +1,15 @@
 /** Laws over all entries of ROW_METRICS, so that a new metric cannot forget its bound or the failed requests that it leaves out. */
 import { expect, test } from 'vitest';
+import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { boundSideOfMetric, doubtsAbout } from '../../../src/bench/analysis/metrics/metric.ts';
 import type { RowEvidence, RowMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
-import type { Threshold } from '../../../src/bench/analysis/metrics/threshold.ts';
+import { type Threshold, termNamed } from '../../../src/bench/analysis/metrics/threshold.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude, describeGot } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { runRows } from '../../../src/bench/report/exports/csv.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
+import { parityOfRuns } from '../../../src/bench/report/tables/parity-table.ts';
 import { uncheckedLines } from '../../../src/bench/report/verdict.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
@@ -70,6 +72,16 @@ test.each([
   ['settle<2s', 0],
 ])('the met threshold %s leaves %i doubts', (text, doubts) => {
   expect(doubtsAbout(thresholdOf(text), ROW_METRICS, evidenceOf(BOUNDED))).toHaveLength(doubts);
+});
+
+test('followers that could not be compared are not counted as 0, in a run and in a series', () => {
+  const row = { ...EXACT, parity_at_last_ack: { ...EXACT.parity_at_last_ack, match: 0, lag: 0, unknown: 5 } };
+  expect(termNamed(ROW_METRICS, 'level')?.value(evidenceOf(row), 0)).toBeNull();
+  const cells = { replicas_match_at_last_ack: null, replicas_lag_at_last_ack: null, replicas_mismatch_at_last_ack: null };
+  expect(runRows(runWith(row))).toMatchObject([cells]);
+  const parity = BENCH.result.parity.map((each) => ({ ...each, rows: each.rows.map((node) => ({ ...node, status: 'unknown' as const })) }));
+  const series = parityOfRuns(withLoads({ ...runWith(row), parity }).loads);
+  expect([...series.values()]).toMatchObject([{ followers: 5, fewestInSync: null, mostInSync: null, comparedRuns: 0 }]);
 });
 
 test('unjudged reads are listed as not checked, and change no verdict', () => {

@@ -18,7 +18,7 @@ import type { Trials } from '../../stats/confidence-intervals.ts';
 import { summarise } from '../../stats/statistics.ts';
 import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
-import { hasOnlyFailures } from '../rows/row-values.ts';
+import { followersWith, hasOnlyFailures } from '../rows/row-values.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 import type { Scope } from './metric.ts';
@@ -203,7 +203,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'replicas_match_at_last_ack',
     better: 'more',
     isMeasured: ({ atLastAck }) => atLastAck.length > 0,
-    value: ({ row }) => row.parity_at_last_ack.match,
+    value: ({ row }) => followersWith('match', row.parity_at_last_ack),
   },
   {
     names: ['reads'],

@@ -6,7 +6,7 @@
 
 import { capitalised } from '../../../lib/text.ts';
 import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
-import { followersOf, hasOnlyFailures } from '../../analysis/rows/row-values.ts';
+import { followersOf, followersWith, hasOnlyFailures } from '../../analysis/rows/row-values.ts';
 import { sweepCaption } from '../captions.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
@@ -80,8 +80,8 @@ function doTextsFit(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, siz
 }
 
 function inSyncText(row: Parameters<typeof followersOf>[0]): string {
-  const { match, unknown } = row.parity_at_last_ack;
-  return unknown === followersOf(row) ? 'unknown' : `${match} of ${followersOf(row)}`;
+  const match = followersWith('match', row.parity_at_last_ack);
+  return match === null ? 'unknown' : `${match} of ${followersOf(row)}`;
 }
 
 /** Draws for each row a stacked bar of its followers: in sync, behind, wrong or unknown. */

@@ -9,7 +9,7 @@ import type { Bound } from '../../analysis/metrics/bound.ts';
 import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
-import { toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
+import { followersWith, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
 
@@ -32,8 +32,8 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   ...metrics('replication_p95'),
   { column: 'replication_p99_ms', value: ({ row }) => row.replication_ms?.p99 ?? null },
   ...metrics('level'),
-  { column: 'replicas_lag_at_last_ack', value: ({ row }) => row.parity_at_last_ack.lag },
-  { column: 'replicas_mismatch_at_last_ack', value: ({ row }) => row.parity_at_last_ack.mismatch },
+  { column: 'replicas_lag_at_last_ack', value: ({ row }) => followersWith('lag', row.parity_at_last_ack) },
+  { column: 'replicas_mismatch_at_last_ack', value: ({ row }) => followersWith('mismatch', row.parity_at_last_ack) },
   ...metrics('settle'),
   { column: 'generator_busy', value: ({ row }) => row.generator_busy },
   { column: 'leader_busy', value: ({ row }) => row.leader_busy },

@@ -8,11 +8,11 @@
  */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
-import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
+import { hasCaughtUp, parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { list } from '../../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../../analysis/loads.ts';
-import { followersOf, isCompared } from '../../analysis/rows/row-values.ts';
+import { followersOf, followersWith, isCompared } from '../../analysis/rows/row-values.ts';
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { faultsAt } from '../../analysis/timeline.ts';
 import { ms } from '../format.ts';
@@ -155,10 +155,10 @@ export function parityStepsTable(run: RunResult): TitledTable | null {
 export interface RepeatedParity {
   readonly quorum: number;
   readonly followers: number;
-  /** Followers at the last acknowledgement. */
-  readonly fewestInSync: number;
-  readonly mostInSync: number;
-  /** The runs that waited for their followers until the end. */
+  /** Followers at the last acknowledgement; null if no run has compared any. */
+  readonly fewestInSync: number | null;
+  readonly mostInSync: number | null;
+  /** The runs that waited for their followers until the end, and could compare them. */
   readonly comparedRuns: number;
   /** Those of them in which all reachable followers caught up. */
   readonly runsEndedInSync: number;
@@ -172,13 +172,13 @@ export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity
 
 function repeatedParity(runs: readonly Load[]): RepeatedParity {
   const rows = runs.map(({ lastRow }) => lastRow);
-  const inSync = rows.map((row) => row.parity_at_last_ack.match);
-  const compared = runs.filter(({ isInterrupted }) => !isInterrupted);
+  const inSync = rows.flatMap((row) => followersWith('match', row.parity_at_last_ack) ?? []);
+  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && followersWith('match', parityTotals(settled)) !== null);
   return {
     quorum: rows[0]?.quorum ?? 0,
     followers: Math.max(...rows.map(followersOf)),
-    fewestInSync: Math.min(...inSync),
-    mostInSync: Math.max(...inSync),
+    fewestInSync: inSync.length === 0 ? null : Math.min(...inSync),
+    mostInSync: inSync.length === 0 ? null : Math.max(...inSync),
     comparedRuns: compared.length,
     runsEndedInSync: compared.filter(({ settled }) => areInSync(reachableRows(settled))).length,
   };
@@ -192,10 +192,11 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
   type Column = ColumnDefinition<readonly [name: string, parity: RepeatedParity]>;
   const quorum: Column = { heading: 'quorum', isNumber: true, value: ([, parity]) => `${parity.quorum}` };
   const label: Column = results.every(({ sweeps }) => isOneQuorumSweep(sweeps)) ? quorum : { heading: 'row', value: ([name]) => name };
+  const outOf = (inSync: number | null, followers: number): string => (inSync === null ? 'unknown' : `${inSync} of ${followers}`);
   const columns: readonly Column[] = [
     label,
-    { heading: 'fewest', isNumber: true, value: ([, { fewestInSync, followers }]) => `${fewestInSync} of ${followers}` },
-    { heading: 'most', isNumber: true, value: ([, { mostInSync, followers }]) => `${mostInSync} of ${followers}` },
+    { heading: 'fewest', isNumber: true, value: ([, { fewestInSync, followers }]) => outOf(fewestInSync, followers) },
+    { heading: 'most', isNumber: true, value: ([, { mostInSync, followers }]) => outOf(mostInSync, followers) },
     {
       heading: areAllReached ? 'runs that ended in sync' : 'runs in which the reachable nodes ended in sync',
       isNumber: true,
