@@ -5,11 +5,13 @@
 
 import type { Command } from 'commander';
 import { endHold } from '../../cluster/admin/end-hold.ts';
-import { heal, readCuts } from '../../cluster/faults/partitions.ts';
-import { nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
+import { observeNodes } from '../../cluster/drivers/select-driver.ts';
+import { heal, type PartitionOutcome, readCuts } from '../../cluster/faults/partitions.ts';
+import { type Cluster, nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
 import { isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
+import { idsIn } from '../../cluster/state/observe.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
@@ -17,7 +19,7 @@ import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { describeStoppedCluster } from '../stopped-containers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
-import { hasHealedAny, healResult } from '../views/faults.ts';
+import { hasHealedAny, healedPairs, healResult } from '../views/faults.ts';
 
 export function describe(command: Command): void {
   command
@@ -58,10 +60,16 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const result = healResult(cluster.name, outcome, cuts, stillCutAt);
   const stopped = isStopped ? await describeStoppedCluster(context) : null;
   context.out.result(stopped === null ? result : { ...result, table: () => stopped });
-  if (cluster.target !== 'remote' && outcome.unreached.length > 0 && hasHealedAny(outcome, cuts))
-    context.out.note(
-      `${suggest(`resume ${outcome.unreached.join(',')}`, nameOption(cluster.name))} completes this, because a paused node keeps its cuts`,
-    );
+  const paused = await pausedEnds(cluster, outcome, cuts);
+  const resume = suggest(`resume ${paused.join(',')}`, nameOption(cluster.name));
+  if (paused.length > 0) context.out.note(`${resume} completes this, because a paused node keeps its cuts`);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);
+}
+
+/** Returns the paused nodes that have not received the heal of one of their links. */
+async function pausedEnds(cluster: Cluster, outcome: PartitionOutcome, cuts: ReadonlySet<string>): Promise<string[]> {
+  if (cluster.target === 'remote' || outcome.unreached.length === 0) return [];
+  const ends = healedPairs(outcome, cuts).flat();
+  return idsIn(await observeNodes(cluster), 'paused').filter((id) => outcome.unreached.includes(id) && ends.includes(id));
 }

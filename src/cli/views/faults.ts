@@ -58,8 +58,12 @@ export function healResult(
 }
 
 /** Returns true if `heal` has opened a link that was cut, or has put a node back on the network. */
-export function hasHealedAny({ pairs, reconnected }: PartitionOutcome, cuts: ReadonlySet<string>): boolean {
-  return reconnected.length > 0 || pairs.some(([a, b]) => cuts.has(`${a} ${b}`) || cuts.has(`${b} ${a}`));
+export function hasHealedAny(outcome: PartitionOutcome, cuts: ReadonlySet<string>): boolean {
+  return outcome.reconnected.length > 0 || healedPairs(outcome, cuts).length > 0;
+}
+
+export function healedPairs({ pairs }: PartitionOutcome, cuts: ReadonlySet<string>): NodePair[] {
+  return pairs.filter(([a, b]) => cuts.has(`${a} ${b}`) || cuts.has(`${b} ${a}`));
 }
 
 /** Joins the two directions of a link, and sorts the links by their nodes. */

@@ -68,4 +68,7 @@ test('heal says that a paused node keeps its cuts until it is resumed', async ()
   expect((await runHere(home, ['heal'])).stderr).toContain('`kvctl resume n3` completes this');
   await succeed(home, 'resume', 'n3');
   await succeed(home, 'put', 'a', '1', '--timeout', '60s');
+  await succeed(home, 'partition', 'n1', 'n2');
+  await succeed(home, 'pause', 'n3');
+  expect((await runHere(home, ['heal'])).stderr, 'n3 has no cut').not.toContain('completes this');
 });
