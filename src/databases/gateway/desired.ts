@@ -60,7 +60,7 @@ export function shouldBeHeld({ hold, replicas, leadership }: GatewayState, node:
 
 /**
  * A link gets its delay when its replica first streams from a primary, so that no delay makes `up` or a promotion time out. It gets its
- * loss when its replica first streams through this gateway, so that `up` succeeds, and keeps it during a promotion.
+ * loss when its replica first streams through this gateway, so that `up` succeeds, and then keeps it.
  */
 export function desiredLink({ leadership, network, replicas, hold }: GatewayState, node: number): DesiredLink {
   const { primary, source } = leadership.roles;
