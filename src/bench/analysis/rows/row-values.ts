@@ -54,10 +54,9 @@ export function followersOf({ parity_at_last_ack: totals }: { readonly parity_at
   return match + lag + mismatch + unreachable + unknown;
 }
 
-/** Returns the number of followers with this status; null if the data of some are unknown, and none was compared. */
+/** Returns the number of followers with this status; null if none was seen with it, and the status of some is unknown. */
 export function followersWith(status: 'match' | 'lag' | 'mismatch', totals: ParityTotals): number | null {
-  const { match, lag, mismatch, unknown = 0 } = totals;
-  return unknown > 0 && match + lag + mismatch === 0 ? null : totals[status];
+  return totals[status] === 0 && (totals.unknown ?? 0) > 0 ? null : totals[status];
 }
 
 export function isCompared({ status }: ParityRow): boolean {

@@ -8,7 +8,7 @@
  */
 
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
-import { hasCaughtUp, parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { list } from '../../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../../analysis/loads.ts';
@@ -170,10 +170,14 @@ export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity
   return new Map([...byName].map(([name, runs]) => [name, repeatedParity(runs)]));
 }
 
+function areAllUnknown(rows: readonly ParityRow[]): boolean {
+  return rows.length > 0 && rows.every(({ status }) => status === 'unknown');
+}
+
 function repeatedParity(runs: readonly Load[]): RepeatedParity {
   const rows = runs.map(({ lastRow }) => lastRow);
   const inSync = rows.flatMap((row) => followersWith('match', row.parity_at_last_ack) ?? []);
-  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && followersWith('match', parityTotals(settled)) !== null);
+  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && !areAllUnknown(settled));
   return {
     quorum: rows[0]?.quorum ?? 0,
     followers: Math.max(...rows.map(followersOf)),
@@ -336,9 +340,10 @@ function stateText(row: ParityRow | undefined, absence: string): string | null {
 
 function inSyncText(load: Load): string | null {
   if (!hasAcknowledgedWrite(load)) return null;
-  const { match, unknown = 0 } = load.lastRow.parity_at_last_ack;
-  if (load.ended_without_leader || (match === 0 && unknown > 0)) return 'unknown';
-  const bound = unknown > 0 ? '≥ ' : '';
+  const totals = load.lastRow.parity_at_last_ack;
+  const match = followersWith('match', totals);
+  if (load.ended_without_leader || match === null) return 'unknown';
+  const bound = (totals.unknown ?? 0) > 0 ? '≥ ' : '';
   return `${bound}${match} of ${followersOf(load.lastRow)}`;
 }
 

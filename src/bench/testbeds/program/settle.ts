@@ -42,7 +42,8 @@ export async function settle(
     const replicas = await compareFollowers(lab, writes, isSettled, signal);
     // The time during which kvctl was suspended does not count.
     const afterMs = performance.now() - lastAckMs - stillMsBetween(lastAckMs);
-    // The differences of a split node vary from read to read, and no wait removes them.
+    // The differences of a split node vary from read to read, and no wait removes them. Any other node may be split, too, so a
+    // follower that is only slow then gets no more than the quiet time.
     const differences = lab.hasSplitNode ? [] : replicas.differences;
     // `compared_by` is null for a node that could not be read, so a node that begins or ceases to respond counts as a change.
     const state = JSON.stringify([differences, replicas.rows.map(({ compared_by: by }) => by)]);
