@@ -10,10 +10,8 @@ import { heal, type PartitionOutcome, readCuts } from '../../cluster/faults/part
 import { type Cluster, nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
 import { isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
-import { nameOption } from '../../cluster/spec/names.ts';
 import { idsIn } from '../../cluster/state/observe.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
@@ -60,9 +58,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const result = healResult(cluster.name, outcome, cuts, stillCutAt);
   const stopped = isStopped ? await describeStoppedCluster(context) : null;
   context.out.result(stopped === null ? result : { ...result, table: () => stopped });
-  const paused = await pausedEnds(cluster, outcome, cuts);
-  const resume = suggest(`resume ${paused.join(',')}`, nameOption(cluster.name));
-  if (paused.length > 0) context.out.note(`${resume} completes this, because a paused node keeps its cuts`);
+  for (const id of await pausedEnds(cluster, outcome, cuts)) context.out.note(`${id} is paused, and keeps its cuts until kvctl resumes it`);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);
 }

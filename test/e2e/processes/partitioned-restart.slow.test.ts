@@ -65,10 +65,12 @@ test('heal says that a paused node keeps its cuts until it is resumed', async ()
   await succeed(home, ...`up --followers 2 --quorum 2 --delay 0 --port ${await freePorts(3)}`.split(' '));
   await succeed(home, 'partition', 'n3');
   await succeed(home, 'pause', 'n3');
-  expect((await runHere(home, ['heal'])).stderr).toContain('`kvctl resume n3` completes this');
+  const { stderr } = await runHere(home, ['heal']);
+  expect(stderr).toContain('n3 is paused, and keeps its cuts until kvctl resumes it');
+  expect(stderr.match(/`kvctl resume[^`]*`/g)).toEqual(['`kvctl resume n3`']);
   await succeed(home, 'resume', 'n3');
   await succeed(home, 'put', 'a', '1', '--timeout', '60s');
   await succeed(home, 'partition', 'n1', 'n2');
   await succeed(home, 'pause', 'n3');
-  expect((await runHere(home, ['heal'])).stderr, 'n3 has no cut').not.toContain('completes this');
+  expect((await runHere(home, ['heal'])).stderr, 'n3 has no cut').not.toContain('keeps its cuts');
 });
