@@ -84,6 +84,12 @@ test('followers that could not be compared are not counted as 0, in a run and in
   expect([...series.values()]).toMatchObject([{ followers: 5, fewestInSync: null, mostInSync: null, comparedRuns: 0 }]);
 });
 
+test('the counts stay if the quorum proves some followers in sync and the others are unknown, as on an existing database', () => {
+  const row = { ...EXACT, parity_at_last_ack: { ...EXACT.parity_at_last_ack, match: 3, lag: 0, unknown: 2 } };
+  const cells = { replicas_match_at_last_ack: 3, replicas_lag_at_last_ack: 0, replicas_mismatch_at_last_ack: 0 };
+  expect(runRows(runWith(row))).toMatchObject([cells]);
+});
+
 test('unjudged reads are listed as not checked, and change no verdict', () => {
   const run = concluded(runWith({ ...EXACT, reads: UNJUDGED_READS }));
   expect([run.verdict, uncheckedLines(run)]).toEqual(['ok', [expect.stringContaining('whether more reads were stale')]]);

@@ -54,9 +54,10 @@ export function followersOf({ parity_at_last_ack: totals }: { readonly parity_at
   return match + lag + mismatch + unreachable + unknown;
 }
 
-/** Returns the number of followers with this status; null if none was seen with it, and the status of some is unknown. */
+/** Returns the number of followers with this status; null instead of 0 if none is known to be in sync, and some may be. */
 export function followersWith(status: 'match' | 'lag' | 'mismatch', totals: ParityTotals): number | null {
-  return totals[status] === 0 && (totals.unknown ?? 0) > 0 ? null : totals[status];
+  const { match, unknown = 0 } = totals;
+  return match === 0 && unknown > 0 && totals[status] === 0 ? null : totals[status];
 }
 
 export function isCompared({ status }: ParityRow): boolean {
