@@ -82,7 +82,6 @@ export interface RowMeasurements extends RowEvidence {
   /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
   readonly hasNewLeader?: boolean;
-  readonly endedWithoutLeader?: boolean;
   /** How many keys the default warm-up has filled; set only if the load reads more keys. */
   readonly filledKeys?: number | undefined;
   /** In a sweep of the value size: why the keys that the load reads have kept values of other sizes. */

@@ -84,6 +84,21 @@ test('followers that could not be compared are not counted as 0, in a run and in
   expect([...series.values()]).toMatchObject([{ followers: 5, fewestInSync: null, mostInSync: null, comparedRuns: 0 }]);
 });
 
+test('the followers of a load that ended without a leader are not counted as 0, in a run and in a series', () => {
+  const totals = { ...EXACT.parity_at_last_ack, match: 0, lag: 0, unreachable: 5 };
+  const row = { ...EXACT, parity_at_last_ack: totals, load: { ...EXACT.load, ended_without_leader: true } };
+  const cells = { replicas_match_at_last_ack: null, replicas_lag_at_last_ack: null, replicas_mismatch_at_last_ack: null };
+  expect(runRows(runWith(row))).toMatchObject([cells]);
+  const parity = BENCH.result.parity.map((each) => ({ ...each, rows: [{ ...each.rows[0]!, node: 'n1', status: 'unreachable' as const }] }));
+  const series = parityOfRuns(withLoads({ ...runWith(row), parity }).loads);
+  expect([...series.values()]).toMatchObject([{ followers: 5, fewestInSync: null, mostInSync: null, comparedRuns: 0 }]);
+});
+
+test('no follower is in sync if the leader responds and all followers are down', () => {
+  const row = { ...EXACT, parity_at_last_ack: { ...EXACT.parity_at_last_ack, match: 0, lag: 0, unreachable: 5 } };
+  expect(runRows(runWith(row))).toMatchObject([{ replicas_match_at_last_ack: 0 }]);
+});
+
 test('the counts stay if the quorum proves some followers in sync and the others are unknown, as on an existing database', () => {
   const row = { ...EXACT, parity_at_last_ack: { ...EXACT.parity_at_last_ack, match: 3, lag: 0, unknown: 2 } };
   const cells = { replicas_match_at_last_ack: 3, replicas_lag_at_last_ack: 0, replicas_mismatch_at_last_ack: 0 };

@@ -105,7 +105,8 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     replication_unacked: 1,
     reads: null,
   });
-  expect(csvCells(WRITE_COLUMNS, row)['may_be_away']).toBe(2);
+  const load = { name: row.row, has_actions: false, has_new_leader: false, ended_without_leader: false };
+  expect(csvCells(WRITE_COLUMNS, { ...row, value: '', load, conditions: {} })['may_be_away']).toBe(2);
 });
 
 test('warm-up counts nowhere, neither in latencies nor in replication', () => {

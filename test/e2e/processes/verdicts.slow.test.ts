@@ -133,9 +133,9 @@ steps:
   - slow-disk: { nodes: n3, by: 50ms }
   - { name: reads, stale-reads: { writes: 2, nodes: n3 } }
   - { name: dead, load: { rate: 20, duration: 3s }, during: [{ at: 100ms, kill: leader }] }
-expect: { calm: [replication<60s], moved: [replication_p95<60s, unacked>=0], reads: [model<=1] }`,
+expect: { calm: [replication<60s], moved: [replication_p95<60s, unacked>=0], reads: [model<=1], dead: [level==0] }`,
   );
-  expect(result.expectations.map(({ got }) => got)).toEqual([expect.any(Number), null, null, null]);
+  expect(result.expectations.map(({ got }) => got)).toEqual([expect.any(Number), null, null, null, null]);
   expect(stdout).toMatch(/`replication_p95` needs .* one leader/);
   expect(result.sweeps.map(({ results }) => results[0]?.load)).toEqual([
     { name: 'calm', has_actions: false, has_new_leader: false, ended_without_leader: false },

@@ -16,6 +16,7 @@ export interface RowEvidence {
   /** The replicas when the last write was acknowledged, and after they had time to catch up. */
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
+  readonly endedWithoutLeader?: boolean;
   /** Has the simulated delays of the single writes, if they are known. */
   readonly trace?: readonly WriteTrace[];
   /** The requests per second of an open loop. */

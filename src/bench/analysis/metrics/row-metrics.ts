@@ -203,7 +203,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'replicas_match_at_last_ack',
     better: 'more',
     isMeasured: ({ atLastAck }) => atLastAck.length > 0,
-    value: ({ row }) => followersWith('match', row.parity_at_last_ack),
+    value: ({ row, endedWithoutLeader = false }) => followersWith('match', row.parity_at_last_ack, endedWithoutLeader),
   },
   {
     names: ['reads'],

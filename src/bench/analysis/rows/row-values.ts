@@ -55,7 +55,9 @@ export function followersOf({ parity_at_last_ack: totals }: { readonly parity_at
 }
 
 /** Returns the number of followers with this status; null instead of 0 if none is known to be in sync, and some may be. */
-export function followersWith(status: 'match' | 'lag' | 'mismatch', totals: ParityTotals): number | null {
+export function followersWith(status: 'match' | 'lag' | 'mismatch', totals: ParityTotals, endedWithoutLeader: boolean): number | null {
+  // Without a leader, the totals count all followers as unreachable, although none was compared.
+  if (endedWithoutLeader) return null;
   const { match, unknown = 0 } = totals;
   return match === 0 && unknown > 0 && totals[status] === 0 ? null : totals[status];
 }

@@ -79,8 +79,8 @@ function doTextsFit(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, siz
   return areApart(boxes) && boxes.every(isRightOfAxis);
 }
 
-function inSyncText(row: Parameters<typeof followersOf>[0]): string {
-  const match = followersWith('match', row.parity_at_last_ack);
+function inSyncText(row: SweptRow): string {
+  const match = followersWith('match', row.parity_at_last_ack, row.load.ended_without_leader);
   return match === null ? 'unknown' : `${match} of ${followersOf(row)}`;
 }
 

@@ -10,7 +10,7 @@ import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.t
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
 import { followersWith, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
-import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { LossCount, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
 
 export type FlatRow = Readonly<Record<string, string | number | null>>;
@@ -32,8 +32,8 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   ...metrics('replication_p95'),
   { column: 'replication_p99_ms', value: ({ row }) => row.replication_ms?.p99 ?? null },
   ...metrics('level'),
-  { column: 'replicas_lag_at_last_ack', value: ({ row }) => followersWith('lag', row.parity_at_last_ack) },
-  { column: 'replicas_mismatch_at_last_ack', value: ({ row }) => followersWith('mismatch', row.parity_at_last_ack) },
+  followersColumn('lag'),
+  followersColumn('mismatch'),
   ...metrics('settle'),
   { column: 'generator_busy', value: ({ row }) => row.generator_busy },
   { column: 'leader_busy', value: ({ row }) => row.leader_busy },
@@ -60,8 +60,8 @@ export const READ_COLUMNS: readonly CsvColumn[] = [
 
 const APPENDED_COLUMNS: readonly CsvColumn[] = [
   ...metrics('unreplicated', 'reads_stale', 'lag_max'),
-  { column: 'lower_bounds', value: ({ row }) => columnsWithBound('lower', row) },
-  { column: 'upper_bounds', value: ({ row }) => columnsWithBound('upper', row) },
+  { column: 'lower_bounds', value: (evidence) => columnsWithBound('lower', evidence) },
+  { column: 'upper_bounds', value: (evidence) => columnsWithBound('upper', evidence) },
 ];
 
 const PLACED_COLUMNS = new Set([...WRITE_COLUMNS, ...READ_COLUMNS, ...APPENDED_COLUMNS]);
@@ -96,31 +96,38 @@ function exactnessCell(losses: LossCount | undefined): number | null {
 }
 
 /** Names the columns whose number is only a lower or an upper bound of the true value, separated by spaces. */
-function columnsWithBound(side: Bound['side'], row: RowValues): string {
+function columnsWithBound(side: Bound['side'], evidence: RowEvidence): string {
   const bounded = ROW_METRICS.filter((metric) => {
-    const hasNumericCell = metric.column && typeof csvCell(metric, row) === 'number';
-    return hasNumericCell && metric.bound?.(storedEvidence(row))?.side === side;
+    const hasNumericCell = metric.column && typeof csvCell(metric, evidence) === 'number';
+    return hasNumericCell && metric.bound?.(evidence)?.side === side;
   });
   return bounded.map(({ column }) => column).join(' ');
+}
+
+function followersColumn(status: 'lag' | 'mismatch'): CsvColumn {
+  return {
+    column: `replicas_${status}_at_last_ack`,
+    value: ({ row, endedWithoutLeader = false }) => followersWith(status, row.parity_at_last_ack, endedWithoutLeader),
+  };
 }
 
 function metrics(...names: readonly string[]): CsvColumn[] {
   return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
 }
 
-export function csvCells(columns: readonly CsvColumn[], row: RowValues): FlatRow {
-  return Object.fromEntries(columns.map((definition) => [definition.column, csvCell(definition, row)]));
+export function csvCells(columns: readonly CsvColumn[], row: Row): FlatRow {
+  return Object.fromEntries(columns.map((definition) => [definition.column, csvCell(definition, storedEvidence(row))]));
 }
 
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
-function csvCell({ value }: CsvColumn, row: RowValues): FlatRow[string] {
+function csvCell({ value }: CsvColumn, evidence: RowEvidence): FlatRow[string] {
   // The second argument matters only to a metric with a parameter, such as the 95 of `p(95)`. No column has a parameter.
-  const cell = value(storedEvidence(row), 0);
+  const cell = value(evidence, 0);
   if (typeof cell !== 'object' || cell === null) return cell;
   return 'atLeast' in cell ? cell.atLeast : cell.word;
 }
 
 /** Metrics are read from a row and its single requests. A stored row has no single requests, so these lists are empty. */
-function storedEvidence(row: RowValues): RowEvidence {
-  return { row, latencies: [], atLastAck: [], settled: [] };
+function storedEvidence(row: Row): RowEvidence {
+  return { row, latencies: [], atLastAck: [], settled: [], endedWithoutLeader: row.load.ended_without_leader };
 }

@@ -170,14 +170,14 @@ export function parityOfRuns(loads: readonly Load[]): Map<string, RepeatedParity
   return new Map([...byName].map(([name, runs]) => [name, repeatedParity(runs)]));
 }
 
-function areAllUnknown(rows: readonly ParityRow[]): boolean {
-  return rows.length > 0 && rows.every(({ status }) => status === 'unknown');
+function isNoneCompared(rows: readonly ParityRow[]): boolean {
+  return rows.length > 0 && !rows.some(isCompared);
 }
 
 function repeatedParity(runs: readonly Load[]): RepeatedParity {
   const rows = runs.map(({ lastRow }) => lastRow);
-  const inSync = rows.flatMap((row) => followersWith('match', row.parity_at_last_ack) ?? []);
-  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && !areAllUnknown(settled));
+  const inSync = rows.flatMap((row) => followersWith('match', row.parity_at_last_ack, row.load.ended_without_leader) ?? []);
+  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && !isNoneCompared(settled));
   return {
     quorum: rows[0]?.quorum ?? 0,
     followers: Math.max(...rows.map(followersOf)),
@@ -341,8 +341,8 @@ function stateText(row: ParityRow | undefined, absence: string): string | null {
 function inSyncText(load: Load): string | null {
   if (!hasAcknowledgedWrite(load)) return null;
   const totals = load.lastRow.parity_at_last_ack;
-  const match = followersWith('match', totals);
-  if (load.ended_without_leader || match === null) return 'unknown';
+  const match = followersWith('match', totals, load.ended_without_leader);
+  if (match === null) return 'unknown';
   const bound = (totals.unknown ?? 0) > 0 ? '≥ ' : '';
   return `${bound}${match} of ${followersOf(load.lastRow)}`;
 }

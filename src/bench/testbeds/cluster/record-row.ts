@@ -79,7 +79,8 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
   });
   const row = { ...summary, ...observed.away };
   const { atLastAck, settled, comparedAtMs } = parity;
-  const shared = { cluster: settings.facts, atLastAck, settled, comparedAtMs, offeredRate: step.load.rate };
+  const endedWithoutLeader = after.readings.first.isWithoutLeader;
+  const shared = { cluster: settings.facts, atLastAck, settled, comparedAtMs, endedWithoutLeader, offeredRate: step.load.rate };
   const segments = cutAtChanges(step, { ...observed, samples });
   const parts = segments.map((segment) => {
     const evidenceOf = (requests: readonly Sample[]): RowEvidence => {
@@ -96,8 +97,8 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
       afterChange: evidenceOf(sentAfterChange),
     };
   });
-  const leadership = { hasNewLeader: observed.hasNewLeader, endedWithoutLeader: after.readings.first.isWithoutLeader };
-  context.recorder.recordRow(step, { ...shared, ...leadership, ...observed.keys, ...writeLatencies(samples), row, trace }, parts);
+  const { hasNewLeader } = observed;
+  context.recorder.recordRow(step, { ...shared, hasNewLeader, ...observed.keys, ...writeLatencies(samples), row, trace }, parts);
   if (segments.length === 0) return { row, data: [{ row: step.step, samples, trace, lag }] };
   // The lag belongs to the whole load.
   const ofSegments = segments.map((segment) => ({ row: segment.row, samples: segment.samples, trace: segment.trace }));
