@@ -171,8 +171,9 @@ function unreadyNodes(leader: NodeStatus, { wanted, stoppedAt }: ReadinessOption
     const hasNotResponded = link.silent_ms === null || link.silent_ms > sinceStoppedMs;
     if (hasNotResponded) return [{ id, why: `it has not answered leader ${leader.node} yet` }];
     if (link.stuck !== undefined) return [{ id, why: link.stuck.finding, stuck: link.stuck }];
-    if (!link.is_up) return [{ id, why: 'the leader does not reach it' }];
-    return link.link === 'stream' ? [] : [{ id, why: 'it has not caught up yet' }];
+    // A database's replica that responds may count as not up until it has caught up.
+    if (!link.is_up && link.connecting_ms === undefined) return [{ id, why: 'the leader does not reach it' }];
+    return isStreaming(link) ? [] : [{ id, why: 'it has not caught up yet' }];
   });
 }
 

@@ -52,6 +52,7 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
   const isConnected = isReached && (record.isConnected || stuck !== null);
   const log = leaderLogFor(context, primary, { head: record.head, isPositionComparable: sharesLog && !seen?.mayHideCommits }, now);
   const linkIfReached = stuck === null && hasCaughtUp(context, node, seen) ? 'stream' : 'catch-up';
+  const isCatchingUp = isReached && stuck === null && linkIfReached === 'catch-up';
   const { id, url } = config.members[node] as GatewayNode;
   return {
     node: id,
@@ -59,6 +60,7 @@ async function replicaStatus(context: GatewayContext, node: number, primary: Pri
     // These are the words of kvctl's own nodes: `stream` has caught up, `catch-up` has not, and `probe` is not reached.
     link: isReached ? linkIfReached : 'probe',
     ...(seen?.isStreaming === false && stuck === null && { connecting_ms: servers.connectingMs(node) }),
+    ...(isCatchingUp && seen !== null && { log_positions: { replica: seen.position, leader: primary.position } }),
     is_blank: false,
     watermark: record.head === null ? '0.0' : formatSeq(record.head),
     ...lagMembers(lagOf({ ...record, isConnected }, log, now)),

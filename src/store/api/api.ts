@@ -120,6 +120,8 @@ export const replicaStatus = z.object({
   silent_ms: z.nullable(z.number()),
   /** Present if a database's replica responds, but does not receive the log: for how long it has made no progress. */
   connecting_ms: z.optional(z.number()),
+  /** Present while a database's replica catches up: how far it has applied the log, and where the leader's log ends. */
+  log_positions: z.optional(z.object({ replica: z.number(), leader: z.number() })),
   /** This and `watermark` are as in `nodeStatus`. */
   is_blank: z.boolean(),
   watermark: versionText,

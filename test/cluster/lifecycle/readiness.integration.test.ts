@@ -76,6 +76,25 @@ test('a catch-up is shown, and only a timeout that was not typed waits for it', 
   expect(stalled.message).toContain('n2 is not: it is 8 of 9 writes behind, and the leader has reported no progress in that time; its log');
 });
 
+/** A replica of MariaDB counts as not up until it has caught up, and the number of writes that it lacks may be unknown. */
+const applying = (replica: number, leader = 10_000) =>
+  knows({ link: 'catch-up', is_up: false, lag_records: null, is_behind: true, connecting_ms: 0, log_positions: { replica, leader } });
+
+test("a database's replica makes progress while it applies a new part of the log that it lacked at first", async () => {
+  const options = { timeoutMs: 2_000, extendsOnProgress: true };
+  // The polls are 25 ms apart, so these take longer than the timeout.
+  const polls = Array.from({ length: 100 }, (_, poll) => poll);
+  const [refilled, repeating, idle] = await Promise.all([
+    // A former primary is emptied first.
+    waitFor([applying(5_000), ...polls.map((poll) => applying(poll)), {}], options),
+    failureOf(waitFor([...[...polls, ...polls].map((poll) => applying(poll % 3)), {}], options)),
+    // The log of Redis grows with each ping, also while a replica cannot become ready.
+    failureOf(waitFor([...[...polls, ...polls].map((_, poll) => applying(poll, poll + 1)), {}], options)),
+  ]);
+  expect(refilled.asked).toBe(102);
+  for (const { message } of [repeating, idle]) expect(message).toContain('n2 is not: it has not caught up yet; its log');
+});
+
 const CUT = 'n2 is not: it runs, but is cut off from the leader; `kvctl heal -n lab` connects them';
 
 test.each<[string, Partial<NodeStatus>, string[]?, object?]>([

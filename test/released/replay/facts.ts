@@ -21,7 +21,7 @@ const STABLE_IF_MEASURED = / \.(?:write_quorum|error|kind|scenario)$|\.workload\
 const OCCASIONAL = [
   ...['connecting_ms', 'is_behind', 'is_blocked', 'fastest_commit_ms', 'pending_version', 'waiting_finding', 'unverified_keys'],
   ...['still_ms', 'is_inconclusive', 'is_settle_bound', 'errors', 'reordering', 'cut_off', 'got', 'caveats', 'findings', 'notices'],
-  ...['is_ramp_down', 'is_unreliable', 'batch_ci95_ms', 'timed_out'],
+  ...['is_ramp_down', 'is_unreliable', 'batch_ci95_ms', 'timed_out', 'log_positions'],
 ];
 const OF_OCCASIONAL = new RegExp(`\\.(?:${OCCASIONAL.join('|')})\\b`);
 /** In the APIs of the lab assignments, an error is a sentence instead of a code. */
