@@ -24,6 +24,8 @@ export function mayListen(pid: number, port: number): boolean {
   const key = `${pid} ${port}`;
   const known = listeners.get(key);
   if (known !== undefined && isStillOpen(known)) return true;
+  // When a server is killed, each connection that was being opened asks about it. So many searches would block the caller for seconds.
+  if (findOpenFile(pid, (target) => target.startsWith('socket:')) === null) return false;
   const found = findSocket(pid, findListener(rowsOf(tableOfConnections()), endOf('127.0.0.1', port)));
   if (found !== null) listeners.set(key, found);
   return found !== null;

@@ -1,9 +1,11 @@
 /** What the operating system shows of the other end of a connection, with real processes. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { connect, type Socket } from 'node:net';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
-import { findInode, isPeerStartedWith } from '../../../src/io/host/linux-sockets.ts';
+import { beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { findInode, isPeerStartedWith, mayListen } from '../../../src/io/host/linux-sockets.ts';
 import { needs } from '../../support/capabilities.ts';
 
 const TOKEN = 'a-token-of-this-test';
@@ -51,6 +53,21 @@ describe('on Linux', () => {
     expect(await isPeerStartedWith(VARIABLE, stranger.pid, socket)).toBe(false);
     expect(await isPeerStartedWith(VARIABLE, node.pid, socket)).toBe(false);
     expect(await isPeerStartedWith(VARIABLE, 2 ** 30, socket)).toBe(false);
+  });
+
+  test('a process that has ended does not listen, which is found without the table of all connections', async () => {
+    const { child, pid, port } = await listen({});
+    const reads = vi.spyOn(fs, 'readFileSync');
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      reads.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const tableReads = () => reads.mock.calls.filter(([path]) => path === '/proc/net/tcp').length;
+    expect([mayListen(pid, port), tableReads()]).toEqual([true, 1]);
+    child.kill('SIGKILL');
+    await once(child, 'exit');
+    expect([mayListen(pid, port), tableReads()]).toEqual([false, 1]);
   });
 });
 
