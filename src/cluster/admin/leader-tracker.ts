@@ -6,6 +6,7 @@
 import { until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { PromoteRequest } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { watchLeader } from '../inspect/leader.ts';
@@ -20,6 +21,11 @@ export interface LeaderTrackerParts {
   readonly signal: AbortSignal;
   /** Returns the nodes that are neither killed nor paused. A request to another one would wait until its timeout. */
   readonly responsiveNodes: () => readonly NodeAddress[];
+}
+
+interface Promotion {
+  readonly candidate: NodeAddress;
+  readonly request: PromoteRequest;
 }
 
 export const PROMOTION_TIMEOUT_MS: Ms = 3_000;
@@ -88,10 +94,13 @@ export class LeaderTracker {
   /**
    * Waits until a node leads, and returns its epoch. Without automatic failover, promotes one node after the other until then.
    * Throws `not_ready`.
+   * @param forced a forced promotion that got no response. It is repeated before the others, which are refused if they could lose writes.
    */
-  async ensureLeader(): Promise<number> {
+  async ensureLeader(forced?: Promotion): Promise<number> {
     const { cluster, client, signal, responsiveNodes } = this.#parts;
     const hasFailover = failoverMsOf(loadState(cluster.name)) > 0;
+    const unasked = cluster.nodes.map((candidate) => ({ candidate, request: {} }));
+    const promotions: readonly Promotion[] = forced === undefined ? unasked : [forced, ...unasked];
     let attempts = 0;
     const findOrPromote = async () => {
       signal.throwIfAborted();
@@ -104,11 +113,11 @@ export class LeaderTracker {
         return found.epoch;
       }
       if (hasFailover) return null;
-      const candidate = cluster.nodes[attempts % cluster.nodes.length];
+      const { candidate, request } = promotions[attempts % promotions.length] as Promotion;
       attempts += 1;
-      if (candidate !== undefined && statuses.some(({ node }) => node === candidate.id)) {
-        this.#promotedUnasked = candidate.id;
-        await client.promote(candidate.url, { timeout_ms: PROMOTION_TIMEOUT_MS }).catch(() => undefined);
+      if (statuses.some(({ node }) => node === candidate.id)) {
+        this.#promotedUnasked = candidate.id === forced?.candidate.id ? null : candidate.id;
+        await client.promote(candidate.url, { ...request, timeout_ms: PROMOTION_TIMEOUT_MS }).catch(() => undefined);
       }
       return null;
     };

@@ -374,7 +374,8 @@ export class FaultInjector {
       // wait for.
       if (traitsOf(store).successor !== 'any' && !(await mayElectLeader(loadState(this.#cluster.name)))) return { refusal: error };
       // The outcome is unknown. Nodes that have promised the new epoch reject the old leader, so the cluster needs a new one.
-      const epoch = await this.#leadership.ensureLeader();
+      const isForceUnanswered = request.force === true && error.code === 'unreachable';
+      const epoch = await this.#leadership.ensureLeader(isForceUnanswered ? { candidate: node, request } : undefined);
       const { id } = this.#cluster.leader;
       return id === previous ? { refusal: error } : { refusal: error, sentence: `${id} leads epoch ${epoch}` };
     } finally {
