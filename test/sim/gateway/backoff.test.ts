@@ -39,13 +39,15 @@ test('the status has the time for which a replica has failed to connect since it
 test('the status has the position of a replica until it has caught up', async () => {
   const cluster = new ModelCluster('postgres', 2, new Prng(1));
   const { time } = cluster;
-  const gateway = cluster.startGateway(1);
+  const gateway = cluster.startGateway(0);
   const link = cluster.links[1] ?? expect.fail('n2 has a link');
   const replica = async () => (await time.run(gateway.status(0))).replicas[0];
   const { admits } = link;
   link.admits = async () => false;
   await time.run(time.delay(1_000));
-  expect(await replica()).toMatchObject({ link: 'catch-up', log_positions: { replica: expect.any(Number), leader: expect.any(Number) } });
+  await time.run(gateway.write(0, { key: 'a', value: '1', quorum: null, timeoutMs: null, ifVersion: null }));
+  const positions = (await replica())?.log_positions ?? expect.fail('n2 catches up');
+  expect(positions.replica).toBeLessThan(positions.leader);
   link.admits = admits;
   await time.run(time.delay(60_000));
   expect(await replica()).toMatchObject({ link: 'stream' });
