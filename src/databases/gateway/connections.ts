@@ -2,7 +2,9 @@
  * The connections to the nodes of a database: one for each concurrent request, and one control connection per node for status
  * queries and administration, so that blocked writes do not delay these.
  */
+import { SYSTEM_TIME, type Time } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { Ms } from '../../lib/units.ts';
 
 interface ConnectionFactory<Connection> {
   /** Opens a connection to a node for one request at a time. */
@@ -21,11 +23,16 @@ export class Connections<Connection extends { readonly isOpen: boolean }> {
   readonly #knownIncarnations = new Map<number, { readonly connection: Connection; readonly incarnation: string }>();
 
   /** @param limit how many requests may wait for one node */
-  constructor(nodes: number, limit: number, { openPooled, openControl, identify, close }: ConnectionFactory<Connection>) {
+  constructor(
+    nodes: number,
+    limit: number,
+    { openPooled, openControl, identify, close }: ConnectionFactory<Connection>,
+    time: Time = SYSTEM_TIME,
+  ) {
     this.#identify = identify;
     const indices = Array.from({ length: nodes }, (_, node) => node);
     this.#pools = indices.map((node) => new Pool(() => openPooled(node), close, limit));
-    this.#controls = indices.map((node) => new ControlConnection(() => openControl(node), close));
+    this.#controls = indices.map((node) => new ControlConnection(() => openControl(node), close, time));
   }
 
   /** Runs a client's read or write on a pooled connection. See `Pool.use`. */
@@ -56,8 +63,11 @@ export class Connections<Connection extends { readonly isOpen: boolean }> {
   }
 }
 
-/** How many calls may wait for one control connection. */
-const MAX_QUEUED_CALLS = 50;
+/**
+ * A control connection takes no more calls while this many wait, and the oldest has waited this long. The number alone does not show that
+ * the node is frozen, because parallel requests to a healthy node reach it, too.
+ */
+const STALLED_QUEUE: { readonly calls: number; readonly ageMs: Ms } = { calls: 50, ageMs: 2_000 };
 
 /** Connections to one node, each used by one request at a time. */
 class Pool<Connection extends { readonly isOpen: boolean }> {
@@ -119,26 +129,30 @@ class Pool<Connection extends { readonly isOpen: boolean }> {
 class ControlConnection<Connection extends { readonly isOpen: boolean }> {
   readonly #open: () => Promise<Connection>;
   readonly #close: (connection: Connection) => void;
+  readonly #time: Time;
   #connection: Promise<Connection> | null = null;
-  /** The number of unfinished calls. They run one at a time, each after `#last` has settled. */
-  #waiting = 0;
+  /** When each unfinished call was made, the oldest first. They run one at a time, each after `#last` has settled. */
+  readonly #queuedAtMs: Ms[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
-  constructor(open: () => Promise<Connection>, close: (connection: Connection) => void) {
+  constructor(open: () => Promise<Connection>, close: (connection: Connection) => void, time: Time) {
     this.#open = open;
     this.#close = close;
+    this.#time = time;
   }
 
-  /** Rejects with what the connection fails with, and at once if too many calls wait, as they do for a frozen node. */
+  /** Rejects with what the connection fails with, and at once if its queue is stalled. */
   async withControl<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
-    if (this.#waiting >= MAX_QUEUED_CALLS) throw new Error('no answer in time');
-    this.#waiting += 1;
+    const nowMs = this.#time.now();
+    const ageMs = nowMs - (this.#queuedAtMs[0] ?? nowMs);
+    if (this.#queuedAtMs.length >= STALLED_QUEUE.calls && ageMs >= STALLED_QUEUE.ageMs) throw new Error('no answer in time');
+    this.#queuedAtMs.push(nowMs);
     const result = this.#last.then(() => this.#runNow(work));
     this.#last = result.catch(() => undefined);
     try {
       return await result;
     } finally {
-      this.#waiting -= 1;
+      this.#queuedAtMs.shift();
     }
   }
 

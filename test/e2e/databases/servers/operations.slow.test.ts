@@ -58,6 +58,13 @@ test('a hold that fails does not end an overlapping hold', async (context) => {
   expect(await isHeld()).toBe(true);
 });
 
+test('the catch-ups of many parallel tests all succeed', async (context) => {
+  requireEngine(context, 'redis');
+  const send = senderFor(await startBehindGateway('redis'), GATEWAY_TOKEN);
+  const responses = await Promise.all(Array.from({ length: 60 }, () => send('POST', '/catch-up?timeout_ms=60000')));
+  expect(responses.filter(({ status }) => status !== 200).map(({ text }) => text)).toEqual([]);
+});
+
 test('of concurrent writes that expect the same version, one succeeds on etcd', async (context) => {
   requireEngine(context, 'etcd');
   await expectOneWinner(senderFor(await startBehindGateway('etcd'), GATEWAY_TOKEN));
