@@ -40,6 +40,8 @@ const TABLE_CELL = /(?<!\S)(?:[+−>~≥]?\d[\d.]{0,20}[?*]{0,2}(?: m?s(?:, n\d)
 
 /** What a sweep concludes only from reliable means, which a busy machine does not give. */
 const OF_RELIABLE_MEANS = /^(?:The mean latency rises|Recommended:)/;
+/** The cell of a table that has the mark of an unreliable mean. */
+const UNRELIABLE_CELL = / {2}\d[\d.]{0,20}\? /;
 
 /** Returns the words of a text on one line, with `#` for each measured value. */
 function masked(text: string): string {
@@ -68,7 +70,7 @@ export function firstMissing(lines: readonly string[], output: string): string |
     position = found + part.length;
     return found >= 0;
   };
-  const expected = /\b\d+ rows? (?:is|are) not reliable/.test(printed) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
+  const expected = UNRELIABLE_CELL.test(output) ? lines.filter((line) => !OF_RELIABLE_MEANS.test(line)) : lines;
   const logged = output.split('\n').map(maskedLogLine);
   const isShown = (line: string): boolean =>
     LOG_TIME.test(line) ? logged.includes(maskedLogLine(line)) : masked(line).split(OMITTED).every(isNext);

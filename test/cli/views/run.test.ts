@@ -14,6 +14,7 @@ import type { Format } from '../../../src/cli/options/parsers.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { showRun } from '../../../src/cli/views/run.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
+import { firstMissing } from '../../docs/transcript.ts';
 import { command, flag } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { recorder } from '../../support/recorder.ts';
@@ -139,6 +140,19 @@ function benchWith(results: object): RunResult {
 test('the parts keep their empty lines, even if the result is higher than the screen', () => {
   const result = benchWith({ 0: reliabilityOf([{ code: 'machine_busy' }]), 2: { parity_at_last_ack: { match: 2, lag: 3 } } });
   expect(printed(result, 'table', 80)).toMatch(/^Latency in ms.*\? Quorum 1: .*\n\nParity.*differ between writes.*\n\nThe mean latency/s);
+});
+
+test.for([
+  ['no row', []],
+  ['the first row', [0]],
+  ['a middle row', [2]],
+  ['all rows', [0, 1, 2, 3, 4]],
+] as const)('the transcript of a sweep fits the result if the machine was busy in %s', ([, busyRows]) => {
+  const result = benchWith(Object.fromEntries(busyRows.map((index) => [index, reliabilityOf([{ code: 'machine_busy' }])])));
+  const text = printed(result, 'table', 80);
+  expect(firstMissing(['The mean latency rises from 211 ms at quorum 1 to 843 ms at quorum 5.'], text), text).toBeUndefined();
+  const isFalseLineNoticed = firstMissing(['The mean latency rises from 211 ms at quorum 1 to 705 ms at quorum 4.'], text) !== undefined;
+  expect(isFalseLineNoticed).toBe(busyRows.length === 0);
 });
 
 test('only --wide explains the distance from the model, because only its tables show the model', () => {
