@@ -150,9 +150,10 @@ test(
 /** What a screen says about writes: they succeed, they succeed after a failover, or they fail until the user acts. */
 type Outlook = 'succeed' | 'fail over' | 'fail';
 
-function outlookIn(screen: string): Outlook {
-  const promisesFailover =
-    /another node takes over|about to replace the leader|for another leader|Automatic failover begins|before it leads/;
+/** Returns null for the moment after an election, in which the dashboard does not say whether the new leader will reach its quorum. */
+function outlookIn(screen: string): Outlook | null {
+  if (screen.includes('is contacting the other nodes before it leads')) return null;
+  const promisesFailover = /another node takes over|about to replace the leader|for another leader|Automatic failover begins/;
   if (promisesFailover.test(screen)) return 'fail over';
   return /(?<!If one more fails, )every write fails/i.test(screen) ? 'fail' : 'succeed';
 }
@@ -207,7 +208,7 @@ test.each(consecutiveSeeds(6).flatMap((seed) => [[seed, 'off'] as const, [seed, 
       const headline = await readHeadline();
       story.push(`$ kvctl ${words.join(' ')}\n${command}$ kvctl status\n${status}${headline}`);
       for (const screen of [command, status]) expectEachCommandOnce(screen, story);
-      const outlooks = [command, status, headline].map(outlookIn);
+      const outlooks = [command, status, headline].flatMap((screen) => outlookIn(screen) ?? []);
       outlook = outlooks.includes('fail') ? 'fail' : 'succeed';
       // A failover may end between two of the questions.
       const agreeing: readonly Outlook[] = outlook === 'fail' ? ['fail'] : ['succeed', 'fail over'];
