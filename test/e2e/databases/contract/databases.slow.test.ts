@@ -78,7 +78,8 @@ function testDivergedCandidate(database: Database): void {
   };
 
   test('a forced promotion of a diverged replica leaves a readable copy of the other replica', async () => {
-    const restores = [await cluster.snapshot(leader), await cluster.snapshot(second)];
+    // The replica is copied first. An idle primary also extends its log, so a later copy of the replica could be ahead of the primary's.
+    const restores = [await cluster.snapshot(second), await cluster.snapshot(leader)];
     await cluster.app.write(20);
     await cluster.mend();
     await cluster.kill(leader, first, second);
