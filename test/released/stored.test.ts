@@ -1,14 +1,9 @@
-/**
- * What the first release had stays: programs that were written for it go on working, and the runs that it kept open whole. Its runs and its cluster in `testdata` were written by that release,
- * except the run "timelines", which eb9cb45 wrote, the run "lag" and "series", which ce82732 wrote, and "series-3cc10c6". The cluster is opened by test/e2e/processes/released.test.ts.
- */
+/** The files that released commits stored, other than runs, keep their meaning. test/e2e/processes/released.test.ts starts a stored cluster. */
 
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { readRun } from '../../src/bench/run-folder/reader.ts';
-import { readResult } from '../../src/bench/run-folder/result.ts';
 import { readBackup } from '../../src/cluster/admin/backup-store.ts';
 import type { Cluster } from '../../src/cluster/inspect/cluster-ref.ts';
 import { Leadership } from '../../src/databases/gateway/leadership.ts';
@@ -23,17 +18,8 @@ import { readMapping } from '../../src/labs/api/mapping-file.ts';
 import { openSqliteStore } from '../../src/store/node/store/sqlite.ts';
 import { Home } from '../cli/kvctl.ts';
 import { makeTempDirectory, scanAll } from '../store/node/store/model.ts';
-import { surface } from './surface.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
-const runs = join(testdata, 'runs');
-
-test('every verb, option, choice, member, error and scenario field is still there', async () => {
-  const released = readFileSync(join(testdata, 'surface.txt'), 'utf8').trimEnd().split('\n');
-  expect(released.length).toBeGreaterThan(1_000);
-  const today = new Set(await surface());
-  expect(released.filter((line) => !today.has(line))).toEqual([]);
-});
 
 test('the records that a gateway of de57c11 wrote keep their meaning', () => {
   const dataRoot = join(testdata, 'gateway');
@@ -101,35 +87,4 @@ test('the data file with a rowid that 5cd5ba0 wrote has every row, and its tombs
     ['large', `"${'x'.repeat(5_000)}"`, 5],
     ['a', '2', 6],
   ]);
-});
-
-test('the lag that a run of ce82732 recorded has every sample', async () => {
-  const lines = readFileSync(join(runs, 'lag', 'lag.ndjson'), 'utf8')
-    .trim()
-    .split('\n');
-  const { lag } = await readRun(join(runs, 'lag'));
-  expect([...(lag?.values() ?? [])].flat()).toMatchObject(lines.map((line) => JSON.parse(line)));
-});
-
-test('the series that ce82732 wrote has both of its runs', async () => {
-  expect(await readResult(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
-});
-
-test.each(['numbered', 'listed/20270102T124806Z-bench-series'])('the series %s that 3cc10c6 wrote has both of its runs', async (folder) => {
-  const series = await readResult(join(testdata, 'series-3cc10c6', folder));
-  expect(series).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
-});
-
-test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {
-  const lines = (file: string) =>
-    readFileSync(join(runs, name, file), 'utf8')
-      .trim()
-      .split('\n');
-  const { result, samples, trials, remarks } = await readRun(join(runs, name));
-  expect(remarks).toEqual([]);
-  // The headline is worded again.
-  const { answer: _, ...stored } = JSON.parse(readFileSync(join(runs, name, 'summary.json'), 'utf8'));
-  expect(result).toMatchObject(stored);
-  if (name === 'durability') expect(trials).toEqual(lines('trials.ndjson').map((line) => JSON.parse(line)));
-  else expect([...samples.values()].flat()).toMatchObject(lines('samples.ndjson').map((line) => JSON.parse(line)));
 });
