@@ -17,7 +17,7 @@ export function writeClusterState(home: string, name: string, ids: readonly stri
   const times = { created_at: '2026-01-01T00:00:00.000Z', born_at: '2026-01-01T00:00:01.000Z' };
   const { target } = spec;
   writeState(paths, {
-    schema_version: 1,
+    schema_version: 2,
     name,
     target,
     token: TOKEN,

@@ -83,15 +83,12 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
         await client.setQuorum(nodes.nodeOf('n1').url, quorum);
       },
     }),
-    // Without `n3-delay`, the backup is that of an older version, which does not record what its benchmark has set.
     'abandon-run': command({
       options: { 'n3-delay': text.optional() },
       run: async ({ 'n3-delay': delay }) => {
         const { lease } = await openRunningCluster(loadState('default', home.path), new AbortController().signal, () => undefined);
         if (delay !== undefined) await lease?.overrideNetwork({ links: { n3: { delay } } });
-        changeClusterState(home.path, ({ run }) =>
-          run === undefined ? {} : { run: { ...run, start_time: 'before', overrides: delay === undefined ? undefined : run.overrides } },
-        );
+        changeClusterState(home.path, ({ run }) => (run === undefined ? {} : { run: { ...run, start_time: 'before' } }));
       },
     }),
     state: command({ isRead: true, run: () => stateText(home.path) }),

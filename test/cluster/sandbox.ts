@@ -29,7 +29,7 @@ export function stateOf(name: string, home: string): ClusterState {
   const plan = planCluster(spec, 8000, clusterPaths(name, home), 'secret');
   const nodes = plan.nodes.map(({ environment: _, ...node }) => ({ ...node, pid: null, start_time: null }));
   return {
-    schema_version: 1,
+    schema_version: 2,
     name,
     target: 'local',
     token: 'secret',

@@ -10,6 +10,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import * as z from 'zod/mini';
 import { attempt } from '../../io/file-error.ts';
 import { ANOTHER_HOME, makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
 import { sameProcess } from '../../io/process.ts';
@@ -17,14 +18,18 @@ import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Cluster } from '../inspect/cluster-ref.ts';
-import { type ClusterState, type SettingsBackup, settingsBackup } from '../state/cluster-state.ts';
+import { type ClusterState, SCHEMA_VERSION, type SettingsBackup, settingsBackup } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths, requirePrivateHome, stateHome } from '../state/paths.ts';
 import { readableStates, readState } from '../state/state-file.ts';
+import { backupFromFormat1 } from '../state/state-migration.ts';
 import { changeState } from './change-state.ts';
 
 /** Longer than `up` or `restart` holds the lock of the state file. A command that holds a lock even longer is taken to be suspended. */
 export const LOCK_TIMEOUT_MS: Ms = 120_000;
+
+/** The file of a cluster without a state file. It has the shape of the field `run`, and so shares the format number of the state file. */
+const backupFile = z.extend(settingsBackup, { schema_version: z.literal(SCHEMA_VERSION) });
 
 /** Returns null if there is no backup, or if it cannot be read. */
 export function readBackup(cluster: Cluster): SettingsBackup | null {
@@ -148,14 +153,15 @@ function backupPath(cluster: Cluster): string {
 /** The backup of a killed benchmark is ignored, because other administrators may have changed a remote cluster since. */
 function readBackupFile(path: string): SettingsBackup | null {
   const text = attempt(`expected to read ${path}`, () => readFileSync(path, 'utf8'), ANOTHER_HOME);
-  const { data: backup } = settingsBackup.safeParse(parseJson(text));
+  const document = parseJson(text);
+  const backup = backupFile.safeParse(document).data ?? backupFromFormat1(document);
   return backup !== undefined && sameProcess(backup) !== null ? backup : null;
 }
 
 function writeBackupFile(path: string, backup: SettingsBackup | null): void {
   if (backup === null) return removePath(path);
   makePrivateDirectory(dirname(path));
-  replaceFile(path, `${JSON.stringify(backup)}\n`);
+  replaceFile(path, `${JSON.stringify({ schema_version: SCHEMA_VERSION, ...backup })}\n`);
 }
 
 function ignoreIoError(error: unknown): null {

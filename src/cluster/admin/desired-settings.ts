@@ -88,7 +88,7 @@ export class DesiredSettings {
   async restartSequence(seed: number): Promise<NetworkResponse> {
     const { leader, lease } = this.#cluster;
     // Unless the lease knows the seed, it would take it for one that the user has set.
-    if (lease !== undefined && lease.backup.overrides?.seed !== seed) await lease.overrideNetwork({ seed });
+    if (lease !== undefined && lease.backup.overrides.seed !== seed) await lease.overrideNetwork({ seed });
     return this.#client.setNetwork(leader.url, { seed });
   }
 

@@ -5,7 +5,7 @@
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { type NetworkTable, tableOf, withTable } from '../spec/network-table.ts';
 import { type NetworkRecord, type NetworkReports, NO_OVERRIDES, onlyCuts, rowInForce } from '../spec/network-update.ts';
-import { decodeLinks, encodeLinks, withLinks } from '../spec/runtime-settings.ts';
+import { decodeLinks, encodeLinks } from '../spec/runtime-settings.ts';
 import type { ClusterState, NetworkRow, SettingsBackup } from '../state/cluster-state.ts';
 
 /** The files in which a cluster's network is recorded. Each is null if the cluster has none. */
@@ -16,10 +16,10 @@ export interface NetworkFiles {
 
 export function recordOf(files: NetworkFiles, reports: NetworkReports): NetworkRecord {
   const { state, backup } = files;
-  const found = { ...usersNetwork(files, reports), overrides: backup === null ? NO_OVERRIDES : (backup.overrides ?? null) };
-  if (recordsNodesBehind(files)) return { ...found, behind: state?.behind ?? {} };
-  // Any follower may have missed a change, so a difference in its delays and losses does not count as a change by a user.
-  const leader = reports.leader ?? backup?.leader ?? state?.nodes.find(({ role }) => role === 'leader')?.id;
+  const found = { ...usersNetwork(files, reports), overrides: backup?.overrides ?? NO_OVERRIDES };
+  if (state !== null) return { ...found, behind: state.behind ?? {} };
+  // No file records which followers have missed a change, so a difference in their delays and losses does not count as a change by a user.
+  const leader = reports.leader ?? backup?.leader;
   // Without a leader, nothing tells which value is right, so every node keeps its own.
   if (leader === undefined) return { ...found, behind: {} };
   const lastRowOf = (follower: string): NetworkRow => {
@@ -31,21 +31,10 @@ export function recordOf(files: NetworkFiles, reports: NetworkReports): NetworkR
   return { ...found, behind: Object.fromEntries(reports.ids.filter((id) => id !== leader).map((id) => [id, lastRowOf(id)])) };
 }
 
-/** Returns false if a node may have missed a change that no file records: in a remote cluster, or after a change by an older kvctl. */
-export function recordsNodesBehind({ state, backup }: NetworkFiles): boolean {
-  if (state === null || (backup !== null && backup.overrides === undefined)) return false;
-  // Every version sets `asked` when it changes a delay or the seed.
-  return state.behind !== undefined || state.asked === undefined;
-}
-
 function usersNetwork({ state, backup }: NetworkFiles, reports: NetworkReports): Pick<NetworkRecord, 'table' | 'seed'> {
-  if (state === null) {
-    if (backup === null) return reportedNetwork(reports);
-    return { table: { links: decodeLinks(backup.links), cut: new Map() }, seed: backup.seed };
-  }
-  const isStateComplete = backup === null || state.run?.overrides !== undefined;
-  if (isStateComplete) return { table: tableOf(state), seed: state.spec.seed };
-  return { table: withLinks(tableOf(state), backup.links), seed: backup.seed };
+  if (state !== null) return { table: tableOf(state), seed: state.spec.seed };
+  if (backup === null) return reportedNetwork(reports);
+  return { table: { links: decodeLinks(backup.links), cut: new Map() }, seed: backup.seed };
 }
 
 /** The leader has the links to its followers, and a follower the one to the leader. Without a leader, the table has no links. */
@@ -58,7 +47,7 @@ function reportedNetwork({ byNode, leader }: NetworkReports): { readonly table: 
 }
 
 export function backupFieldsOf({ table, seed, overrides }: NetworkRecord): Pick<SettingsBackup, 'seed' | 'links' | 'overrides'> {
-  return { seed, links: encodeLinks(table.links), overrides: overrides ?? undefined };
+  return { seed, links: encodeLinks(table.links), overrides };
 }
 
 /** Returns the state with this record of its network. */

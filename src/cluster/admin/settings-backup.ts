@@ -9,7 +9,7 @@ import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { accessTo, type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
-import { peersWithOtherConditions, planNetworkUpdate, rowInForce } from '../spec/network-update.ts';
+import { NO_OVERRIDES, peersWithOtherConditions, planNetworkUpdate, rowInForce } from '../spec/network-update.ts';
 import type { SettingsBackup } from '../state/cluster-state.ts';
 import { readBackup, readOwnState } from './backup-store.ts';
 import { recordOf } from './network-store.ts';
@@ -40,7 +40,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   const reports = { ...shape, leader: now.leader, byNode: new Map([[now.leader, now.network]]) };
   // This only plans an update, which takes the user's changes over HTTP into the table. They are not the benchmark's.
   const { record } = planNetworkUpdate(recordOf({ state: readOwnState(cluster), backup: before }, reports), reports, {});
-  const usersRow = rowInForce({ ...record, overrides: null }, now.leader, shape.ids);
+  const usersRow = rowInForce({ ...record, overrides: NO_OVERRIDES }, now.leader, shape.ids);
   const nodes = peersWithOtherConditions(usersRow, now.network, shape);
   const leftovers: string[] = [];
   if (now.quorum !== before.quorum) leftovers.push(`quorum ${now.quorum} instead of ${before.quorum}`);

@@ -117,7 +117,7 @@ export class SettingsLease {
   /** The user's table of the network, with the overrides of the benchmark. */
   get table(): NetworkTable {
     const { table, overrides } = this.#network as NetworkRecord;
-    return withLinks(table, overrides?.links ?? {});
+    return withLinks(table, overrides.links);
   }
 
   /** Sets these delays, losses and seed until the lease is released, or until the user sets the same values. */

@@ -13,7 +13,7 @@ import type { NetworkRow, NodeAddress, SettingsBackup } from '../state/cluster-s
 import { isAway, lacksGateway } from '../state/observe.ts';
 import { LOCK_TIMEOUT_MS, readBackup, readOwnState, writeBackup } from './backup-store.ts';
 import { type RecordOptions, type StateWriter, withStateWriter } from './change-state.ts';
-import { backupFieldsOf, recordOf, recordsNodesBehind, withRecord } from './network-store.ts';
+import { backupFieldsOf, recordOf, withRecord } from './network-store.ts';
 import { readNetworks, sendTable } from './send-table.ts';
 
 /** The timeout of a request to a node of this machine. Its first administrative request loads code, which takes a busy machine a while. */
@@ -102,8 +102,7 @@ async function sendAndRecord(
 /** Sends the table again if one of these nodes has missed it, for example because a signal from outside kvctl had paused the node. */
 export async function sendTableIfBehind(cluster: Cluster, ids: readonly string[], { signal, home }: UpdateOptions): Promise<void> {
   const state = readOwnState(cluster, home);
-  if (state === null) return;
-  const isBehind = !recordsNodesBehind({ state, backup: null }) || ids.some((id) => state.behind?.[id] !== undefined);
+  const isBehind = ids.some((id) => state?.behind?.[id] !== undefined);
   if (isBehind) await updateNetwork(cluster, {}, { signal, home });
 }
 

@@ -84,7 +84,7 @@ async function stopCluster(
     await driver.release(state, paths, shouldPurge);
   }
   // Orphans are nodes that run although no state file names them. Without the state file, the nodes above were read from its spare copy,
-  // and an older kvctl may have started others without updating that copy.
+  // which is written second and can lack a node that was started since.
   if (!hasStateFile) requireNoOrphans(paths, { purge: shouldPurge, isRecorded: state !== null });
   const removal = shouldPurge ? removeClusterDirectory(paths) : { isPurged: false, leftPaths: [] };
   if (!shouldPurge && state !== null) recordStop(state, paths);

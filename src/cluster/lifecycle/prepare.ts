@@ -25,7 +25,7 @@ import { describeTooFewFollowers } from '../model/quorum-limit.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterPlan, planCluster, planOf } from '../spec/node-plan.ts';
 import { type ClusterSpec, type ClusterSpecInput, DEFAULT_BASE_PORT, describeDifferences, parseSpec, portCount } from '../spec/spec.ts';
-import { type ClusterState, withLeader } from '../state/cluster-state.ts';
+import { type ClusterState, SCHEMA_VERSION, withLeader } from '../state/cluster-state.ts';
 import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, stateHome, suggestMoveAside } from '../state/paths.ts';
@@ -172,7 +172,7 @@ export async function reservePortsAndWriteState(
       await driver.move(plan, kept);
     }
     const state = omitUndefined<ClusterState>({
-      schema_version: 1,
+      schema_version: SCHEMA_VERSION,
       name: spec.name,
       target: spec.target,
       project: spec.target === 'compose' ? project : undefined,

@@ -23,7 +23,7 @@ import type { DriverOptions } from '../drivers/driver.ts';
 import { endProcesses } from '../drivers/process/spawn.ts';
 import { planCluster } from '../spec/node-plan.ts';
 import { parseSpec } from '../spec/spec.ts';
-import type { NodeAddress } from '../state/cluster-state.ts';
+import { type NodeAddress, SCHEMA_VERSION } from '../state/cluster-state.ts';
 import { inodeOf } from '../state/location.ts';
 import { findDataHolder, withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, suggestMoveAside } from '../state/paths.ts';
@@ -61,7 +61,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
       attempt(`expected to rename ${paths.stateFile}`, () => whenReleased(() => renameSync(paths.stateFile, `${paths.stateFile}.damaged`)));
     const now = new Date().toISOString();
     writeState(paths, {
-      schema_version: 1,
+      schema_version: SCHEMA_VERSION,
       name,
       target: spec.target,
       token,
@@ -78,7 +78,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
   });
 }
 
-/** Returns true if only the spare copy is left, and a node runs that it does not name. Earlier versions did not update the spare. */
+/** Returns true if only the spare copy is left, and a node runs that it does not name. The spare is written second, so it can be stale. */
 function isSpareOutdated(paths: ClusterPaths): boolean {
   if (existsSync(paths.stateFile)) return false;
   const nodes = readState(paths)?.nodes ?? [];

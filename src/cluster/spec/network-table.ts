@@ -48,7 +48,7 @@ function lossAndCutsOf({ links, cut }: NetworkTable): LossAndCuts {
   };
 }
 
-/** Returns the table as one node sees it. It has no entry for the node itself, which every release refuses. */
+/** Returns the table as one node sees it. It has no entry for the node itself, which a node refuses. */
 export function rowOf(table: NetworkTable, node: string, ids: readonly string[]): NetworkRow['links'] {
   const links = encodeLinks(table.links);
   const { cut } = lossAndCutsOf(table);

@@ -18,8 +18,8 @@ export interface NetworkRecord {
   /** As the user has set it. */
   readonly table: NetworkTable;
   readonly seed: number;
-  /** What a benchmark has set instead. Null if a benchmark of an older version has not recorded that. */
-  readonly overrides: NetworkOverrides | null;
+  /** What a benchmark has set instead. */
+  readonly overrides: NetworkOverrides;
   /** See the field `behind` of the state file. */
   readonly behind: Readonly<Record<string, NetworkRow>>;
 }
@@ -69,13 +69,10 @@ export function planNetworkUpdate(found: NetworkRecord, reports: NetworkReports,
   const localChangesOf = (id: string): NetworkRow => localChanges(lastRowOf(id), byNode.get(id), reports);
   const ofLeader = leader === null ? NO_OVERRIDES : conditionsOf(localChangesOf(leader));
 
-  // If a benchmark has not recorded its overrides, they are the values in which the leader differs from the user's table.
-  const isOfBenchmark = found.overrides === null;
-  const earlierOverrides = isOfBenchmark && leader !== null ? ofLeader : found.overrides;
-  const ofUser = merge(isOfBenchmark ? NO_OVERRIDES : ofLeader, expand(change, ids));
-  const kept = earlierOverrides && without(earlierOverrides, ofUser);
-  const ofBenchmark = change.benchmark === 'end' ? (kept ?? NO_OVERRIDES) : expand(change.benchmark ?? {}, ids);
-  const overrides = change.benchmark === 'end' ? NO_OVERRIDES : kept && merge(kept, ofBenchmark);
+  const ofUser = merge(ofLeader, expand(change, ids));
+  const kept = without(found.overrides, ofUser);
+  const ofBenchmark = change.benchmark === 'end' ? kept : expand(change.benchmark ?? {}, ids);
+  const overrides = change.benchmark === 'end' ? NO_OVERRIDES : merge(kept, ofBenchmark);
 
   const table = withLinks(withCutsOf(found.table, change), ofUser.links);
   const changed = { table, seed: ofUser.seed ?? found.seed, overrides };
@@ -95,7 +92,7 @@ export function planNetworkUpdate(found: NetworkRecord, reports: NetworkReports,
 
 /** Returns the row that a node has if it has received the table, and no user has changed it there. */
 export function rowInForce({ table, seed, overrides }: Omit<NetworkRecord, 'behind'>, node: string, ids: readonly string[]): NetworkRow {
-  return { seed: overrides?.seed ?? seed, links: rowOf(withLinks(table, overrides?.links ?? {}), node, ids) };
+  return { seed: overrides.seed ?? seed, links: rowOf(withLinks(table, overrides.links), node, ids) };
 }
 
 /** Returns the nodes to which a report has another delay or loss than the row. */

@@ -4,7 +4,8 @@ import type { ProcessIdentity } from '../../io/host/types.ts';
 import { STORES } from '../../store/api/store.ts';
 import { TARGETS } from '../spec/names.ts';
 
-export const SCHEMA_VERSION = 1;
+/** The format of the state file. A change of its shape needs the next number, and a migration in state-migration.ts. */
+export const SCHEMA_VERSION = 2;
 
 const nodeState = z.object({
   id: z.string(),
@@ -48,11 +49,10 @@ export const settingsBackup = z.object({
   start_time: z.string(),
   leader: z.string(),
   quorum: z.int(),
-  /** The user's seed and links. They are read only if no state file has them, or if the backup is that of an older version. */
+  /** The user's seed and links. They are read only if no state file has them. */
   seed: z.number(),
   links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
-  /** Absent from the backup of an older version. */
-  overrides: z.optional(networkOverrides),
+  overrides: networkOverrides,
   /** The arguments of `kvctl quorum` since the benchmark began. */
   typed_quorums: z.optional(z.array(z.int())),
   /** How often the user has changed delays, loss or seed since the benchmark began. */
@@ -100,7 +100,7 @@ export const clusterState = z.object({
   cut: z.optional(z.array(z.string())),
   /**
    * The nodes whose process has missed a change of the network, for example while it was paused. Each has the values that kvctl gave it
-   * last, and that no command has set since. Absent until this version of kvctl changes the network.
+   * last, and that no command has set since. Absent if there are none.
    */
   behind: z.optional(z.record(z.string(), networkRow)),
   /** The processes that were started during a partition, and that no command has found ready since; see lifecycle/cut-off-nodes.ts. */

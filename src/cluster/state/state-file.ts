@@ -14,12 +14,14 @@ import { fileError } from '../../io/file-error.ts';
 import { ANOTHER_HOME, removePath, replaceFile } from '../../io/private-files.ts';
 import { isThisMachine, sameProcess } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { newerFormatError } from '../../lib/stored-format.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { nameOption } from '../spec/names.ts';
 import { type ClusterState, clusterState, SCHEMA_VERSION } from './cluster-state.ts';
 import { findOriginal, withActualPaths } from './location.ts';
 import { type ClusterPaths, clusterPaths, requirePrivateHome, stateHome, suggestMoveAside } from './paths.ts';
+import { fromFormat1 } from './state-migration.ts';
 
 /** Returns the cluster of that name. Throws `no_cluster`, which says how to start one. */
 export function loadState(name: string, home = stateHome()): ClusterState {
@@ -75,15 +77,23 @@ export function readCopy(paths: ClusterPaths): { readonly state: ClusterState; r
 function parseState(paths: ClusterPaths): ClusterState | null {
   const text = readStateFile(paths.stateFile);
   if (text === null) return stateOfMissingFile(paths);
+  return decodeState(text, paths.stateFile) ?? readSpare(paths) ?? throwDamaged(paths);
+}
+
+/** Returns null for a damaged file. Throws `io` for a higher format, so that neither the spare nor `kvctl up` replaces that file. */
+function decodeState(text: string, path: string): ClusterState | null {
+  const document = parseJson(text);
+  const format = (document as { readonly schema_version?: unknown } | null | undefined)?.schema_version;
+  if (typeof format === 'number' && format > SCHEMA_VERSION) throw newerFormatError(path, format, SCHEMA_VERSION);
   try {
-    return clusterState.parse(JSON.parse(text));
-  } catch (error) {
-    return readSpare(paths) ?? throwUnreadable(paths, text, error);
+    return format === 1 ? fromFormat1(document) : clusterState.parse(document);
+  } catch {
+    return null;
   }
 }
 
 /**
- * Returns the state in the spare, unless the data of the cluster were removed: earlier versions left the spare behind when they did that.
+ * Returns the state in the spare, unless the data of the cluster were removed together with the state file.
  * A missing `dataRoot` shows such a removal only if the cluster keeps its data there, and not in Docker volumes or in memory.
  */
 function stateOfMissingFile(paths: ClusterPaths): ClusterState | null {
@@ -106,26 +116,23 @@ function readStateFile(path: string): string | null {
 
 /** Returns the state in the spare, or null if that is missing or damaged, too. */
 function readSpare({ stateFile }: ClusterPaths): ClusterState | null {
+  const path = sparePath(stateFile);
+  let text: string;
   try {
-    return clusterState.parse(JSON.parse(readFileSync(sparePath(stateFile), 'utf8')));
+    text = readFileSync(path, 'utf8');
   } catch {
     return null;
   }
+  return decodeState(text, path);
 }
 
-function throwUnreadable(paths: ClusterPaths, text: string, cause: unknown): never {
+function throwDamaged(paths: ClusterPaths): never {
   const { stateFile, directory } = paths;
-  const format = (parseJson(text) as { readonly schema_version?: unknown } | null | undefined)?.schema_version;
-  if (typeof format === 'number' && format > SCHEMA_VERSION)
-    throw new KvctlError(
-      'io',
-      `the state file ${stateFile} has format ${format}, and this kvctl knows ${SCHEMA_VERSION}: use the kvctl that wrote it`,
-    );
   const command = commandLine('up', nameOption(basename(directory)));
   const advice = hasNodeData(paths)
     ? `\`${command}\` writes it again from the data of the nodes, and restarts them`
     : `${suggestMoveAside(directory)} keeps what is there, and \`${command}\` then starts a new cluster`;
-  throw new KvctlError('io', `the state file ${stateFile} is damaged: ${advice}`, { damaged: stateFile }, cause);
+  throw new KvctlError('io', `the state file ${stateFile} is damaged: ${advice}`, { damaged: stateFile });
 }
 
 /**
@@ -197,14 +204,18 @@ export function removeState({ stateFile }: ClusterPaths): void {
   removePath(stateFile);
 }
 
-/** The suffix is that of released versions. */
 function sparePath(stateFile: string): string {
   return `${stateFile}.copy`;
 }
 
 /** Returns true if the state file or its spare describes a cluster. */
 export function hasState(paths: ClusterPaths): boolean {
-  return existsSync(paths.stateFile) || stateOfMissingFile(paths) !== null;
+  try {
+    return existsSync(paths.stateFile) || stateOfMissingFile(paths) !== null;
+  } catch {
+    // The spare has a higher format, which commands for that cluster report.
+    return true;
+  }
 }
 
 /** Returns the names of all clusters that have a state file, sorted. */

@@ -6,7 +6,7 @@ import { observeForChange } from '../../../src/cluster/inspect/preconditions.ts'
 import { withProcess } from '../../../src/cluster/state/cluster-state.ts';
 import { observe } from '../../../src/cluster/state/observe.ts';
 import { clusterPaths, stateHome } from '../../../src/cluster/state/paths.ts';
-import { loadState, readState, removeState, writeState } from '../../../src/cluster/state/state-file.ts';
+import { listNames, loadState, readState, removeState, writeState } from '../../../src/cluster/state/state-file.ts';
 import { thisProcess } from '../../../src/io/process.ts';
 import { isWindows } from '../../support/windows.ts';
 import { makeHome, stateOf } from '../sandbox.ts';
@@ -25,14 +25,28 @@ test('an invalid state file is an error that names it', () => {
   const home = makeHome();
   const paths = clusterPaths('lab', home);
   mkdirSync(paths.directory, { recursive: true });
-  writeFileSync(paths.stateFile, '{"schema_version":2}');
-  expect(() => readState(paths)).toThrow(paths.stateFile);
-  expect(() => readState(paths)).toThrow(expect.objectContaining({ code: 'io' }) as Error);
-  // An older kvctl must not replace it.
-  expect(() => readState(paths)).toThrow('use the kvctl that wrote it');
   writeFileSync(paths.stateFile, '{');
+  expect(() => readState(paths)).toThrow(expect.objectContaining({ code: 'io' }) as Error);
   expect(() => readState(paths)).toThrow(`is damaged: \`mv ${paths.directory} ${paths.directory}-old\` keeps what is there`);
   rmSync(paths.stateFile);
+});
+
+test.each([
+  { newer: 'state.json', other: 'intact' },
+  { newer: 'state.json.copy', other: 'damaged' },
+  { newer: 'state.json.copy', other: 'missing' },
+])('$newer of a higher format is refused, while the other file is $other', ({ newer, other }) => {
+  const home = makeHome();
+  const paths = clusterPaths('lab', home);
+  writeState(paths, stateOf('lab', home));
+  if (other === 'damaged') writeFileSync(paths.stateFile, '{');
+  if (other === 'missing') rmSync(paths.stateFile);
+  const path = join(paths.directory, newer);
+  writeFileSync(path, '{"schema_version":3}');
+  const message = `${path} has format 3, and this kvctl reads formats up to 2: use the newer kvctl that wrote it`;
+  expect(() => readState(paths)).toThrow(expect.objectContaining({ code: 'io', message }) as Error);
+  expect(listNames(home)).toEqual(['lab']);
+  removeState(paths);
 });
 
 test('a damaged state file is replaced by its second copy (failure 213)', () => {
