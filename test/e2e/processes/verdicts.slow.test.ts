@@ -84,6 +84,18 @@ accept_inconclusive: true`,
   expect(stdout).not.toContain('All is well');
 });
 
+test('a load of reads alone passes, although it has acknowledged no write', async () => {
+  const { result } = await run(
+    0,
+    `cluster: { followers: 1, quorum: 1, delay: 0 }
+steps:
+  - put: { key: key0, value: 1 }
+  - { name: l, load: { rate: 50, duration: 1s, keys: 1, read_share: 1, read_from: n2 } }
+expect: { l: [reads_failed==0, reads==50] }`,
+  );
+  expect(result.findings).toEqual([]);
+});
+
 test('a value that was not measured meets no threshold', async () => {
   const { result } = await run(
     99,
