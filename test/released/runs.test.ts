@@ -1,14 +1,19 @@
 /**
- * The runs that released commits stored open whole. 9ffc147 wrote those in `testdata/runs`, except "timelines", which eb9cb45 wrote, and
- * "lag". ce82732 wrote "lag" and `testdata/series`.
+ * The runs that released commits stored open whole, and stay unchanged. The name of a sample in `testdata/runs` begins with the commit that
+ * wrote it, or with its format if no release has that format yet. 9ffc147 wrote those without a prefix, except "timelines", which eb9cb45
+ * wrote, and "lag". ce82732 wrote "lag" and `testdata/series`.
  */
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { runSchema } from '../../src/bench/analysis/schemas/result-schema.ts';
+import { documentOf } from '../../src/bench/report/report.ts';
+import { RUN_FORMAT } from '../../src/bench/run-folder/layout.ts';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
 import { readResult } from '../../src/bench/run-folder/result.ts';
+import { rawInput } from '../../src/bench/run-folder/write-report.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 const runs = join(testdata, 'runs');
@@ -30,16 +35,33 @@ test.each(['numbered', 'listed/20270102T124806Z-bench-series'])('the series %s t
   expect(series).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
-test.each(readdirSync(runs))('a run of the kind "%s" opens whole', async (name) => {
-  const lines = (file: string) =>
-    readFileSync(join(runs, name, file), 'utf8')
-      .trim()
-      .split('\n');
-  const { result, samples, trials, remarks } = await readRun(join(runs, name));
+/** Returns the texts of the files of a sample, by their names. */
+function filesOf(name: string): Record<string, string> {
+  return Object.fromEntries(readdirSync(join(runs, name)).map((file) => [file, readFileSync(join(runs, name, file), 'utf8')]));
+}
+
+function recordsIn(text = ''): Record<string, unknown>[] {
+  return text.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)));
+}
+
+test("today's format has a sample", () => {
+  expect(readdirSync(runs).map((name) => JSON.parse(filesOf(name)['outcome.json'] ?? '').format)).toContain(RUN_FORMAT);
+});
+
+test.each(readdirSync(runs))('the run %s opens whole, has a report, and is not changed', async (name) => {
+  const files = filesOf(name);
+  const run = await readRun(join(runs, name));
+  const { result, samples, trials, remarks } = run;
   expect(remarks).toEqual([]);
-  // The headline is worded again.
-  const { answer: _, ...stored } = JSON.parse(readFileSync(join(runs, name, 'summary.json'), 'utf8'));
+  expect(runSchema.safeParse(result).error).toBeUndefined();
+  // The headline and the recommendation are derived again.
+  const stored = JSON.parse(files['summary.json'] ?? '', (field, value) => (field.startsWith('recommend') ? undefined : value));
+  delete stored.answer;
   expect(result).toMatchObject(stored);
-  if (name === 'durability') expect(trials).toEqual(lines('trials.ndjson').map((line) => JSON.parse(line)));
-  else expect([...samples.values()].flat()).toMatchObject(lines('samples.ndjson').map((line) => JSON.parse(line)));
+  expect(trials).toEqual(recordsIn(files['trials.ndjson']));
+  // The migration corrects the quorum of a request that followed a change of the quorum.
+  const requests = recordsIn(files['samples.ndjson']).map(({ quorum: _, ...request }) => request);
+  expect([...samples.values()].flat()).toMatchObject(requests);
+  expect(documentOf({ ...run, ...rawInput(result, samples) }).sections).not.toEqual([]);
+  expect(filesOf(name)).toEqual(files);
 });

@@ -5,7 +5,7 @@
  * A mark has the time at which its event began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
  * event begins, and a request belongs to the phase in which it was due. `cutLoad` applies this rule, also to the segments of a split load.
  *
- * A timeline uses only what a run folder has, so runs of older versions get one too. It records what followed what, and no cause.
+ * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
 import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { traitsOf } from '../../databases/traits.ts';

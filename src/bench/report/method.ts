@@ -29,7 +29,7 @@ export function scenarioTerms({ timelines = [], stale_reads: stale }: RunResult)
 
 /**
  * Describes the unmeasured writes: those at the beginning of the run, and those before each load (`workload.warmup`). Returns nothing for
- * runs of older versions, which did not record their warm-up.
+ * runs that did not record their warm-up.
  */
 export function warmUpTerms({ initial_warmup_writes: writes, is_warm: isWarm, rehearsals, sweeps }: RunResult): Terms {
   if (writes === undefined) return {};

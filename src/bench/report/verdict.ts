@@ -124,7 +124,7 @@ export function loadVerdict(result: RunResult): TonedLine | null {
   return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
 }
 
-/** Returns true for a benchmark of a cluster whose rows have the error codes of their failed writes. Older versions did not store them. */
+/** Returns true for a benchmark of a cluster whose rows have the error codes of their failed writes. */
 function hasFailureCodes({ kind, database, lab, sweeps }: RunResult): boolean {
   const isOfCluster = kind === 'bench' && database === undefined && lab === undefined;
   return isOfCluster && sweeps.some(({ results }) => results.some(({ errors = {} }) => Object.keys(errors).length > 0));

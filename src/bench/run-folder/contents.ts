@@ -119,7 +119,7 @@ async function runsAt(folders: readonly (readonly [number: number, dir: string])
   return runs;
 }
 
-/** Returns the value of `--runs` as the first readable run has recorded it. Older versions did not store it. */
+/** Returns the value of `--runs` as the first readable run has recorded it. */
 function recordedRunCount(runs: FoundSeries['runs']): number | undefined {
   return runs.values().find(({ outcome }) => outcome !== null)?.outcome?.runs;
 }

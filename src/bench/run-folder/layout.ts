@@ -14,10 +14,10 @@ import { replaceWhole, tempFileFor } from '../../io/replace-file.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 
 /**
- * The format of all files of a run's directory together, stored in outcome.json. Directories of another format are refused, so increase
- * this with every change that an older reader would misread.
+ * The format of all files of a run's directory together, stored in outcome.json. A new shape of these files gets a new number, a step in
+ * migration/, and a sample in test/released/testdata/runs.
  */
-export const RUN_FORMAT = 3;
+export const RUN_FORMAT = 4;
 
 /** The files of a run's directory, which also has charts below `charts/`. */
 export const RUN_FILES = {

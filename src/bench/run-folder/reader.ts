@@ -8,6 +8,7 @@ import { readFileWithin } from '../../io/incoming.ts';
 import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
+import { newerFormatError } from '../../lib/stored-format.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
@@ -16,12 +17,14 @@ import { addAwayFollowers } from '../analysis/followers/away-followers.ts';
 import { lagSampleSchema } from '../analysis/followers/lag.ts';
 import { type Load, withLoads } from '../analysis/loads.ts';
 import { addTradeoffs } from '../analysis/quorums/add-tradeoffs.ts';
+import { type RunResult, runSchema } from '../analysis/schemas/result-schema.ts';
 import { addTimelines } from '../analysis/timeline.ts';
 import { hasMeasurements } from '../analysis/verdict/run-verdict.ts';
 import type { ReportInput } from '../report/input.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
-import { storedRunSchema, upgradeRun } from './older-runs.ts';
+import { FORMAT_3, format3Schema } from './migration/format-3.ts';
+import { migrateSamples, migrateSummary } from './migration/from-format-3.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
@@ -99,27 +102,28 @@ async function newestRun(): Promise<string | null> {
 
 /** Returns true if the folder has a readable summary with measurements. */
 export async function hasMeasured(dir: string): Promise<boolean> {
-  const result = await readDocument(dir, RUN_FILES.summary, storedRunSchema).catch(() => null);
-  return result !== null && hasMeasurements(upgradeRun(result));
+  try {
+    const { format } = await readOutcome(dir);
+    return hasMeasurements(await readSummary(dir, format));
+  } catch {
+    return false;
+  }
 }
 
 /** Reads the whole run into memory. A million requests take some hundred MB. */
 export async function readRun(dir: string): Promise<SavedRun> {
   // This file comes first because it contains the format of all others.
-  const { ending, started_at: startedAt, command, runs: runsOfSeries } = await readDocument(dir, RUN_FILES.outcome, outcomeSchema);
+  const { format, ending, started_at: startedAt, command, runs: runsOfSeries } = await readOutcome(dir);
   const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
   const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
-  const summary = await readJson(dir, RUN_FILES.summary);
-  if (summary === null)
-    throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
-  const checked = checkDocument(dir, RUN_FILES.summary, summary, storedRunSchema);
-  const samples = Map.groupBy(await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks), ({ row }) => row);
+  const summary = await readSummary(dir, format);
+  const stored = await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks);
+  const byRow = Map.groupBy(stored, ({ row }) => row);
+  const samples = format === FORMAT_3 ? migrateSamples(byRow, summary) : byRow;
   const lag = Map.groupBy(await readRecords(dir, RUN_FILES.lag, rowLagSchema, remarks), ({ row }) => row);
-  // No report needs the plan, so a damaged one is no error.
-  const upgraded = upgradeRun(checked, await readJson(dir, RUN_FILES.spec).catch(() => null));
-  // A run of an older version, or one that was killed, lacks some derived results, so they are computed here: which lagging followers were
-  // down or cut off (away), what each quorum costs and protects (tradeoffs), the phases of each load (timelines), and the headline.
-  const withTradeoffs = addTradeoffs(addAwayFollowers(upgraded), samples);
+  // A run that was killed lacks some derived results, so they are computed here: which lagging followers were down or cut off (away), what
+  // each quorum costs and protects (tradeoffs), the phases of each load (timelines), and the headline.
+  const withTradeoffs = addTradeoffs(addAwayFollowers(summary), samples);
   const result = withHeadline(addTimelines(withTradeoffs, samples, lag));
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
@@ -139,6 +143,22 @@ export async function readRun(dir: string): Promise<SavedRun> {
     trials,
     remarks,
   };
+}
+
+async function readOutcome(dir: string): Promise<z.infer<typeof outcomeSchema>> {
+  const { format } = await readDocument(dir, RUN_FILES.outcome, z.object({ format: z.unknown().optional() }));
+  if (typeof format === 'number' && format > RUN_FORMAT) throw newerFormatError(dir, format, RUN_FORMAT);
+  return readDocument(dir, RUN_FILES.outcome, outcomeSchema);
+}
+
+async function readSummary(dir: string, format: number): Promise<RunResult> {
+  const summary = await readJson(dir, RUN_FILES.summary);
+  if (summary === null)
+    throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
+  if (format === RUN_FORMAT) return checkDocument(dir, RUN_FILES.summary, summary, runSchema);
+  // The migration can do without the plan, so a damaged one is no error.
+  const spec = await readJson(dir, RUN_FILES.spec).catch(() => null);
+  return migrateSummary(checkDocument(dir, RUN_FILES.summary, summary, format3Schema), spec);
 }
 
 /** Reads a JSON file that every run has. */
@@ -251,12 +271,14 @@ export type RowSample = z.infer<typeof rowSampleSchema>;
 const rowLagSchema = lagSampleSchema.extend({ row: z.string() });
 
 const outcomeSchema = z.object({
-  format: z.literal(RUN_FORMAT, { error: ({ input }) => `expected ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}` }),
+  format: z.literal([FORMAT_3, RUN_FORMAT], {
+    error: ({ input }) => `expected ${FORMAT_3} or ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}`,
+  }),
   /** `running` until the run has ended, and forever if it was killed. */
   ending: z.enum(['running', 'complete', 'interrupted', 'failed']),
   started_at: z.string(),
   command: z.string(),
-  /** The value of `--runs`; absent in a single run, and in runs of older versions. */
+  /** The value of `--runs`; absent in a single run. */
   runs: z.int().min(1).optional(),
 });
 

@@ -5,7 +5,6 @@
 import { join } from 'node:path';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
-import { withQuorumsInForce } from '../analysis/quorums/quorum-in-force.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { Row, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
@@ -102,11 +101,7 @@ export async function paintCharts(
  */
 export function rawInput(result: RunResult, samples: SamplesByRow): Pick<ReportInput, 'requests' | 'distributions'> {
   const rows = result.sweeps.flatMap(({ results }) => results);
-  // A scenario can change the quorum during a load. Older releases stored the load's first quorum in every sample, so the quorum of each
-  // request is taken from the marks of the run.
-  const requests = rows.flatMap(({ row, began_ms: beganMs }) =>
-    requestsOf(row, beganMs, withQuorumsInForce(samples.get(row) ?? [], beganMs, result.marks)),
-  );
+  const requests = rows.flatMap(({ row, began_ms: beganMs }) => requestsOf(row, beganMs, samples.get(row) ?? []));
   const ofChaos = result.chaos === null ? [] : requestsOf('chaos', result.chaos.began_ms, samples.get('chaos') ?? []);
   return {
     requests: [...requests, ...ofChaos],

@@ -5,7 +5,7 @@ import { hadBusyMachine, latencyDoubtOf } from '../../bench/analysis/compare/bou
 import { compareConditions, describeDifference } from '../../bench/analysis/compare/conditions.ts';
 import { COMPARED_LATENCIES } from '../../bench/analysis/compare/latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare/limits.ts';
-import { compareLossTotals, compareObservations, hasOlderStaleMethod, isDifference } from '../../bench/analysis/compare/observations.ts';
+import { compareLossTotals, compareObservations, isDifference } from '../../bench/analysis/compare/observations.ts';
 import { compareParity } from '../../bench/analysis/compare/parity.ts';
 import {
   type ComparedRowData,
@@ -32,6 +32,7 @@ import {
 } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program/program.ts';
+import { staleMethodWarnings } from '../../bench/run-folder/migration/stale-method.ts';
 import type { SavedRun } from '../../bench/run-folder/reader.ts';
 import { isComplete, readNamed, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { driveCacheCaveat } from '../../databases/traits.ts';
@@ -292,13 +293,8 @@ function caveatsOf({ result: { durability }, loads }: SavedRun): string[] {
   return [...reasons].map((reason) => ` at ${listRowNames(rows.filter((row) => row.reasons.includes(reason)))}: ${reason}`);
 }
 
-/** Two runs of the older method can be compared with each other. */
 function methodWarnings(a: SavedResult, b: SavedResult): string[] {
-  const judged = Object.entries({ a, b }).filter(([, side]) => measuredRows(side).some(({ reads }) => reads?.stale !== undefined));
-  const older = judged.filter(([, side]) => measuredRows(side).some(hasOlderStaleMethod));
-  if (judged.length < 2 || older.length !== 1) return [];
-  const method = 'an older kvctl measured its stale reads with other keys and times of the reads';
-  return older.map(([name]) => `${name}: ${method}, so the stale reads are not comparable: repeat this run`);
+  return staleMethodWarnings({ a: measuredRows(a), b: measuredRows(b) });
 }
 
 /** Returns in which respects the machines and versions of the runs differ, because this may explain a change. */

@@ -72,8 +72,7 @@ test.each<[string, Partial<Row>, Partial<LatencyDoubt>]>([
   ['a busy leader on an idle machine', { others_busy: 0, caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 0.5 }],
   ['a busy leader on an unknown machine', { caveats: [{ code: 'leader_busy' }] }, { overheadFraction: 1 }],
   ['failed writes', { caveats: [{ code: 'failed_writes' }] }, { mayBeSlower: true }],
-  ['an older reason that its figures explain', { leader_busy: 0.9, caveats: RECORDED }, { overheadFraction: 1 }],
-  ['another older reason', { caveats: RECORDED }, { mayBeSlower: true, mayBeFaster: true }],
+  ['a reason without a code', { caveats: RECORDED }, { mayBeSlower: true, mayBeFaster: true }],
 ])('a row with %s has the range that the manual states', (_, row, doubt) => {
   expect(latencyDoubtOf({ ...ROW, ...row })).toEqual({ ...NO_DOUBT, ...doubt });
 });

@@ -10,7 +10,7 @@ import {
 } from '../../../src/bench/analysis/conditions.ts';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
-import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
+import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
 import { lossInForce } from '../../../src/cluster/model/settings-in-force.ts';
 import { makeBenchRun, makeRun, quorumSweep } from '../report/run-fixture.ts';
 
@@ -69,7 +69,7 @@ test('a loss is named with its follower, and with the digits that were typed', (
 
 function asOlderRun(result: RunResult): RunResult {
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(({ conditions: _, ...row }) => row) }));
-  return upgradeRun({ ...result, sweeps });
+  return migrateSummary({ ...result, sweeps });
 }
 
 test('a row of an older run has its own swept value, and not that of the first row', () => {

@@ -17,6 +17,7 @@ import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
+import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
@@ -94,7 +95,10 @@ test('the report of an existing database, and of a comparison of databases', asy
   };
   const engine = { version: 'PostgreSQL 17.2', settings: { synchronous_commit: 'on' } };
   const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, answer: { ...sweep.answer!, advice: undefined } }));
-  await expectReport('existing database', { ...input, result: addTradeoffs({ ...input.result, sweeps, database }, new Map()) });
+  await expectReport('existing database', {
+    ...input,
+    result: addTradeoffs(migrateSummary({ ...input.result, sweeps, database }), new Map()),
+  });
   const both = makeRun({ sweeps: [quorumSweep({ name: 'kvctl' }), quorumSweep({ name: 'PostgreSQL', store: 'postgres' })] }).input;
   const [kvctl, postgres] = both.result.sweeps;
   const compared = [kvctl!, { ...postgres!, cluster: { ...postgres!.cluster, engine } }];

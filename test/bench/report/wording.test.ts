@@ -5,7 +5,7 @@ import { type Caveat, caveatSchema, reliabilityOf } from '../../../src/bench/ana
 import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
-import { upgradeRun } from '../../../src/bench/run-folder/older-runs.ts';
+import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
 import { makeBenchRun, makeRun, quorumSweep, singleLoad } from './run-fixture.ts';
 
 const DATA = { from: 3, to: 2, nodes: ['n2'], processors: 0.5, action: 'kill n4', late_ms: 860, text: 'an older reason' };
@@ -76,7 +76,7 @@ test('a run of an older version, which has only the sentences, gets the codes on
     'n2 went away meanwhile',
   ];
   const marks = Object.values(MARKS).map(({ groups, by, ...mark }) => mark);
-  const read = upgradeRun({ ...withRows(scenario, () => ({ reasons })), marks });
+  const read = migrateSummary({ ...withRows(scenario, () => ({ reasons })), marks });
   expect(read.sweeps[0]?.results[0]?.caveats).toEqual([
     { code: 'late_fault', action: 'kill n4', late_ms: 1500 },
     { code: 'above_curve' },

@@ -6,7 +6,7 @@
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
-import { BUSY_MACHINE_FRACTION, judgeRow } from '../rows/row-reliability.ts';
+import { BUSY_MACHINE_FRACTION } from '../rows/row-reliability.ts';
 import { hasOnlyFailures } from '../rows/row-values.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
@@ -61,7 +61,7 @@ export const EFFECTS: Readonly<Record<Caveat['code'], CaveatEffect>> = {
 
 /** `timeouts` is the number of the row's failed writes that are timeouts. */
 export function latencyDoubtOf(row: Row, timeouts = 0): LatencyDoubt {
-  const codes = codedCaveats(row).map(({ code }) => code);
+  const codes = row.caveats.map(({ code }) => code);
   const effects = new Set(codes.map((code) => EFFECTS[code]));
   const hadOtherConditions = effects.has('other settings') || effects.has('other nodes') || effects.has('other conditions');
   const lacksOnlyFailedWrites = codes.every((code) => code === 'failed_writes' || EFFECTS[code] !== 'writes missing');
@@ -91,15 +91,4 @@ function overheadFractionInDoubt(row: Row, effects: ReadonlySet<CaveatEffect>): 
   // processors that other programs used.
   const wasIdle = row.others_busy != null && !hadBusyMachine(row);
   return wasIdle ? VARYING_FRACTION : 1;
-}
-
-/**
- * Older versions stored caveats as sentences without codes (`recorded`). Judging the row again finds their codes. If that finds fewer
- * caveats than were stored, some are unknown, and the stored ones are returned.
- */
-function codedCaveats(row: Row): readonly Caveat[] {
-  const coded = row.caveats.filter(({ code }) => code !== 'recorded');
-  if (coded.length === row.caveats.length) return coded;
-  const { caveats } = judgeRow(row, coded);
-  return caveats.length < row.caveats.length ? row.caveats : caveats;
 }

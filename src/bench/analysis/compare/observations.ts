@@ -70,14 +70,6 @@ export function isDifference({ a, b }: ObservedDifference): boolean {
   return a?.value !== b?.value;
 }
 
-/**
- * Returns true if an older release counted the stale reads of this row, so that the count is not comparable with a new one. That release
- * chose the keys and the times of its reads differently. It is recognised by the missing `span_ms`.
- */
-export function hasOlderStaleMethod({ reads }: Row): boolean {
-  return reads?.stale !== undefined && reads.span_ms === undefined;
-}
-
 /** Pools one row of several runs: the counts of reads are added up, and the loss and the lag are the greatest of any run. */
 function pooledMeasurement(rows: readonly Row[]): Measurement {
   const peaks = rows.flatMap((row) => greatestLag(row.lag) ?? []);

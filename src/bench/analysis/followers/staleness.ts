@@ -74,7 +74,7 @@ function firstNewer(chain: readonly AcknowledgedWrite[], read: Read): Acknowledg
   return chain[countBefore(chain, ({ version }) => isNewer(version, returned))];
 }
 
-/** Returns undefined if no read was judged: all failed, or the run is of an older version, an existing database or a user's program. */
+/** Returns undefined if no read was judged: all failed, or the run is of an existing database or a user's program. */
 export function countStale(reads: readonly Pick<Sample, 'isStale'>[]): number | undefined {
   return reads.some(({ isStale }) => isStale !== undefined) ? reads.filter(({ isStale }) => isStale).length : undefined;
 }

@@ -44,7 +44,7 @@ export interface FanOutEvidence {
   readonly delays: readonly Distribution[];
   /** The number of concurrent writes of the loads. */
   readonly inFlight: number;
-  /** Null in runs of older versions, and in runs that ended before these writes. */
+  /** Null if the run did not make these writes. */
   readonly single: SingleWrites | null;
 }
 

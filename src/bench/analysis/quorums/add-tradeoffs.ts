@@ -1,7 +1,6 @@
 /** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
-import { toleratedOutagesIn } from '../rows/row-values.ts';
 import type { BenchResult, DatabaseResult, QuorumTradeoffs, Row, RunResult } from '../schemas/result-schema.ts';
 import { existingAdvice, type Placement } from './advice.ts';
 import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
@@ -39,7 +38,7 @@ export function placementOf(sweep: BenchResult, database: DatabaseResult | undef
 function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult): QuorumTradeoffs {
   const quorums = answer.quorums.map((each) => {
     const row = results.find(({ quorum }) => quorum === each.quorum);
-    return row === undefined ? each : { ...each, may_be_away: Math.min(each.may_be_away, toleratedOutagesIn(row)) };
+    return row === undefined ? each : { ...each, may_be_away: Math.min(each.may_be_away, row.may_be_away) };
   });
   return { ...answer, quorums };
 }

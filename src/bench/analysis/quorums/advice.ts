@@ -22,13 +22,7 @@ export interface Placement {
   readonly existing?: Advice | undefined;
 }
 
-const NOT_ESTIMATED = { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
-const NOT_RECORDED: Topology = {
-  source: 'observed',
-  primary: { is_persistent: true },
-  replicas: [],
-  obstacle: 'an earlier version of kvctl made this run, and did not record which replicas can acknowledge a commit',
-};
+const NOT_ESTIMATED: SettingLatency = { ms: null, unknown_because: 'this setting was not estimated' };
 
 /** Returns the advice for a database of this kind that had the measured nodes as its replicas. `answer` has the latency of each quorum. */
 export function adviceOf(descriptor: MeasuredDescriptor, answer: Pick<QuorumTradeoffs, 'quorums'>, placement: Placement): Advice {
@@ -83,7 +77,7 @@ export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Ad
   const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
   // `isAlike` lets the advice choose a higher quorum that is certainly as fast as a lower one. That is never claimed for this database.
   const costs = { quorums: quorums.toSorted((a, b) => a - b), latency: existingLatency(database, sweep), isAlike: () => false };
-  return descriptor === null ? undefined : advise(descriptor, database.topology ?? NOT_RECORDED, costs);
+  return descriptor === null || database.topology === undefined ? undefined : advise(descriptor, database.topology, costs);
 }
 
 /**
@@ -91,7 +85,7 @@ export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Ad
  * is the latency of real commits, or unknown. Any other setting has an estimate.
  */
 export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
-  const { topology, commit_levels: levels, estimates, replicas } = database;
+  const { topology, commit_levels: levels, estimates } = database;
   // `present` is the setting that the server has now. `levels` are real commits at each level of `synchronous_commit`.
   const present = topology?.present;
   return (setting) => {
@@ -109,11 +103,7 @@ export function existingLatency(database: DatabaseResult, { results }: BenchResu
       const waitsOnlyForPrimary = awaitedReplicas === 0 && setting.level !== 'off';
       return measuredLatency(commits ?? (waitsOnlyForPrimary ? row : undefined));
     }
-    // Older versions of kvctl stored no estimates. A row of theirs can stand in only for a setting that waits as the row did: for a
-    // flush, with all replicas counting towards the quorum.
-    const waitsLikeRow = replicas.every(({ id }) => setting.replicas.includes(id)) && measuredLevelOf(setting) === 'on';
-    const fallback = setting.quorum === 0 || waitsLikeRow ? measuredLatency(row) : NOT_ESTIMATED;
-    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? fallback;
+    const { ms, unknown_because, times_out }: SettingLatency = estimates?.find((each) => hasSameList(each, setting)) ?? NOT_ESTIMATED;
     return { ms, unknown_because, times_out, is_estimated: true };
   };
 }

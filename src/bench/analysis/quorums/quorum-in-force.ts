@@ -4,7 +4,7 @@ import type { Sample } from '../../../store/client/sample.ts';
 import type { Mark } from '../schemas/result-schema.ts';
 
 /** Returns the requests of a load that began at `beganMs`, each with the quorum that the last action before it had set. */
-export function withQuorumsInForce(samples: readonly Sample[], beganMs: Ms, marks: readonly Mark[]): readonly Sample[] {
+export function withQuorumsInForce<Each extends Sample>(samples: readonly Each[], beganMs: Ms, marks: readonly Mark[]): readonly Each[] {
   // Marks from before the load do not count, because a row sets its own quorum without a mark.
   const changes = marks.filter(({ quorum, at_ms: atMs }) => quorum !== undefined && atMs >= beganMs);
   if (changes.length === 0) return samples;

@@ -114,7 +114,7 @@ function defaultPlacement(followers: number): Placement {
 }
 
 /** Adds the recommended quorum, and PostgreSQL settings that fit the placement. For a database, also adds the advice on its settings. */
-export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placement): QuorumTradeoffs {
+export function withRecommendation(tradeoffs: Omit<QuorumTradeoffs, 'recommended'>, placement: Placement): QuorumTradeoffs {
   const postgresAdvice = adviceOf(DESCRIPTORS.postgres, tradeoffs, placement);
   const quorums = tradeoffs.quorums.map((row) => {
     const setting = candidateAt(postgresAdvice, row.quorum)?.setting;
@@ -123,9 +123,10 @@ export function withRecommendation(tradeoffs: QuorumTradeoffs, placement: Placem
     if (setting === undefined || isOtherDatabase) return row;
     return { ...row, settings: { ...row.settings, postgresql: DESCRIPTORS.postgres.advice.settingOf(setting, postgresAdvice.topology) } };
   });
-  const descriptor = descriptorOf(tradeoffs.store ?? 'sqlite');
+  const descriptor = descriptorOf(tradeoffs.store);
   // kvctl's stores have no database descriptor.
-  if (descriptor === null) return { ...tradeoffs, quorums, recommended: recommend(tradeoffs)?.chosen.quorum ?? null };
+  if (descriptor === null)
+    return { ...tradeoffs, quorums, recommended: recommend({ ...tradeoffs, recommended: null })?.chosen.quorum ?? null };
   const advice = adviceOf(descriptor, tradeoffs, placement);
   return { ...tradeoffs, quorums: applyAdvice(quorums, advice), recommended: advice.chosen?.setting.quorum ?? null, advice };
 }

@@ -23,7 +23,7 @@ export interface Recommendation {
 const NEGLIGIBLE_INCREASE = 0.05;
 
 /** Returns the lowest quorum at which every write is stored outside of the leader's zone; 0 if no quorum ensures that. */
-export function minQuorumOutsideZone({ leader_zone: zone, followers, elects_by_majority: elects = true }: QuorumTradeoffs): number {
+export function minQuorumOutsideZone({ leader_zone: zone, followers, elects_by_majority: elects }: QuorumTradeoffs): number {
   if (zone === undefined) return 0;
   // `zone.followers` counts the followers in the leader's zone. If that zone fails, the other followers must be able to elect a leader.
   const canFailOver = !elects || followers - zone.followers >= majorityOf(followers + 1);
@@ -31,7 +31,7 @@ export function minQuorumOutsideZone({ leader_zone: zone, followers, elects_by_m
 }
 
 /** Returns how many nodes of a complete cluster can fail, whichever they are, so that writes go on and no acknowledged write is lost. */
-export function toleratedFailures({ followers, elects_by_majority: elects = true }: QuorumTradeoffs, quorum: number): number {
+export function toleratedFailures({ followers, elects_by_majority: elects }: QuorumTradeoffs, quorum: number): number {
   return Math.min(toleratedOutages(quorum, followers), survivedFailures(quorum, followers, elects));
 }
 

@@ -34,7 +34,7 @@ export const caveatSchema = z.discriminatedUnion('code', [
   z.object({ code: z.literal('slow_disk'), command: z.string().optional() }),
   /** A fault began `late_ms` after the last response. */
   z.object({ code: z.literal('late_fault'), action: z.string(), late_ms: z.number() }),
-  /** A reason that an older version stored without a code, and on which no decision depends. */
+  /** A reason of which only the sentence is known. */
   z.object({ code: z.literal('recorded'), text: z.string() }),
 ]);
 

@@ -40,10 +40,8 @@ export function requestsPerSecond(row: RowValues): number | null {
   return row.ended_ms > row.began_ms ? (1000 * requests) / (row.ended_ms - row.began_ms) : null;
 }
 
-/** Returns how many more followers can fail without stopping writes. */
-export function toleratedOutagesIn(row: Pick<RowValues, 'quorum' | 'parity_at_last_ack' | 'cut_off' | 'may_be_away'>): number {
-  // Older runs did not store `may_be_away`. `cut_off` counts the followers that a partition separated from the leader.
-  if (row.may_be_away != null) return row.may_be_away;
+/** Returns how many more followers can fail without stopping writes. `cut_off` counts those that a partition separated from the leader. */
+export function toleratedOutagesIn(row: Pick<RowValues, 'quorum' | 'parity_at_last_ack' | 'cut_off'>): number {
   const reachable = followersOf(row) - row.parity_at_last_ack.unreachable - (row.cut_off ?? 0);
   return toleratedOutages(row.quorum, reachable);
 }

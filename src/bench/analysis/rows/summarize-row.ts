@@ -214,7 +214,7 @@ type ParityFields = Pick<
 
 /** Returns the state of the followers at the last acknowledgement, and how long they took to catch up. */
 function parityFields({ quorum, parityAtLastAck, parityMethod, cutOff, settleMs, reachableSettleMs }: RowInput): ParityFields {
-  let atLastAck: Omit<ParityFields, 'settle_ms'> = { parity_at_last_ack: parityAtLastAck };
+  let atLastAck: Omit<ParityFields, 'may_be_away' | 'settle_ms'> = { parity_at_last_ack: parityAtLastAck };
   if (parityMethod !== undefined) atLastAck = { ...atLastAck, parity_method: parityMethod };
   if (cutOff) atLastAck = { ...atLastAck, cut_off: cutOff };
   const fields = { ...atLastAck, may_be_away: toleratedOutagesIn({ quorum, ...atLastAck }), settle_ms: settleMs };

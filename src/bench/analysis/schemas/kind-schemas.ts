@@ -23,7 +23,7 @@ export const staleReadsSchema = z.object({
   delay: z.string(),
   /** The followers that were read; absent if all were. */
   nodes: z.array(z.string()).optional(),
-  /** The number of writes, and of those that failed. These and `reads_failed` are absent in runs of older versions. */
+  /** The number of writes, and of those that failed. These and `reads_failed` are absent if they were not counted. */
   writes: count.optional(),
   failed: count.optional(),
   points: z.array(
@@ -125,7 +125,7 @@ export const chaosSchema = z.object({
   /** The kinds that `--faults` named; absent without that option. */
   named_kinds: z.array(z.string()).optional(),
   /** Whether followers were promoted unsafely: without collecting data from the other nodes. */
-  promotes_alone: z.boolean().default(false),
+  promotes_alone: z.boolean(),
   /** From when everything was healed until all replicas were equal; null if they were not in time. */
   settle_ms: numberOrNull,
   /** Reads at followers, which may be stale but must not show what was never written; null: not judged. */
@@ -155,11 +155,11 @@ export const databaseSchema = z.object({
       held: z.array(z.object({ quorum: count, share: number })).optional(),
     }),
   ),
-  /** What the advice rests on; absent for etcd, which has no setting, and in runs of older versions. */
+  /** What the advice rests on; absent for etcd, which has no setting. */
   topology: topologySchema.optional(),
   /** The quorums whose rows are computed from the writes of quorum 0. */
   forecast: z.array(count),
-  /** The latency of each setting that is compared; absent where each write has its own quorum, and in runs of older versions. */
+  /** The latency of each setting that is compared; absent where each write has its own quorum. */
   estimates: z.array(latencySchema.extend({ quorum: count, replicas: z.array(z.string()) })).optional(),
   /** Medians of the quorums that were computed from the writes of quorum 0 and also measured. */
   compared: z.array(z.object({ quorum: count, forecast_ms: number, waited_ms: number })),
@@ -192,7 +192,7 @@ export const databaseSchema = z.object({
 /** `keys` counts the keys whose writes were acknowledged, and `found` those of them that showed the defect. */
 const keysFound = z.object({ keys: count, found: count });
 
-/** The user's own program, as a benchmark found it. Optional fields are absent in runs of older versions. */
+/** The user's own program, as a benchmark found it. */
 export const labSchema = z.object({
   /** The directory of a submission, or the address of a leader that was already running. */
   name: z.string(),

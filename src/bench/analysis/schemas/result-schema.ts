@@ -4,7 +4,7 @@
  *
  * The types follow from these schemas, which also check folders that are read again. A value that does not exist is null, never
  * NaN. Names ending in `_ms` are in ms; `at_ms`, `began_ms` and `ended_ms` count from the beginning of the first step. Percentile
- * p of n values is the ceil(p n / 100)-th smallest.
+ * p of n values is the ceil(p n / 100)-th smallest. What a run did not record is unknown, and its field is absent.
  */
 
 import { z } from 'zod';
@@ -44,25 +44,23 @@ export const runSchema = z.object({
    */
   verdict: z.enum(['ok', 'violation', 'interrupted', 'failed', 'threshold', 'inconclusive']),
   reason: z.string(),
-  /** What the verdict follows from, the worst first. Absent in runs of older versions. */
+  /** What the verdict follows from, the worst first. Absent if only the verdict was recorded. */
   findings: z.array(findingSchema).optional(),
   target: z.string(),
-  /** The settings of a running cluster before the run changed any. Absent in runs of older versions. */
+  /** The settings of a running cluster before the run changed any. */
   cluster_settings: z.optional(settingsInForceSchema),
   seed: number,
-  /**
-   * Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent in runs of older versions, and for users' programs.
-   */
+  /** Unmeasured writes of the initial warm-up, of all clusters or loads together. Absent if they were not counted. */
   initial_warmup_writes: number.optional(),
   /** Present if an earlier run of the series has warmed up the cluster. The writes above then only fill the keys. */
   is_warm: z.literal(true).optional(),
   /** A warm-up may repeat a short load until its rate is steady. One entry for each cluster that did, with the rate of each round. */
   rehearsals: z.array(z.object({ writes_per_s: z.array(number), is_steady: z.boolean() })).optional(),
-  /** What every report of the run begins with. Absent in runs of older versions, and while the run lasts. */
+  /** What every report of the run begins with. Absent while the run lasts. */
   answer: z.object({ sentence: z.string(), reason: z.string() }).optional(),
   /** In the order in which they ran. */
   sweeps: z.array(sweepSchema),
-  /** One for each load of a scenario during which something happened. Absent while the run lasts, and in runs of older versions. */
+  /** One for each load of a scenario during which something happened. Absent while the run lasts. */
   timelines: z.array(timelineSchema).optional(),
   stale_reads: z.array(staleReadsSchema),
   /** Null unless it is a durability run. */
@@ -92,7 +90,7 @@ export const runSchema = z.object({
       contradiction: z.enum(['stale', 'deleted', 'lost', 'lost_delete', 'stale_or_lost']).optional(),
     }),
   ),
-  /** The total of the lost writes of all steps of a scenario. Absent if it is unknown: the run ended early, or is of an older version. */
+  /** The total of the lost writes of all steps of a scenario. Absent if it is unknown, for example because the run ended early. */
   lost_writes: z
     .object({
       acknowledged: z.int().min(0),
@@ -121,7 +119,7 @@ export const runSchema = z.object({
       is_forced: z.boolean().optional(),
       /** The write quorum that the action set. */
       quorum: number.optional(),
-      /** When the action was due; absent for a failover, and in runs of older versions. */
+      /** When the action was due; absent for a failover, and if it is unknown. */
       began_ms: number.optional(),
       /** When it had taken effect. */
       at_ms: number,

@@ -28,7 +28,7 @@ const requests = z.object({
   median_latency_ms: numberOrNull,
   p95_latency_ms: numberOrNull,
   p99_latency_ms: numberOrNull,
-  /** The 99.9th percentile. It is absent in runs of older versions. */
+  /** The 99.9th percentile. Absent if it was not recorded. */
   p999_latency_ms: numberOrNull.optional(),
 });
 
@@ -37,7 +37,7 @@ const reads = requests.extend({
   stale: count.optional(),
   /** The reads that missed only writes which may be lost; absent if none. With them, `stale` is a lower bound. */
   unjudged: count.optional(),
-  /** The reads that rightly found no value. Absent if no read was judged; older runs also leave out 0. */
+  /** The reads that rightly found no value. Absent if no read was judged, or if they were not counted. */
   without_value: count.optional(),
   /** From the beginning of the row until its last read was due; absent if no read was judged. */
   span_ms: number.optional(),
@@ -97,7 +97,7 @@ const row = requests.extend({
   writes_per_s: number,
   /**
    * The longest time without a successful write while one was due. `is_over` is false if none succeeded afterwards. Null if no
-   * write succeeded at all; absent in runs of older versions.
+   * write succeeded at all; absent if it was not measured.
    */
   gap: z.object({ ms: number, at_ms: number, is_over: z.boolean() }).nullable().optional(),
   /** In a segment of a split load, the failed writes that were sent before its change had taken effect; absent if none. */
@@ -142,7 +142,7 @@ const row = requests.extend({
     })
     .optional(),
   parity_at_last_ack: parityTotalsSchema,
-  /** How `parity_at_last_ack`, `settle_ms` and the comparisons of this row were obtained; absent in runs of older versions. */
+  /** How `parity_at_last_ack`, `settle_ms` and the comparisons of this row were obtained; absent if that was not recorded. */
   parity_method: z
     .object({
       /** `trace`: computed from the acknowledgements in the leader's trace; `read`: the replicas were read after the load. */
@@ -161,8 +161,8 @@ const row = requests.extend({
   quorum_from: z.string().optional(),
   /** The number of followers that responded to kvctl, but were partitioned from the leader; absent if there were none. */
   cut_off: count.optional(),
-  /** How many followers may fail before writes with this quorum stop; absent in runs of older versions. */
-  may_be_away: count.optional(),
+  /** How many followers may fail before writes with this quorum stop. */
+  may_be_away: count,
   /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
   settle_ms: numberOrNull,
   /** The same for the reachable followers, from the trace. Present only if others were unreachable. */
@@ -171,7 +171,7 @@ const row = requests.extend({
   verdict: z.enum(['ok', 'inconclusive']),
   reasons: z.array(z.string()),
   /** The `reasons` as codes with data, in the same order. */
-  caveats: z.array(caveatSchema).default([]),
+  caveats: z.array(caveatSchema),
   /** Fields (`p99_latency_ms`, `replication_ms.p95`) that rest on so few values that they are hardly more than the maximum. */
   thin: z.array(z.string()),
   /** Fraction of the time that the event loop of the load generator, and of the leader, was busy; null if the leader could not be asked. */
@@ -191,7 +191,7 @@ const row = requests.extend({
   cut_off_leader: z.string().optional(),
   /** The first `serverMessage` of the failed writes, by the code of their error; absent if none has one. */
   server_messages: z.record(z.string(), z.string()).optional(),
-  /** How many failed writes a database has committed without their copies; absent in runs of older versions. */
+  /** How many failed writes a database has committed without their copies; absent if they were not counted. */
   unreplicated: count.optional(),
   /** Pairs of a write and a follower with an acknowledgement, and those without one when the trace was read. */
   replication_samples: count,
@@ -200,7 +200,7 @@ const row = requests.extend({
   reads: reads.nullable(),
   /** The same for each node that got reads. Absent without reads, and if their nodes were not recorded. */
   reads_by_node: z.array(reads.extend({ node: z.string() })).optional(),
-  /** The greatest lag of each follower. Absent for existing databases, users' programs, and in runs of older versions. */
+  /** The greatest lag of each follower. Absent if it was not observed, as for existing databases and users' programs. */
   lag: z.array(peakLagSchema).optional(),
 });
 
@@ -216,20 +216,20 @@ const counterfactual = z.object({
 export const tradeoffsSchema = z.object({
   /** `measured`: from writes; `forecast`: from the time that each standby of a database took; `model`: from the delays alone. */
   source: z.enum(['measured', 'forecast', 'model']),
-  /** What keeps the data; absent in runs of older versions. */
-  store: z.enum(MEASURED_STORES).optional(),
+  /** What keeps the data. */
+  store: z.enum(MEASURED_STORES),
   followers: count,
   /** The zone of the leader, and the number of followers in that zone; absent unless the user gave the zones. */
   leader_zone: z.object({ name: z.string(), followers: count }).optional(),
   /** False if a follower can be promoted without a majority of the nodes, as in PostgreSQL and Redis. */
-  elects_by_majority: z.boolean().optional(),
+  elects_by_majority: z.boolean(),
   /**
    * What happens to a write without its quorum, if it does not fail: PostgreSQL's commit waits, MySQL's for a time, and Redis keeps the
    * write.
    */
   without_quorum: z.enum(['waits', 'waits for a time', 'is kept']).optional(),
-  /** The recommended quorum; null if no write succeeded or there is no advice; absent in runs of older versions. */
-  recommended: count.nullable().optional(),
+  /** The recommended quorum; null if no write succeeded or there is no advice. */
+  recommended: count.nullable(),
   /** The recommended quorum as a sentence, with its condition. */
   recommendation: z.string().optional(),
   /** The evaluated settings of a database. Each of `quorums` then has the values of the best one with that quorum. */
@@ -238,14 +238,14 @@ export const tradeoffsSchema = z.object({
   quorums: z.array(
     z.object({
       quorum: count,
-      /** Mean latency of a write; null if none succeeded. This and the next three are absent in runs of older versions. */
-      ms: numberOrNull.optional(),
+      /** Mean latency of a write; null if none succeeded. */
+      ms: numberOrNull,
       /** True if this mean is not reliable. */
-      is_doubted: z.boolean().optional(),
-      /** How many nodes have a write when it is acknowledged, at least: the leader and the quorum. Absent in runs of older versions. */
-      copies: count.optional(),
+      is_doubted: z.boolean(),
+      /** How many nodes have a write when it is acknowledged, at least: the leader and the quorum. */
+      copies: count,
       /** How many nodes can fail, including the leader, so that a failover is still possible and loses no acknowledged write. */
-      survives: count.optional(),
+      survives: count,
       /** The one slow follower that this quorum waits for, and the next lower one does not; null if it is another one for each write. */
       waits_for: z.string().nullable().optional(),
       /** The increase in latency over the previous quorum of this list; null at the first, and where no write succeeded. */
@@ -261,7 +261,7 @@ export const tradeoffsSchema = z.object({
            * - `writes`: the same writes
            * - `loads`: the same writes with unknown delays, so the interval does not cover what changed between the two loads
            * - `forecast`: two forecasts
-           * - `delays`: the delays alone, only in runs of older versions
+           * - `delays`: the simulated delays of the writes
            */
           basis: z.enum(['writes', 'delays', 'loads', 'forecast']),
           /** `more`, `less`: the difference is significant; `undecided`: the run does not show whether there is one. */
@@ -325,8 +325,8 @@ export const sweepSchema = z.object({
     value_bytes: number,
     /** 0 to 1. */
     read_share: number,
-    /** The selector of the nodes that got the reads. Older versions read only at the leader. */
-    read_from: z.string().default(AT_LEADER),
+    /** The selector of the nodes that got the reads. */
+    read_from: z.string(),
     /** Requests per second of an open loop; null in a closed one. */
     rate: numberOrNull,
     duration_ms: numberOrNull,
@@ -355,7 +355,7 @@ export const sweepSchema = z.object({
   /** Neighbouring quorums whose intervals of the mean overlap: this run does not show their order. */
   overlaps: z.array(interval),
   counterfactual: z.array(counterfactual),
-  /** The tradeoffs between the quorums. Absent for fewer than two quorums, for sweeps of anything else, and in runs of older versions. */
+  /** The tradeoffs between the quorums. Absent for fewer than two quorums, and for sweeps of anything else. */
   answer: tradeoffsSchema.optional(),
   /** Path of the picture; null if none was drawn. */
   plot: z.string().nullable(),

@@ -31,7 +31,7 @@ const phase = z.object({
   failed_later: count.optional(),
   /** Of the successful writes; null without any. */
   mean_ms: z.number().nullable(),
-  /** The 95 % interval of the mean; null with fewer than two writes, and absent in runs of older versions. */
+  /** The 95 % interval of the mean; null with fewer than two writes, and absent if it was not recorded. */
   ci95_ms: interval.nullable().optional(),
   p95_ms: z.number().nullable(),
   /**
@@ -58,7 +58,7 @@ const outage = z.object({
   /** The indexes of the phases with which it began, and in which it ended. `ended_in` is null if it lasted until the end of the load. */
   began_in: count,
   ended_in: count.nullable(),
-  /** All events from the time at which the last successful write was due until the end of the outage. Older versions did not store them. */
+  /** All events from the time at which the last successful write was due until the end of the outage. Absent if they were not recorded. */
   events: events.optional(),
 });
 

@@ -79,7 +79,7 @@ export function recommendationLines({ answer, results }: BenchResult): string[] 
 }
 
 /** The delays of an estimate leave out what the disks take. */
-function estimateClause({ store = 'sqlite' }: QuorumTradeoffs): string {
+function estimateClause({ store }: QuorumTradeoffs): string {
   return traitsOf(store).isDurable ? ' plus disk syncs, estimated from the delays' : ', estimated from the delays alone';
 }
 
@@ -87,7 +87,7 @@ function estimateClause({ store = 'sqlite' }: QuorumTradeoffs): string {
 function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, rows: readonly Row[]): string {
   const { followers, leader_zone: zone } = answer;
   const survivableFailures = (quorum: number): number => toleratedFailures(answer, quorum);
-  const possibleQuorums = Array.from({ length: quorumLimit(answer.store ?? 'sqlite', followers).most }, (_, index) => index + 1);
+  const possibleQuorums = Array.from({ length: quorumLimit(answer.store, followers).most }, (_, index) => index + 1);
   // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
   const safest = possibleQuorums.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
   if (survivableFailures(safest) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
@@ -128,7 +128,7 @@ export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string
 
 /** Says whether the quorum protects against the failure of the leader's zone. Returns an empty text for a cluster without zones. */
 function zoneText(answer: QuorumTradeoffs, { quorum }: ExplainedQuorum): string {
-  const { leader_zone: zone, followers, elects_by_majority: needsMajority = true } = answer;
+  const { leader_zone: zone, followers, elects_by_majority: needsMajority } = answer;
   if (zone === undefined) return '';
   const failure = `the failure of zone ${zone.name}`;
   // `zone.followers` counts the followers in the leader's zone. Only the other followers are left when that zone fails.

@@ -9,7 +9,7 @@ import type { Bound } from '../../analysis/metrics/bound.ts';
 import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
-import { followersWith, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
+import { followersWith } from '../../analysis/rows/row-values.ts';
 import type { LossCount, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
 
@@ -45,7 +45,7 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   { column: 'leaders', value: ({ row }) => row.leaders?.join(' ') ?? null },
   ...metrics('lost'),
   { column: 'gap_is_over', value: ({ row }) => (row.gap == null ? null : Number(row.gap.is_over)) },
-  { column: 'may_be_away', value: ({ row }) => toleratedOutagesIn(row) },
+  { column: 'may_be_away', value: ({ row }) => row.may_be_away },
 ];
 
 export const READ_COLUMNS: readonly CsvColumn[] = [

@@ -43,7 +43,7 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
  * Returns none if the total says enough: the run has only one load, or its writes were lost only after their loads.
  */
 function namedLoads({ lost_writes: total }: RunResult, loads: readonly LabelledLoad[]): LabelledLoad[] {
-  // A run of an older version has no total.
+  // The total is absent if it is unknown.
   if (!loads.some(hasLost) || (loads.length === 1 && total?.lost)) return [];
   const steps = new Set(loads.filter((load) => load.has_new_leader || lostInAllSteps(load.lastRow)?.lost).map(({ step }) => step));
   return loads.filter(({ step }) => steps.has(step));

@@ -66,7 +66,6 @@ function outageTimes({ outage }: OutageEntry): string | null {
 
 function outageEvents({ outage }: OutageEntry): string | null {
   if (outage === undefined) return null;
-  // Runs of older versions did not store the events of an outage.
   if (outage.events === undefined) return 'not stored';
   return outage.events.map(({ text }) => text).join('; ') || null;
 }

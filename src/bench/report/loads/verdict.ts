@@ -31,7 +31,7 @@ export function failureSentences(result: Run): readonly string[] {
 /** Returns null if the headline has the error that ended a step. */
 export function scenarioVerdict(result: RunResult): TonedLine | null {
   const { verdict, steps, findings } = result;
-  // An older version checked less, so its success is not repeated.
+  // Without findings, it is unknown what was checked, so the success is not repeated.
   if (verdict === 'ok' && findings === undefined) return null;
   return verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : verdictLine(result);
 }
@@ -40,7 +40,6 @@ export function scenarioVerdict(result: RunResult): TonedLine | null {
 export function mayShowClaim({ verdict, findings, is_changed: isChanged }: RunResult): boolean {
   // `--set` has changed the experiment, so the claim may no longer describe it.
   if (isChanged) return false;
-  // Older versions stored only the verdict.
   if (findings === undefined) return verdict === 'ok';
   // `accept_inconclusive` changes the exit code, but removes no doubt.
   const tolerated = findings.filter((finding) => finding.accepted_by === 'accept_inconclusive');

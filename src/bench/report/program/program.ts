@@ -71,7 +71,7 @@ function explainUnmeasuredQuorums({ results }: BenchResult): string[] {
   });
 }
 
-/** Returns the command that tests whether the program is correct; null for servers that were running, and for runs of older versions. */
+/** Returns the command that tests whether the program is correct; null if its arguments are unknown, as for servers that were running. */
 export function checkCommand({ check_args: args }: LabResult): string | null {
   return args === undefined ? null : ['kvctl', 'check', ...args.map((arg) => shellWord(visible(arg)))].join(' ');
 }

@@ -11,7 +11,7 @@ import { lostIn } from '../../analysis/loads.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
 import { toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { REPORTED_METRICS, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
-import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
+import { halfInterval, mayHaveStaleReads, requestsPerSecond, throughputIn } from '../../analysis/rows/row-values.ts';
 import type { LossCount, QuorumTradeoffs, ReadResult } from '../../analysis/schemas/result-schema.ts';
 import { lagWithNode, latencyCell, signed } from '../format.ts';
 import { metricCell, stalePercentageCell } from '../metric-text.ts';
@@ -69,7 +69,7 @@ const MAY_BE_DOWN: Omit<QuorumColumn, 'heading'> = {
   tables: ['latency', 'forecast'],
   priority: 'low',
   value: ({ row, tradeoff }) => {
-    const followers = row === undefined ? tradeoff?.may_be_away : toleratedOutagesIn(row);
+    const followers = (row ?? tradeoff)?.may_be_away;
     return followers?.toString() ?? null;
   },
 };

@@ -51,7 +51,7 @@ function wasNeverRead(loads: readonly Load[]): boolean {
   return hasNoMethod && rows.length > 0 && rows.every(({ status, compared_by: by }) => status === 'unknown' && by === null);
 }
 
-/** Says how late the replicas were read. Runs of older versions did not record that. */
+/** Says how late the replicas were read, if that was recorded. */
 export function readDelayText(loads: readonly Load[]): string {
   const methods = loads.map(({ lastRow }) => lastRow.parity_method);
   if (methods.includes(undefined)) return 'read at an unknown time after the last write';

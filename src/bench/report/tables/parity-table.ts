@@ -121,7 +121,7 @@ export function explainLag({ loads }: Run): string | null {
     return hasAcknowledgedWrite(load) && wasLagOnlyDifference && areInSync(load.settled);
   });
   const [worst] = lagging.toSorted((a, b) => inSyncAtLastAck(a) - inSyncAtLastAck(b));
-  // Runs of older versions have no `parity_method`, so the time that their followers took is unknown.
+  // Without `parity_method`, the time that the followers took is unknown.
   if (worst?.lastRow.parity_method === undefined) return null;
   const early = inSyncAtLastAck(worst) === 0 ? 'no follower' : `only ${inSyncText(worst)}`;
   const late = inSyncAtLastAck(worst) === 0 ? 'all' : 'the rest';
@@ -373,7 +373,7 @@ function inSyncAfterText(load: Load): string | null {
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }
 
-/** Returns null for runs of older versions, which did not count the keys. */
+/** Returns null if the keys were not counted. */
 function fewestComparedKeys({ rows }: ParityColumn): string | null {
   const counts = rows.flatMap(({ compared_keys: keys }) => keys ?? []);
   return counts.length === 0 ? null : `${Math.min(...counts)}`;

@@ -38,8 +38,7 @@ export function failoverTable(tradeoffs: QuorumTradeoffs): TitledTable {
 
 /** Returns the table of --dry-run: the latency that the delays predict for each quorum, and what the quorum protects. */
 export function forecastTable(tradeoffs: QuorumTradeoffs): Table {
-  // Only the tradeoffs of older releases lack `store`.
-  const { withoutQuorum } = traitsOf(tradeoffs.store ?? 'sqlite');
+  const { withoutQuorum } = traitsOf(tradeoffs.store);
   return tradeoffTable('forecast', tradeoffs, [QUORUM_LEGENDS[withoutQuorum]]);
 }
 

@@ -7,7 +7,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { PromotionSnapshot } from '../../../store/api/api.ts';
 import { type AuditedRun, electsLeader } from './read-leader.ts';
 
-/** Returns false if the cluster takes no snapshots: kvctl's own nodes, etcd, and the gateway of an older release. */
+/** Returns false if the cluster takes no snapshots: kvctl's own nodes, etcd, and a gateway that does not respond. */
 export async function turnSnapshotsOn({ cluster }: AuditedRun): Promise<boolean> {
   if (!traitsOf(cluster.store).hasGateway || electsLeader(cluster)) return false;
   try {

@@ -85,7 +85,7 @@ function databaseResult(plan: DatabasePlan, observed: DatabaseObservations): Dat
     replicas: summarizeReplicas(observed, quorums),
     ...topologyFields(plan, observed, quorums),
     forecast: plan.steps.filter(({ method }) => method === 'forecast').map(({ quorum }) => quorum),
-    // Only older versions filled it. They changed the setting of the server, to compare forecasts with real commits.
+    // Measuring a forecast quorum would require changing the setting of the server.
     compared: [],
     ...(traitsOf(found.engine).locksRows ? rowLocks(plan, observed.rows) : {}),
     commit_levels: [...observed.levels],

@@ -1,13 +1,19 @@
 /**
- * Infers the conditions of a row for the run of an older release. These releases recorded a workload and a cluster only for the first row
+ * Infers the conditions of a row for a run of format 3 that lacks them. Such a run has a workload and a cluster only for the first row
  * of a sweep. A condition that does not follow from the files is `undefined`, which means unknown. `null` means none, as for a row without
  * packet loss.
  */
 
-import { exactPercent } from '../../lib/units.ts';
-import type { Conditions } from '../analysis/conditions.ts';
-import { clusterConditions, delayCondition, foundConditions, injectedFaults, workloadConditions } from '../analysis/rows/row-conditions.ts';
-import type { BenchResult, Mark, Row, RunResult } from '../analysis/schemas/result-schema.ts';
+import { exactPercent } from '../../../lib/units.ts';
+import type { Conditions } from '../../analysis/conditions.ts';
+import {
+  clusterConditions,
+  delayCondition,
+  foundConditions,
+  injectedFaults,
+  workloadConditions,
+} from '../../analysis/rows/row-conditions.ts';
+import type { BenchResult, Mark, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 
 type OlderRow = Pick<Row, 'quorum' | 'delay' | 'value' | 'began_ms'>;
 type OlderSweep = Pick<BenchResult, 'sweep' | 'workload' | 'cluster' | 'seed'> & {

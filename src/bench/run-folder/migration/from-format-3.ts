@@ -1,38 +1,20 @@
 /**
- * Upgrades the `summary.json` of any release to today's, when it is read. Older releases kept some facts only within names and sentences,
- * or in their plan. The patterns here describe those files, so they do not change with the wording of this version.
+ * Migrates a run of format 3 to today's format, in memory. Its folder is never changed.
+ *
+ * Older releases kept some facts only within names and sentences, or in their plan. The patterns here describe those files, so they do not
+ * change with the wording of this version. What a release did not measure stays absent.
  */
 import { z } from 'zod';
-import { descriptorOf, traitsOf } from '../../databases/traits.ts';
-import type { Document } from '../../lib/document.ts';
-import { survivedFailures } from '../../lib/majority.ts';
-import { withLoads } from '../analysis/loads.ts';
-import { placementOf } from '../analysis/quorums/add-tradeoffs.ts';
-import type { Placement } from '../analysis/quorums/advice.ts';
-import { withRecommendation } from '../analysis/quorums/quorum-tradeoffs.ts';
-import type { Caveat } from '../analysis/rows/caveats.ts';
-import { followersOf } from '../analysis/rows/row-values.ts';
-import { staleReadsSchema } from '../analysis/schemas/kind-schemas.ts';
-import {
-  type BenchResult,
-  type LoadFacts,
-  type Mark,
-  type QuorumTradeoffs,
-  type RunResult,
-  runSchema,
-} from '../analysis/schemas/result-schema.ts';
-import { sweepSchema } from '../analysis/schemas/sweep-schema.ts';
-import { inferConditions } from './older-conditions.ts';
-
-const storedRow = sweepSchema.shape.results.element.partial({ value: true, load: true, conditions: true });
-const storedSweep = sweepSchema.partial({ step: true, is_split: true }).extend({ results: z.array(storedRow) });
-const storedReads = staleReadsSchema.partial({ step: true });
-/** Today's schema, in which the fields that `upgradeRun` adds may be absent. */
-export const storedRunSchema = runSchema.extend({ sweeps: z.array(storedSweep), stale_reads: z.array(storedReads) });
-
-type StoredRun = Document<z.infer<typeof storedRunSchema>>;
-type StoredSweep = StoredRun['sweeps'][number];
-type StoredSweepRow = StoredSweep['results'][number];
+import type { Sample } from '../../../store/client/sample.ts';
+import { withLoads } from '../../analysis/loads.ts';
+import { withQuorumsInForce } from '../../analysis/quorums/quorum-in-force.ts';
+import type { Caveat } from '../../analysis/rows/caveats.ts';
+import { judgeRow } from '../../analysis/rows/row-reliability.ts';
+import { followersOf, toleratedOutagesIn } from '../../analysis/rows/row-values.ts';
+import type { BenchResult, LoadFacts, Mark, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { migrateDatabase, migrateTradeoffs } from './advice.ts';
+import { inferConditions } from './conditions.ts';
+import type { StoredRow, StoredRun, StoredSweep } from './format-3.ts';
 
 const timedAction = z.object({ atMs: z.number(), action: z.object({ kind: z.string(), nodes: z.string().default('') }) });
 const planSchema = z.object({ steps: z.array(z.object({ step: z.string(), during: z.array(timedAction).default([]) })) });
@@ -45,26 +27,46 @@ type PlannedActions = ReadonlyMap<string, readonly z.infer<typeof timedAction>[]
 const ENGINE_TITLE = /^(?:kvctl|PostgreSQL|MariaDB|Redis)$/;
 
 /** Keeps what the run has recorded itself. `spec` is the content of its `spec.json`, which may be missing or damaged. */
-export function upgradeRun(stored: StoredRun, spec: unknown = null): RunResult {
+export function migrateSummary(summary: StoredRun, spec: unknown = null): RunResult {
+  const stored = { ...summary, ...(summary.database && { database: migrateDatabase(summary.database, summary.sweeps[0]) }) };
   const plannedSteps = planSchema.safeParse(spec).data?.steps ?? [];
   const actions = new Map(plannedSteps.map(({ step, during }) => [step, during]));
-  const sweeps = stored.sweeps.map((sweep) => upgradeSweep(sweep, stored, actions));
+  const sweeps = stored.sweeps.map((sweep) => migrateSweep(sweep, stored, actions));
   const staleReads = stored.stale_reads.map((reads) => ({ ...reads, step: reads.step ?? reads.name.replace(/ quorum=\d+$/, '') }));
   // `bench` with several engines is stored like a scenario, with one sweep for each engine. Older runs show that only in these names.
   const comparesEngines = stored.kind === 'run' && sweeps.length > 1 && sweeps.every(({ name }) => ENGINE_TITLE.test(name));
-  const durability = upgradeDurability(stored.durability, spec);
-  const upgraded = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
-  const datedMarks = marksWithBeginnings(upgraded, actions);
-  return { ...upgraded, marks: datedMarks.map(withOperands) };
+  const durability = migrateDurability(stored.durability, spec);
+  const migrated = { ...stored, ...(comparesEngines && { compares_engines: true }), durability, sweeps, stale_reads: staleReads };
+  const datedMarks = marksWithBeginnings(migrated, actions);
+  return { ...migrated, marks: datedMarks.map(withOperands) };
+}
+
+/** Older releases stored the first quorum of a load in all its requests, even if the scenario changed it meanwhile. */
+export function migrateSamples<Each extends Sample>(
+  samples: ReadonlyMap<string, readonly Each[]>,
+  result: RunResult,
+): ReadonlyMap<string, readonly Each[]> {
+  const migrated = new Map(samples);
+  for (const { rows } of withLoads(result).loads) {
+    const marksOfLoad = result.marks.filter((mark) => mark.at_ms >= rows[0].began_ms);
+    for (const { row, began_ms: beganMs } of rows) {
+      // A change in an earlier segment of a split load is in force from the beginning of this row.
+      const marks = marksOfLoad.map((mark) => ({ ...mark, at_ms: Math.max(mark.at_ms, beganMs) }));
+      const ofRow = samples.get(row);
+      if (ofRow !== undefined) migrated.set(row, withQuorumsInForce(ofRow, beganMs, marks));
+    }
+  }
+  return migrated;
 }
 
 /** Older releases recorded only in the plan that the nodes skipped fsync. */
-function upgradeDurability(stored: StoredRun['durability'], spec: unknown): RunResult['durability'] {
+function migrateDurability(stored: StoredRun['durability'], spec: unknown): RunResult['durability'] {
   if (stored === null || !planWithoutFsync.safeParse(spec).success) return stored;
   return { ...stored, cluster: { ...stored.cluster, fsync: false } };
 }
 
-function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActions): BenchResult {
+function migrateSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActions): BenchResult {
+  const { answer, ...fields } = stored;
   const { name, sweep } = stored;
   // The rows of a split load are its segments, which are swept by the time `from` which they begin.
   const isSplit = sweep.parameter === 'from';
@@ -75,42 +77,19 @@ function upgradeSweep(stored: StoredSweep, run: StoredRun, actions: PlannedActio
     ...row,
     conditions: row.conditions ?? inferConditions(row, stored, run),
     load: row.load ?? inferLoad(isSplit ? name : row.row, row, run, actions),
-    // Today, `caveats` has a code for each sentence of `reasons`. An older row lacks codes, so they are parsed from its sentences.
-    caveats: row.caveats.length === row.reasons.length ? row.caveats : row.reasons.map(parseCaveat),
+    may_be_away: row.may_be_away ?? toleratedOutagesIn(row),
+    caveats: row.caveats.length === row.reasons.length ? row.caveats : inferCaveats(row),
   }));
-  const upgraded = { ...stored, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
-  // A user's own program gets no advice, because its rules are not known.
-  if (stored.answer === undefined || run.lab !== undefined) return upgraded;
-  return { ...upgraded, answer: upgradeAnswer(stored.answer, upgraded, placementOf(upgraded, run.database)) };
+  const migrated = { ...fields, step: stored.step ?? step, is_split: stored.is_split ?? isSplit, results };
+  return answer === undefined ? migrated : { ...migrated, answer: migrateTradeoffs(answer, migrated, run.database) };
 }
 
-/** `answer` is what each quorum of a sweep costs and protects. Adds the rules of the store, the recommendation, and a database's advice. */
-function upgradeAnswer(stored: QuorumTradeoffs, { results, cluster }: BenchResult, placement: Placement): QuorumTradeoffs {
-  const store = stored.store ?? cluster.store;
-  // `successor` is `any` if the store can promote a follower without a majority.
-  const { successor, withoutQuorum } = traitsOf(store);
-  // `without_quorum` says what happens to a write that misses its quorum. It is absent if such a write simply fails.
-  const rules = withoutQuorum === 'fails' ? {} : { without_quorum: withoutQuorum };
-  const answer = { ...stored, store, elects_by_majority: successor !== 'any', ...rules };
-  const isDatabase = descriptorOf(store) !== null;
-  const lacksAdvice = isDatabase && answer.advice === undefined;
-  // `recommended` is null if a run has found nothing to recommend. It is absent only in older runs, whose quorums are completed below.
-  if (answer.recommended !== undefined) return lacksAdvice ? withRecommendation(answer, placement) : answer;
-
-  const quorums = answer.quorums.map((tradeoff) => {
-    const row = results.find(({ quorum }) => quorum === tradeoff.quorum);
-    const survives = survivedFailures(tradeoff.quorum, answer.followers, answer.elects_by_majority);
-    return { ...tradeoff, ms: row?.avg_latency_ms ?? null, is_doubted: row?.verdict !== 'ok', survives };
-  });
-  return withRecommendation({ ...answer, quorums }, placement);
-}
-
-function sweptValue({ row, quorum }: StoredSweepRow, index: number, { parameter, values }: StoredSweep['sweep']): string {
+function sweptValue({ row, quorum }: StoredRow, index: number, { parameter, values }: StoredSweep['sweep']): string {
   if (parameter === 'quorum') return `${quorum}`;
   return values.find((value) => row.endsWith(`${parameter}=${value}`)) ?? values[index] ?? row;
 }
 
-function inferLoad(name: string, row: StoredSweepRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
+function inferLoad(name: string, row: StoredRow, { parity }: StoredRun, actions: PlannedActions): LoadFacts {
   // Without the plan, the row must show whether the load had actions. A row lists its leaders only after actions or after an unplanned
   // change of the leader, and the unplanned change has a caveat.
   const suggestsActions = row.leaders !== undefined && !row.caveats.some(({ code }) => code === 'leader_changed');
@@ -147,7 +126,17 @@ function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[]
   });
 }
 
-/** Older releases stored only the sentence that says why a mean is not reliable. */
+/**
+ * Returns a code for each of the `reasons` why a mean is not reliable, of which older releases stored only the sentences. Judging the row
+ * again finds the codes that follow from its values. If it finds another number of them, the sentences keep the code `recorded`.
+ */
+function inferCaveats(row: StoredRow): Caveat[] {
+  const parsed = row.reasons.map(parseCaveat);
+  const uncoded = parsed.filter(({ code }) => code === 'recorded');
+  const { caveats: found } = judgeRow(row);
+  return found.length === uncoded.length ? parsed.map((caveat) => found[uncoded.indexOf(caveat)] ?? caveat) : parsed;
+}
+
 function parseCaveat(text: string): Caveat {
   if (text.startsWith('the mean is far above the curve that fits')) return { code: 'above_curve' };
   const [, time, unit, action] = /^the load had ended ([\d.]+) (ms|s) before "([^"]*)"/.exec(text) ?? [];
