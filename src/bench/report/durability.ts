@@ -13,7 +13,7 @@ import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schemas/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
-import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside, pointData } from './charts/curves.ts';
+import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside } from './charts/curves.ts';
 import { drawLines } from './charts/terminal-chart.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
@@ -219,8 +219,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
     encoding: {
       // The rings of points without a loss reach below the axis.
       x: onAxis('x', [0, right], { values: ticksTo(right), title: 'latency of a write, ms', labelPadding: 12 }),
-      // `ms` is the name of the y field in the .vl.json files, whatever its unit (`pointData`). Here it holds a fraction from 0 to 1.
-      y: onAxis('ms', [0, 1], { title: 'acknowledged writes that were lost', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
+      y: onAxis('y', [0, 1], { title: 'acknowledged writes that were lost', format: '~%', tickCount: 5, ...UPRIGHT_TITLE }),
     },
     layer: [
       intervalBars(intervals),
@@ -236,7 +235,7 @@ function drawLosses(rows: readonly AcknowledgedRow[], height: number): ChartSpec
 }
 
 function pointMarks({ points, color }: ChartCurve, mark: ChartSpec): ChartSpec {
-  return { data: pointData(points), mark: { type: 'point', opacity: 1, color, ...mark } };
+  return { data: { values: points }, mark: { type: 'point', opacity: 1, color, ...mark } };
 }
 
 /** Labels each point with its quorum, on the side of the line where the expected fraction is not. */
@@ -264,9 +263,9 @@ function labelOffset(lost: number, expected: number, next: number): { readonly d
 
 /** Marks the quorums at which every safe promotion was refused, so that they have no point. */
 function refusalMarks(rows: readonly AcknowledgedRow[]): ChartSpec {
-  // `ms` is the y field of the .vl.json file, here the fraction of lost writes. At 0, the mark stands on the x axis.
+  // The mark stands on the x axis.
   const values = rows.flatMap(({ avg_latency_ms: x, safe }) =>
-    safe.trials === 0 && safe.refused > 0 ? [{ x, ms: 0, text: '× refused' }] : [],
+    safe.trials === 0 && safe.refused > 0 ? [{ x, y: 0, text: '× refused' }] : [],
   );
   return {
     data: { values },

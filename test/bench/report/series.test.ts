@@ -46,9 +46,9 @@ test('a series has the mean of its runs with the interval of Student’s t, in i
   expect(document.headline.text).toBe('The mean latency rises from 200 ms at quorum 1 to 810 ms at quorum 5.');
   const [plot, ...others] = chartsOf(document);
   expect(others).toEqual([]);
-  const layers = plot?.spec['layer'] as { mark?: { type: string }; data: { values: { ms: number; high?: number }[] } }[];
+  const layers = plot?.spec['layer'] as { mark?: { type: string }; data: { values: { y: number; high?: number }[] } }[];
   const firstValuesOf = (type: string) => layers.filter(({ mark }) => mark?.type === type).map(({ data }) => data.values[0]!);
-  expect(firstValuesOf('line').map(({ ms }) => Math.round(ms))).toEqual([100, 200, 300, 167, 200]);
+  expect(firstValuesOf('line').map(({ y }) => Math.round(y))).toEqual([100, 200, 300, 167, 200]);
   expect(firstValuesOf('rule')[0]?.high).toBeCloseTo(448.4, 0);
 });
 

@@ -21,7 +21,7 @@ export function fromZeroWithLabelRoom(values: readonly number[], title: string, 
 }
 
 /** Returns a vertical axis from zero to a round number above the largest value. */
-export function fromZero(values: readonly number[], title: string, field = 'ms'): ZeroBased {
+export function fromZero(values: readonly number[], title: string, field = 'y'): ZeroBased {
   const highest = Math.max(0, ...values);
   const top = roundUp(highest);
   // If nothing was measured, numbers on the axis would suggest a scale.

@@ -22,15 +22,6 @@ export interface IntervalPoint extends ChartPoint {
   readonly high: number;
 }
 
-/** Returns the points as the data of a layer. Scripts read the .vl.json files, in which `y` is named `ms`, whatever its unit is. */
-export function pointData(points: readonly ChartPoint[]): ChartSpec {
-  const values = points.map((point) => {
-    const fields = Object.entries(point).map(([name, value]) => [name === 'y' ? 'ms' : name, value]);
-    return Object.fromEntries(fields);
-  });
-  return { values };
-}
-
 export interface ChartCurve {
   /** Name at the right end of the line. The value of the last point is added to it. */
   readonly label: string;
@@ -62,7 +53,7 @@ const LINE_HEIGHT = 15;
 export function curveLayers(curves: readonly ChartCurve[]): ChartSpec[] {
   return curves
     .filter((series) => series.points.length > 0)
-    .flatMap((series) => vegaMarks(series).map((mark) => ({ data: pointData(series.points), mark })));
+    .flatMap((series) => vegaMarks(series).map((mark) => ({ data: { values: series.points }, mark })));
 }
 
 function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
@@ -78,13 +69,13 @@ function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
 /** Covers points, each of which has a `color`, with hollow ones. */
 export function hollowPoints(values: readonly ChartPoint[], shape: string): ChartSpec[] {
   const mark = { type: 'point', shape, fill: 'white', strokeWidth: 2.5, opacity: 1, size: 150 };
-  return values.length === 0 ? [] : [{ data: pointData(values), mark, encoding: { stroke: COLOR } }];
+  return values.length === 0 ? [] : [{ data: { values }, mark, encoding: { stroke: COLOR } }];
 }
 
 /** Draws 95 % intervals as broad pale lines, from `y` to `high`. */
 export function intervalBars(values: readonly IntervalPoint[]): ChartSpec {
   return {
-    data: pointData(values),
+    data: { values },
     mark: { type: 'rule', color: COLORS.measured, strokeWidth: 10, opacity: 0.28 },
     encoding: { y2: { field: 'high' } },
   };
@@ -94,8 +85,8 @@ export function intervalBars(values: readonly IntervalPoint[]): ChartSpec {
 export function errorBars(values: readonly IntervalPoint[], color: string): ChartSpec[] {
   const ends = values.flatMap(({ x, y, high }) => [y, high].map((end) => ({ x, y: end })));
   return [
-    { data: pointData(values), mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
-    { data: pointData(ends), mark: { type: 'point', shape: 'stroke', color, opacity: 1, size: 80, strokeWidth: 1 } },
+    { data: { values }, mark: { type: 'rule', color }, encoding: { y2: { field: 'high' } } },
+    { data: { values: ends }, mark: { type: 'point', shape: 'stroke', color, opacity: 1, size: 80, strokeWidth: 1 } },
   ];
 }
 
@@ -150,7 +141,7 @@ export function namesBeside(
   const aboveLowest = points.map((point) => point.y - lowest);
   const positions = spreadLabels(aboveLowest, gap, top - lowest).map((position) => position + lowest);
   return points.map(({ x, label, color, style }, i) => ({
-    data: pointData([{ x, y: positions[i] as number }]),
+    data: { values: [{ x, y: positions[i] as number }] },
     mark: {
       type: 'text',
       text: label,
@@ -220,7 +211,7 @@ export function labelsBeside(values: readonly PointLabel[], color: string, basel
   const offset = { dx: { expr: 'datum.dx' }, dy: { expr: 'datum.dy' } };
   const mark = { type: 'text', align: 'left', baseline, ...offset, color, fontWeight: 'bold' };
   return {
-    data: pointData(values),
+    data: { values },
     encoding: TEXT,
     layer: [{ mark: { ...mark, color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } }, { mark }],
   };

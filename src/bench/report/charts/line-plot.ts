@@ -57,12 +57,12 @@ export function failureLegend({ rows }: SweepFacts): string[] {
  * visible. If the texts would overlap, only the crosses are drawn.
  */
 function failureMarks(failing: SweepFacts['rows'], { toPx }: SweptAxis): ChartSpec {
-  // The field `ms` is the vertical position of a mark, and `dx` moves its text away from the labels of the vertical axis.
+  // `dx` moves the text of a mark away from the labels of the vertical axis.
   const labels = failing.map(({ x, fails, requests }) => {
     const text = `× ${fails === requests ? 'all' : fails} failed`;
     const centred = centredBox(text, toPx(x));
     const dx = isRightOfAxis(centred) ? 0 : -centred.left;
-    return { mark: { x, ms: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
+    return { mark: { x, y: 0, text, dx }, box: { ...centred, left: centred.left + dx } };
   });
   const hasRoom = areApart(labels.map(({ box }) => box));
   const values = labels.map(({ mark }) => (hasRoom ? mark : { ...mark, text: '×', dx: 0 }));

@@ -99,7 +99,7 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
   const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
   const top = Math.min(1, roundUp(highest));
   // The data of all curves name their vertical field `ms`, even if it is a fraction, as here.
-  const y = onAxis('ms', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
+  const y = onAxis('y', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
   const xValues = points.map(({ x }) => x);
   const described = byLabel.map(([label, ofLabel]) => `${label}: ${ofLabel.map(describePoint).join(', ')}`);
   return chart(name, {

@@ -24,11 +24,11 @@ const ROW_HEIGHT = 72;
 /** Height of a bar chart, in px. */
 const BAR_CHART_HEIGHT = 240;
 
-/** Returns what the names of a sweep's charts begin with: its own name, unless it is the only sweep with several rows. */
+/** Returns what the names of a sweep's charts begin with: its own name, unless it is the only sweep with several rows, or the first unnamed one. */
 export function chartPrefix({ kind, sweeps }: RunResult, sweep: BenchResult): string {
   const withSeveralRows = sweeps.filter(({ results }) => results.length > 1);
-  const isMainSweep = withSeveralRows.length === 1 && sweep === withSeveralRows[0];
-  return kind === 'bench' || isMainSweep ? '' : `${slug(sweep.name)}-`;
+  const mainSweep = withSeveralRows.length === 1 ? withSeveralRows[0] : withSeveralRows.find(({ name }) => name === 'sweep');
+  return kind === 'bench' || sweep === mainSweep ? '' : `${slug(sweep.name)}-`;
 }
 
 /** Returns the name of the chart that shows the main metric by what was swept, without the prefix. */

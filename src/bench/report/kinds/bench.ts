@@ -91,7 +91,7 @@ function measuredContent(
     summary: [...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
     advice: recommendationLines(sweep),
     isAdviceProminent: isRecommendationProminent(answer),
-    fileCharts: hasWrites && latencyChart !== null ? [latencyChart, ...changesFiles(result, loads)] : [],
+    fileCharts: hasWrites && latencyChart !== null ? [latencyChart, ...changesFiles(loads)] : [],
     sections: [
       { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
       ...(hasWrites ? [readsSection(result)] : []),

@@ -30,17 +30,6 @@ function chartsOfSweep({ result, distributions }: RunInput, sweep: BenchResult):
   return sweepCharts(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
 }
 
-/**
- * Returns the charts of a scenario's first sweep once more, without a prefix. A scenario with one unnamed sweep has the file `overview`. A
- * second sweep would rename it to `sweep-overview`, and break the scripts that read it.
- */
-export function unprefixedCharts({ result, distributions }: RunInput): (Chart | null)[] {
-  const [first] = result.sweeps;
-  if (first?.name !== 'sweep' || first.results.length < 2 || chartPrefix(result, first) === '') return [];
-  const reordering = totalReordering(first.results) === null ? null : reorderingChart(first, '');
-  return [...sweepCharts(first, distributions.get(first.name) ?? []), reordering];
-}
-
 /** Returns the chart of the sweep's main metric; for a single load, that of its distribution. */
 export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
   const all = chartsOfSweep(input, sweep);

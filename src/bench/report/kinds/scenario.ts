@@ -10,7 +10,6 @@ import type { Load, Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
-import type { Chart } from '../charts/chart.ts';
 import { timeChart } from '../charts/time.ts';
 import {
   type Block,
@@ -29,14 +28,13 @@ import { explainDetails, explainLatency } from '../explain/run.ts';
 import { explainLossesAndOutages, scenarioHeadline } from '../headline/headline.ts';
 import { chooseExperiment } from '../headline/named-metrics.ts';
 import type { RunInput } from '../input.ts';
-import { findExperiments, findLoadExperiments, type LoadExperiment } from '../loads/experiments.ts';
-import { firstScreenBlocks, onlySteadySweep, steadyCharts } from '../loads/first-screen.ts';
+import { findExperiments, type LoadExperiment } from '../loads/experiments.ts';
+import { firstScreenBlocks, onlySteadySweep } from '../loads/first-screen.ts';
 import { type LabelledLoad, labelledLoads } from '../loads/labels.ts';
 import { phasesTable } from '../loads/load-table.ts';
 import { outageTable } from '../loads/outage-table.ts';
-import { changesFiles, fileCharts } from '../loads/row-charts.ts';
-import { staleFileCharts, staleSections } from '../loads/stale-reads.ts';
-import { timelineChart } from '../loads/timeline-chart.ts';
+import { changesFiles } from '../loads/row-charts.ts';
+import { staleSections } from '../loads/stale-reads.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
@@ -47,7 +45,7 @@ import { briefParityTable, mismatchTable, parityStepsTable, parityTable } from '
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
 import type { TitledTable } from '../tables/table.ts';
 import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
-import { measuredSweeps, outOfOrderSection, parityBlocks, readsSection, sweepSection, unprefixedCharts } from './loads.ts';
+import { measuredSweeps, outOfOrderSection, parityBlocks, readsSection, sweepSection } from './loads.ts';
 import { sweepParts } from './parts.ts';
 
 export function scenarioReport(run: Run): ReportKind {
@@ -67,14 +65,6 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
   const layout = isLikeBench
     ? benchLayout(input, loneSweep, firstScreen)
     : generalLayout(input, firstScreen, onlySteadySweep(loads) !== undefined);
-  const chartsWithFiles = [
-    ...steadyCharts(result, loads, focus).map(({ chart }) => chart),
-    ...fileCharts(result, loads),
-    ...changesFiles(result, loads),
-    ...staleFileCharts(result),
-    ...unprefixedCharts(input),
-    loneLoadsTimeline(input, loads),
-  ];
   // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
   // replaces the headline with that finding, so the summary names them instead.
   const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
@@ -95,18 +85,9 @@ function scenarioBody(input: RunInput, loads: readonly LabelledLoad[], focus: Lo
       stepsSection(result),
       { ...expectationSection(result), level: 'detail' },
     ],
-    fileCharts: chartsWithFiles.filter((each) => each !== null),
+    fileCharts: changesFiles(loads),
     method: { ...clusterMethod(result), ...scenarioTerms(result) },
   };
-}
-
-/** A load that has nothing to be compared with gets a timeline. Scripts rely on its file, so it exists whatever the headline is about. */
-function loneLoadsTimeline({ requests, lag }: RunInput, loads: readonly LabelledLoad[]): Chart | null {
-  const loneLoads = findLoadExperiments(loads).flatMap((experiment) => (experiment.loads.length === 1 ? experiment.loads : []));
-  // The first unnamed sweep is called `sweep`. If it has only one load, the timeline shows that load, so that appending a second sweep to
-  // the scenario does not remove the file.
-  const ofFirstSweep = loads.filter(({ sweep }) => sweep.name === 'sweep');
-  return timelineChart(ofFirstSweep.length === 1 ? ofFirstSweep : loneLoads, requests, lag);
 }
 
 /** Returns the sweep of a scenario that has no other measurement, and no action. */

@@ -107,7 +107,7 @@ function hasFailures({ fails }: SweptRow): boolean {
 /** Marks the rows in which writes failed. Crosses at the same position are stacked on the axis. */
 function crosses(curves: readonly SweepCurve[]): ChartSpec[] {
   // The field `ms` is the vertical position, whatever the metric is.
-  const failed = curves.flatMap(({ rows, color }) => rows.filter(hasFailures).map(({ x }) => ({ x, ms: 0, color })));
+  const failed = curves.flatMap(({ rows, color }) => rows.filter(hasFailures).map(({ x }) => ({ x, y: 0, color })));
   const stacks = [...Map.groupBy(failed, ({ x }) => x).values()];
   const values = stacks.flatMap((stack) => stack.map((cross, level) => ({ ...cross, dy: -4 - 15 * level })));
   const mark = { type: 'text', text: '×', baseline: 'bottom', dy: { expr: 'datum.dy' }, fontSize: 18, fontWeight: 'bold' };

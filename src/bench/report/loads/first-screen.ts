@@ -69,7 +69,7 @@ function chooseCharts({ result, requests, lag }: RunInput, loads: readonly Label
 }
 
 /** Returns the charts of latency and stale reads for the loads that are not drawn over time. */
-export function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: LoadExperiment | null): DrawnLoads[] {
+function steadyCharts(result: RunResult, loads: readonly LabelledLoad[], focus: LoadExperiment | null): DrawnLoads[] {
   const overTime = loadsDrawnOverTime(loads, focus);
   const steady = loads.filter((load) => !overTime.includes(load));
   const tradeoffs = [...Map.groupBy(steady, ({ sweep }) => sweep)].map(([sweep, ofSweep]) => ({

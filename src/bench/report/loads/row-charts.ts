@@ -5,19 +5,17 @@
  */
 
 import { capitalised, list } from '../../../lib/text.ts';
-import { hasLost } from '../../analysis/loads.ts';
-import { REPORTED_METRICS, type ReportedMetric, type ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
+import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../captions.ts';
 import { fromZeroWithLabelRoom } from '../charts/axes.ts';
-import { barsPanel } from '../charts/bars.ts';
 import { type Chart, COLORS, chart, type Panel, TEXT } from '../charts/chart.ts';
 import { pointText } from '../charts/curves.ts';
 import { latencyPanel } from '../charts/latency.ts';
 import { metricNote, metricPoint, valueFormatter } from '../charts/metric-points.ts';
 import { chartOfPanels, metricPanel } from '../charts/runs.ts';
 import { shortLabels } from '../charts/short-labels.ts';
-import { chartPrefix, wasLeaderReplaced } from '../charts/sweep.ts';
+import { chartPrefix } from '../charts/sweep.ts';
 import { slug } from '../format.ts';
 import { chooseMetrics } from '../headline/named-metrics.ts';
 import { isSwept, PARAMETERS } from '../sweep.ts';
@@ -64,16 +62,12 @@ export function changesChart(result: RunResult, focus: LoadExperiment, all: read
   return chartOfMetrics(loads, metrics.slice(0, MAX_PANELS));
 }
 
-/**
- * Returns the charts of the changes and of the latency for each group of steady loads. Scripts rely on these files, so they exist
- * whatever the loads have measured, and whatever the headline is about.
- */
-export function changesFiles(result: RunResult, all: readonly LabelledLoad[]): Chart[] {
+/** Returns the changes chart of each group of steady loads. The manual names these files, so they exist whatever the headline is about. */
+export function changesFiles(all: readonly LabelledLoad[]): Chart[] {
   const groups = groupComparableLoads(all).filter(hasChangesChart);
-  return groups.flatMap((loads) => {
+  return groups.map((loads) => {
     const notable = notableMetrics(loadMeasurements(loads)).map(({ name }) => REPORTED_METRICS[name]);
-    const metrics = notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS);
-    return [chartOfMetrics(loads, metrics), latencyChart(result, loads)];
+    return chartOfMetrics(loads, notable.length === 0 ? [REPORTED_METRICS.latency] : notable.slice(0, MAX_PANELS));
   });
 }
 
@@ -88,7 +82,7 @@ function findDrawnSweep(loads: readonly LabelledLoad[]): BenchResult | undefined
 }
 
 function latencyChart(result: RunResult, loads: readonly LabelledLoad[]): Chart {
-  return findDrawnSweep(loads) === undefined ? latencyBarsChart(loads) : sweepsChart(result, loads, 'latency');
+  return findDrawnSweep(loads) === undefined ? latencyBarsChart(loads) : sweepsChart(result, loads);
 }
 
 function chartOfMetrics(loads: readonly LabelledLoad[], metrics: readonly ReportedMetric[]): Chart {
@@ -114,39 +108,7 @@ function changesPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): P
 export function latencyCharts(result: RunResult, loads: readonly LabelledLoad[]): DrawnLoads[] {
   const groups = byParameter(loads);
   if (groups.length === 0 && loads.length > 1) return [{ chart: latencyBarsChart(loads), loads }];
-  return groups.map((group) => ({ chart: sweepsChart(result, group, 'latency'), loads: group }));
-}
-
-/**
- * Returns the charts whose files scripts rely on, besides those of `changesFiles`. These charts also show loads with events. Their values
- * cover all phases of such a load, so the report does not begin with them.
- */
-export function fileCharts(result: RunResult, loads: readonly LabelledLoad[]): Chart[] {
-  const groups = byParameter(loads);
-  if (groups.length === 0) {
-    // No sweep has several loads. A sweep of one value is then compared with the loads that have no events.
-    const comparable = loads.filter(({ sweep, timeline }) => isSwept(sweep) || timeline === undefined);
-    return latencyCharts(result, comparable).flatMap((drawn) => drawn.chart ?? []);
-  }
-  const charts = groups.flatMap((group) => metricsWithFiles(group).map((name) => sweepsChart(result, group, name)));
-  return [...charts, ...quorumSweepsChart(loads)];
-}
-
-/** Compares the sweeps of the quorum, if there are several: by their outages if a leader was replaced, and otherwise by latency. */
-function quorumSweepsChart(loads: readonly LabelledLoad[]): Chart[] {
-  const quorumLoads = loads.filter(({ sweep }) => sweep.sweep.parameter === 'quorum' && sweep.results.length > 1);
-  const sweeps = distinctSweeps(quorumLoads);
-  if (sweeps.length < 2) return [];
-  const metric = sweeps.some(wasLeaderReplaced) ? REPORTED_METRICS.outage : REPORTED_METRICS.latency;
-  return [chart('situations', curvesPanel(quorumLoads, metric))];
-}
-
-/** Latency and throughput always get their files, because a script cannot know whether a run will have an outage or a loss. */
-function metricsWithFiles(loads: readonly LabelledLoad[]): ReportedMetricName[] {
-  const metrics: ReportedMetricName[] = ['latency', 'throughput'];
-  if (loads.some(({ timeline }) => timeline !== undefined)) metrics.push('outage');
-  if (loads.some(hasLost)) metrics.push('lost');
-  return metrics;
+  return groups.map((group) => ({ chart: sweepsChart(result, group), loads: group }));
 }
 
 /** Groups the loads of all sweeps with several loads by the parameter that they vary. */
@@ -156,16 +118,13 @@ function byParameter(loads: readonly LabelledLoad[]): LabelledLoad[][] {
   return [...Map.groupBy(ofSweepsWithSeveralLoads, ({ sweep }) => sweep.sweep.parameter).values()];
 }
 
-/** Draws one metric of sweeps that vary the same parameter. Several sweeps get a line each. One sweep gets bars, except for its latency. */
-function sweepsChart(result: RunResult, loads: readonly LabelledLoad[], name: ReportedMetricName): Chart {
+/** Draws the mean latency of sweeps that vary the same parameter, with a line for each. */
+function sweepsChart(result: RunResult, loads: readonly LabelledLoad[]): Chart {
   const sweeps = distinctSweeps(loads);
   const first = sweeps[0] as BenchResult;
   const parameter = slug(first.sweep.parameter);
-  if (sweeps.length > 1) return chart(`${name}-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS[name]));
-  const prefix = chartPrefix(result, first);
-  if (name === 'latency') return chart(`${prefix}latency-vs-${parameter}`, latencyPanel(analyseSweep(first)));
-  // `gap` is the name of an outage in file names.
-  return chart(prefix + (name === 'outage' ? 'gap' : name), barsPanel(analyseSweep(first), REPORTED_METRICS[name]));
+  if (sweeps.length > 1) return chart(`latency-by-${parameter}`, curvesPanel(loads, REPORTED_METRICS.latency));
+  return chart(`${chartPrefix(result, first)}latency-vs-${parameter}`, latencyPanel(analyseSweep(first)));
 }
 
 function latencyBarsChart(loads: readonly LabelledLoad[]): Chart {
@@ -178,12 +137,11 @@ function loadsPanel(loads: readonly LabelledLoad[], metric: ReportedMetric): Pan
   const bars = loads.map((load, place) => ({
     place,
     label: loadLabel(load),
-    // The length of the bar. The field is named `ms` whatever the metric is.
-    ms: metricPoint(load.row, metric)?.y ?? 0,
+    length: metricPoint(load.row, metric)?.y ?? 0,
     text: barText(load, metric),
   }));
-  const values = bars.map((bar) => bar.ms);
-  const { encoding } = fromZeroWithLabelRoom(values, axis, 'ms');
+  const values = bars.map((bar) => bar.length);
+  const { encoding } = fromZeroWithLabelRoom(values, axis, 'length');
   const legend = loads.some(({ row }) => metricPoint(row, metric)?.mark) ? [UNRELIABLE_SIGN] : [];
   const labels = shortLabels(loads.map(loadLabel), MAX_LABEL);
   const textMark = { type: 'text', align: 'left', fontWeight: 'bold' };

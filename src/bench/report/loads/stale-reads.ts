@@ -143,11 +143,6 @@ export function staleSections(result: RunResult): ReportSection[] {
   });
 }
 
-/** Returns the chart of each row, whether or not the report shows it. */
-export function staleFileCharts(result: RunResult): (Chart | null)[] {
-  return staleRows(result).map(curveChart);
-}
-
 function curveChart({ measured, conditions }: StaleRow): Chart | null {
   return staleReadsChart(measured, describeConditions(conditions).join(' · '));
 }

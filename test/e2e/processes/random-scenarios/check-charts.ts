@@ -166,7 +166,7 @@ function loadsIn(name: string, { loads }: RawRun, spec: Spec): readonly RawLoad[
   if (name === 'time' || name.endsWith('-by-load') || loads.length === 1) return loads;
   // A lone load without events is drawn if the headline is about it.
   if (name === 'timeline') return loads.filter((load) => hasPhases(load) || JSON.stringify(spec).includes(`"${load.name}: `));
-  const [, parameter] = /-by-(\w+)$/.exec(name === 'situations' ? '-by-quorum' : name) ?? [];
+  const [, parameter] = /-by-(\w+)$/.exec(name) ?? [];
   if (parameter === undefined) {
     const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));
     return named.length > 0 ? named : loads.filter((load) => parameterOf(load) !== undefined);

@@ -26,7 +26,7 @@ encoding:
       labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -41,11 +41,11 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           isOpen: false
           mark: ""
         - x: 3
-          ms: 217.422
+          y: 217.422
           isOpen: false
           mark: ""
     mark:
@@ -55,11 +55,11 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           isOpen: false
           mark: ""
         - x: 3
-          ms: 217.422
+          y: 217.422
           isOpen: false
           mark: ""
     mark:
@@ -71,11 +71,11 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           isOpen: false
           mark: ""
         - x: 3
-          ms: 217.422
+          y: 217.422
           isOpen: false
           mark: ""
     mark:
@@ -85,11 +85,11 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           isOpen: false
           mark: ""
         - x: 3
-          ms: 217.422
+          y: 217.422
           isOpen: false
           mark: ""
     mark:
@@ -101,7 +101,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 211.563
+          y: 211.563
     mark:
       type: text
       text: "calm: 217 ms"
@@ -113,7 +113,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 223.281
+          y: 223.281
     mark:
       type: text
       text: "crash: 217 ms"

@@ -26,7 +26,7 @@ encoding:
       labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -41,9 +41,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 187.589
+          y: 187.589
         - x: 3
-          ms: 348.032
+          y: 348.032
     mark:
       type: line
       color: "#666666"
@@ -51,9 +51,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 171.852
+          y: 171.852
         - x: 3
-          ms: 323.766
+          y: 323.766
     mark:
       type: line
       color: "#B0578A"
@@ -61,9 +61,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 76.2238
+          y: 76.2238
         - x: 3
-          ms: 209.401
+          y: 209.401
     mark:
       type: line
       color: "#009E73"
@@ -71,9 +71,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.6667
+          y: 66.6667
         - x: 3
-          ms: 200
+          y: 200
     mark:
       type: line
       color: "#D55E00"
@@ -84,9 +84,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
         - x: 3
-          ms: 217.422
+          y: 217.422
     mark:
       type: line
       color: "#0072B2"
@@ -94,9 +94,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
         - x: 3
-          ms: 217.422
+          y: 217.422
     mark:
       type: point
       filled: true
@@ -106,10 +106,10 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
+          y: 66.2452
           high: 103.219
         - x: 3
-          ms: 183.503
+          y: 183.503
           high: 251.341
     mark:
       type: rule
@@ -120,13 +120,13 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
+          y: 66.2452
         - x: 1
-          ms: 103.219
+          y: 103.219
         - x: 3
-          ms: 183.503
+          y: 183.503
         - x: 3
-          ms: 251.341
+          y: 251.341
     mark:
       type: point
       shape: stroke
@@ -137,7 +137,7 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           text: "84.7"
           dx: -35
           dy: -19
@@ -172,7 +172,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 348.032
+          y: 348.032
     mark:
       type: text
       text: p99 348
@@ -184,7 +184,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 323.766
+          y: 323.766
     mark:
       type: text
       text: p95 324
@@ -196,7 +196,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 208.941
+          y: 208.941
     mark:
       type: text
       text: median 209
@@ -208,7 +208,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 190.191
+          y: 190.191
     mark:
       type: text
       text: model 200
@@ -220,7 +220,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 227.691
+          y: 227.691
     mark:
       type: text
       text: mean 217

@@ -29,7 +29,7 @@ encoding:
       title: latency of a write, ms
       labelPadding: 12
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -44,13 +44,13 @@ layer:
   - data:
       values:
         - x: 2.95
-          ms: 0.838875
+          y: 0.838875
           high: 1
         - x: 86.2833
-          ms: 0.583983
+          y: 0.583983
           high: 0.919342
         - x: 419.617
-          ms: 0
+          y: 0
           high: 0.161125
     mark:
       type: rule
@@ -63,9 +63,9 @@ layer:
   - data:
       values:
         - x: 86.2833
-          ms: 0
+          y: 0
         - x: 419.617
-          ms: 0
+          y: 0
     mark:
       type: line
       color: "#009E73"
@@ -73,9 +73,9 @@ layer:
   - data:
       values:
         - x: 86.2833
-          ms: 0
+          y: 0
         - x: 419.617
-          ms: 0
+          y: 0
     mark:
       type: point
       filled: true
@@ -85,11 +85,11 @@ layer:
   - data:
       values:
         - x: 0
-          ms: 1
+          y: 1
         - x: 83.3333
-          ms: 0.8
+          y: 0.8
         - x: 416.667
-          ms: 0
+          y: 0
     mark:
       type: line
       color: "#D55E00"
@@ -100,11 +100,11 @@ layer:
   - data:
       values:
         - x: 2.95
-          ms: 1
+          y: 1
         - x: 86.2833
-          ms: 0.8
+          y: 0.8
         - x: 419.617
-          ms: 0
+          y: 0
     mark:
       type: line
       color: "#0072B2"
@@ -112,11 +112,11 @@ layer:
   - data:
       values:
         - x: 2.95
-          ms: 1
+          y: 1
         - x: 86.2833
-          ms: 0.8
+          y: 0.8
         - x: 419.617
-          ms: 0
+          y: 0
     mark:
       type: point
       filled: true
@@ -126,11 +126,11 @@ layer:
   - data:
       values:
         - x: 0
-          ms: 1
+          y: 1
         - x: 83.3333
-          ms: 0.8
+          y: 0.8
         - x: 416.667
-          ms: 0
+          y: 0
     mark:
       type: point
       opacity: 1
@@ -140,9 +140,9 @@ layer:
   - data:
       values:
         - x: 86.2833
-          ms: 0
+          y: 0
         - x: 419.617
-          ms: 0
+          y: 0
     mark:
       type: point
       opacity: 1
@@ -153,17 +153,17 @@ layer:
   - data:
       values:
         - x: 2.95
-          ms: 1
+          y: 1
           text: k = 0
           dx: 16
           dy: 0
         - x: 86.2833
-          ms: 0.8
+          y: 0.8
           text: k = 1
           dx: 9
           dy: -12
         - x: 419.617
-          ms: 0
+          y: 0
           text: k = 5
           dx: 9
           dy: -12
@@ -198,7 +198,7 @@ layer:
   - data:
       values:
         - x: 2.95
-          ms: 0
+          y: 0
           text: × refused
     mark:
       type: text
@@ -214,7 +214,7 @@ layer:
   - data:
       values:
         - x: 500
-          ms: 0
+          y: 0
     mark:
       type: text
       text: unsafe promotion
@@ -226,7 +226,7 @@ layer:
   - data:
       values:
         - x: 500
-          ms: 0.046875
+          y: 0.046875
     mark:
       type: text
       text: safe promotion
@@ -238,7 +238,7 @@ layer:
   - data:
       values:
         - x: 500
-          ms: 0.09375
+          y: 0.09375
     mark:
       type: text
       text: expected

@@ -27,7 +27,7 @@ encoding:
       labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -42,9 +42,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 82.6472
+          y: 82.6472
         - x: 3
-          ms: 215.673
+          y: 215.673
     mark:
       type: point
       opacity: 1
@@ -54,9 +54,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.6667
+          y: 66.6667
         - x: 3
-          ms: 200
+          y: 200
     mark:
       type: line
       color: "#D55E00"
@@ -67,9 +67,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
         - x: 3
-          ms: 217.422
+          y: 217.422
     mark:
       type: line
       color: "#0072B2"
@@ -77,9 +77,9 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
         - x: 3
-          ms: 217.422
+          y: 217.422
     mark:
       type: point
       filled: true
@@ -89,10 +89,10 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
+          y: 66.2452
           high: 103.219
         - x: 3
-          ms: 183.503
+          y: 183.503
           high: 251.341
     mark:
       type: rule
@@ -103,13 +103,13 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 66.2452
+          y: 66.2452
         - x: 1
-          ms: 103.219
+          y: 103.219
         - x: 3
-          ms: 183.503
+          y: 183.503
         - x: 3
-          ms: 251.341
+          y: 251.341
     mark:
       type: point
       shape: stroke
@@ -120,7 +120,7 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 84.7323
+          y: 84.7323
           text: "84.7"
           dx: -35
           dy: -19
@@ -155,7 +155,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 211.031
+          y: 211.031
     mark:
       type: text
       text: delays 216
@@ -167,7 +167,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 196.969
+          y: 196.969
     mark:
       type: text
       text: model 200
@@ -179,7 +179,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 225.094
+          y: 225.094
     mark:
       type: text
       text: mean 217

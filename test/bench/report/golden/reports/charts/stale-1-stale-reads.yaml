@@ -25,7 +25,7 @@ encoding:
       format: ",.6~f"
       title: time from the write’s acknowledgement to the read, ms
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -40,10 +40,10 @@ layer:
   - data:
       values:
         - x: 0.3
-          ms: 0.710523
+          y: 0.710523
           high: 0.854716
         - x: 200.3
-          ms: 0.255317
+          y: 0.255317
           high: 0.421689
     mark:
       type: rule
@@ -56,9 +56,9 @@ layer:
   - data:
       values:
         - x: 0.3
-          ms: 0.791667
+          y: 0.791667
         - x: 200.3
-          ms: 0.333333
+          y: 0.333333
     mark:
       type: line
       color: "#0072B2"
@@ -66,9 +66,9 @@ layer:
   - data:
       values:
         - x: 0.3
-          ms: 0.791667
+          y: 0.791667
         - x: 200.3
-          ms: 0.333333
+          y: 0.333333
     mark:
       type: point
       filled: true
@@ -78,9 +78,9 @@ layer:
   - data:
       values:
         - x: 0.3
-          ms: 0.791667
+          y: 0.791667
         - x: 200.3
-          ms: 0.333333
+          y: 0.333333
     mark:
       type: line
       color: "#D55E00"
@@ -91,7 +91,7 @@ layer:
   - data:
       values:
         - x: 200.3
-          ms: 0.309896
+          y: 0.309896
     mark:
       type: text
       text: measured 33.3 %
@@ -103,7 +103,7 @@ layer:
   - data:
       values:
         - x: 200.3
-          ms: 0.356771
+          y: 0.356771
     mark:
       type: text
       text: model 33.3 %

@@ -26,7 +26,7 @@ encoding:
       labelAngle: 0
       title: "write quorum k: followers that must hold a write before it is acknowledged"
   y:
-    field: ms
+    field: y
     type: quantitative
     scale:
       domain:
@@ -51,7 +51,7 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 0.791667
+          y: 0.791667
     mark:
       type: line
       color: "#0072B2"
@@ -59,7 +59,7 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 0.791667
+          y: 0.791667
     mark:
       type: point
       filled: true
@@ -69,7 +69,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 0.383333
+          y: 0.383333
     mark:
       type: line
       color: "#E69F00"
@@ -77,7 +77,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 0.383333
+          y: 0.383333
     mark:
       type: point
       filled: true
@@ -87,7 +87,7 @@ layer:
   - data:
       values:
         - x: 1
-          ms: 0.791667
+          y: 0.791667
     mark:
       type: text
       text: "at-1: 79.2 %"
@@ -99,7 +99,7 @@ layer:
   - data:
       values:
         - x: 3
-          ms: 0.383333
+          y: 0.383333
     mark:
       type: text
       text: "at-3: 38.3 %"
