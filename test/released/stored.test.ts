@@ -1,6 +1,6 @@
-/** The files that released commits stored, other than runs, keep their meaning. test/e2e/processes/released.test.ts starts a stored cluster. */
+/** The files that released commits stored, other than runs and data directories, keep their meaning. test/e2e/processes/released.test.ts starts a stored cluster. */
 
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -15,9 +15,7 @@ import { Logs } from '../../src/databases/redis/logs.ts';
 import { listCopies } from '../../src/databases/replaced-data.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { readMapping } from '../../src/labs/api/mapping-file.ts';
-import { openSqliteStore } from '../../src/store/node/store/sqlite.ts';
 import { Home } from '../cli/kvctl.ts';
-import { makeTempDirectory, scanAll } from '../store/node/store/model.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 
@@ -73,18 +71,4 @@ test('the mapping that 508242e wrote keeps its meaning', async () => {
     write: { method: 'POST', path: '/set', body: { k: '{key}', v: '{value}' }, ok: { status: 201, body: { done: true } } },
     read: { method: 'GET', path: '/get/{key}', ok: { status: 200, body: { v: '{value}' } } },
   });
-});
-
-test('the data file with a rowid that 5cd5ba0 wrote has every row, and its tombstone', async () => {
-  const dataDir = await makeTempDirectory();
-  cpSync(join(testdata, 'rowid'), dataDir, { recursive: true });
-  const store = await openSqliteStore({ dataDir, hasWriterThread: false });
-  const rows = scanAll(store).flatMap((page) => page.rows);
-  await store.close();
-  expect(rows.map(({ key, value, version }) => [key, value, version.seq])).toEqual([
-    ['text', '"ș "', 2],
-    ['gone', null, 4],
-    ['large', `"${'x'.repeat(5_000)}"`, 5],
-    ['a', '2', 6],
-  ]);
 });

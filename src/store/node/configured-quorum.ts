@@ -133,7 +133,7 @@ export class ConfiguredQuorum {
   }
 }
 
-/** Data of older versions lack the file. If their quorum is still that of the first start, it is the first leader's old WRITE_QUORUM. */
+/** A start without WRITE_QUORUM writes no file. If the quorum is still that of the first start, the first leader was started with it. */
 function firstStartIn(stored: QuorumSetting | null): RememberedQuorum | null {
   return stored !== null && compareVersions(stored.setAt, FIRST_START) === 0 ? { quorum: stored.quorum, replaces: null } : null;
 }

@@ -23,6 +23,7 @@ export const FAILPOINTS = {
   'after-opening': 'its opening is durable, and no message was sent',
   'before-rollback': 'rows that the lineage does not have are about to be kept elsewhere and replaced',
   'after-rollback': 'they are replaced, and the leader was not told',
+  migration: 'a step of the migration of the data directory is done',
 } as const;
 export type FailpointName = keyof typeof FAILPOINTS;
 

@@ -50,7 +50,9 @@ export interface RunningNode {
 
 /** @param exit is called with the exit code when the node must end */
 export async function startNode(config: NodeConfig, exit: (exitCode: number) => void): Promise<RunningNode> {
-  const { store, hardState, hardStateFile } = config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir);
+  const failpoints = new Failpoints(config.failpoint);
+  const { store, hardState, hardStateFile } =
+    config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir, failpoints);
   const incarnation = hardState?.incarnation ?? randomUUID();
   // The id that the cluster's data get if this node bootstraps it. The core has no randomness of its own.
   const newLineage = randomBytes(8).toString('hex');
@@ -83,7 +85,6 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
   const memberChange = memberChangeOf(config, members);
   const warn = (message: string) => log.warn(message);
   const peers = new Peers({ ...config, members, nodeId: () => replica.nodeId, connections: config.limits.window + 1, warn });
-  const failpoints = new Failpoints(config.failpoint);
   const disk = new SlowDisk(new Prng(config.seed).fork(`disk of ${config.nodeId}`));
   /**
    * Runs after each turn of the core. Both objects are created below, because they need the runtime. They exist by the first turn, which
@@ -210,12 +211,14 @@ function openMemoryStorage(): NodeStorage {
   return { store: new MemoryStore(sha256), hardStateFile: { save: async () => {} }, hardState: null };
 }
 
-async function openDiskStorage({ isInitialLeader, diskFault, nodeId, logLevel }: NodeConfig, dataDir: string): Promise<NodeStorage> {
+async function openDiskStorage(config: NodeConfig, dataDir: string, failpoints: Failpoints): Promise<NodeStorage> {
+  const { isInitialLeader, diskFault, nodeId, logLevel } = config;
   const megabytes = (statSync(join(dataDir, DATA_FILE), { throwIfNoEntry: false })?.size ?? 0) / 1e6;
   // The node does not respond during the check. A command that waits for the node shows this log line as the reason.
   if (megabytes >= LARGE_DATA_FILE_MB)
     openLog(() => nodeId, logLevel).info({ megabytes: Math.round(megabytes) }, 'checking the data before the start');
-  const store = await openSqliteStore({ dataDir, hasWriterThread: isInitialLeader, fault: diskFault });
+  const onMigrationStep = (): void => failpoints.hit('migration');
+  const store = await openSqliteStore({ dataDir, hasWriterThread: isInitialLeader, fault: diskFault, onMigrationStep });
   const hardStateFile = new HardStateFile(dataDir);
   const hardState = await hardStateFile.load();
   // Checks that both files belong together, and writes a new marker into both for the next start.

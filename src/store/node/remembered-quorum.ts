@@ -1,7 +1,7 @@
 /**
  * Stores the WRITE_QUORUM of a node's last start in its data directory, so that the next start can tell whether it has changed.
  *
- * The file is separate from the hard state, because older versions refuse unknown fields there. Its loss endangers no write.
+ * Unlike the loss of the hard state, that of this file endangers no write.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

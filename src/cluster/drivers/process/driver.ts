@@ -38,12 +38,12 @@ export const localDriver: Driver = {
     );
   },
   changedData: async ({ nodes }, ids) => {
-    const { hasChanges } = await import('../../../store/node/store/check.ts');
+    const { hasChanges } = await import('../../../store/node/store/changed-data.ts');
     const changed = nodes.filter(({ id, data_dir }) => ids.includes(id) && data_dir !== null && hasChanges(data_dir));
     return changed.map(({ id }) => id);
   },
   acceptData: async ({ nodes }, wanted) => {
-    const { acceptChanges } = await import('../../../store/node/store/check.ts');
+    const { acceptChanges } = await import('../../../store/node/store/changed-data.ts');
     const directory = nodes.find(({ id }) => id === wanted)?.data_dir ?? null;
     return directory === null ? [] : acceptChanges(directory);
   },

@@ -32,6 +32,11 @@ export function checksumOfEntry(key: string, { epoch, seq }: Version): number {
   return withText(plus(bitsOf(epoch), seq), key);
 }
 
+/** The order of the fields does not count. */
+export function checksumOfHardState(openings: readonly unknown[], fields: object): number {
+  return withText(0, JSON.stringify([openings, Object.entries(fields).sort(([one], [other]) => (one < other ? -1 : 1))]));
+}
+
 /** A damaged row may have a number or nothing where a text belongs. */
 export function withText(checksum: number, text: string): number {
   return hash53(checksum, String(text));

@@ -41,7 +41,7 @@ export async function lockDirectory(dataDir: string): Promise<FileLock> {
  * Resolves when the new file is durable. After a crash, the file has either the old or the new text. The temporary file has a fixed name, so that
  * crashes leave only one; calls for the same file must therefore not overlap.
  */
-export async function replaceFile(file: string, text: string): Promise<void> {
+export async function replaceFile(file: string, text: string | AsyncIterable<string>): Promise<void> {
   const tempFile = `${file}.new`;
   await writeFile(tempFile, text, { mode: 0o600, flush: isFsyncEnabled() });
   await rename(tempFile, file);

@@ -11,24 +11,18 @@
 import { randomUUID } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { describeNewerFormat } from '../../../lib/stored-format.ts';
 import type { HardState } from '../../core/record.ts';
-import { withText } from './checksum.ts';
+import { checksumOfHardState } from './checksum.ts';
 import { replaceFile, untilFilesOpen } from './directory.ts';
 import { damaged, nodeOf, storageError } from './file-errors.ts';
+import { fromFormat2 } from './migration/hard-state.ts';
 import { reasonOf, StoreError } from './store-error.ts';
 
 const HARD_STATE_FILE = 'hard-state.json';
 
-/** The file that a save writes before it is renamed. After a crash it may remain; it is never read, and the next save overwrites it. */
-
-/** Must be raised whenever the fields change: other formats are refused. `ledEpoch` is an unused part of the format. */
-const FORMAT = 2;
-
-/**
- * Begins the last of the `openings`, which is the checksum of the file without it. An older kvctl refuses unknown fields, but
- * ignores this name. It saves the file without a checksum, which is then not checked.
- */
-const CHECKSUM = 'checksum:';
+/** A change of the fields needs the next number, and a step in migration/. */
+const FORMAT = 3;
 
 /** Checks of the fields. A schema library would take 10 MB in each node for this one file. */
 const FIELDS: Readonly<Record<keyof HardState, (value: unknown) => boolean>> = {
@@ -93,8 +87,7 @@ export class HardStateFile {
    */
   save(state: HardState): Promise<void> {
     const saved = this.#lastSave.then(() => {
-      const checksum = checksumOf(this.#openings, state);
-      const content = { format: FORMAT, openings: [...this.#openings, checksum], ledEpoch: 0, ...state };
+      const content = { format: FORMAT, checksum: checksumOfHardState(this.#openings, state), openings: this.#openings, ...state };
       return this.#write(`${JSON.stringify(content, null, 2)}\n`);
     });
     this.#lastSave = saved.catch(() => {});
@@ -117,28 +110,23 @@ export class HardStateFile {
       throw this.#broken(reasonOf(error), error);
     }
     if (typeof data !== 'object' || data === null) throw this.#broken('no JSON object', data);
-    const { format, openings, ledEpoch: _, ...state } = data as Readonly<Record<string, unknown>>;
+    const stored = data as Readonly<Record<string, unknown>>;
+    const { format, checksum, openings, ...state } = stored.format === 2 ? fromFormat2(stored) : stored;
+    if (typeof format === 'number' && format > FORMAT) throw new StoreError(describeNewerFormat(this.#file, format, FORMAT));
     if (format !== FORMAT) throw this.#broken(`format ${JSON.stringify(format)}`, data);
     if (!Array.isArray(openings)) throw this.#broken(`openings ${JSON.stringify(openings)}`, data);
-    const names = openings.map(String);
-    this.#openings = names.filter((name) => !name.startsWith(CHECKSUM));
+    this.#openings = openings.map(String);
     const wrong = Object.entries(FIELDS).find(([field, isRight]) => !isRight(state[field]));
     if (wrong !== undefined) throw this.#broken(`${wrong[0]} ${JSON.stringify(state[wrong[0]])}`, data);
     const unknown = Object.keys(state).find((field) => !Object.hasOwn(FIELDS, field));
     if (unknown !== undefined) throw this.#broken(`the unknown field ${unknown}`, data);
-    const checksum = names.find((name) => name.startsWith(CHECKSUM));
-    if (checksum !== undefined && checksum !== checksumOf(this.#openings, state as unknown as HardState))
-      throw this.#broken('another content than its checksum says', data);
+    if (checksum !== checksumOfHardState(this.#openings, state)) throw this.#broken('another content than its checksum says', data);
     return state as unknown as HardState;
   }
 
   #broken(reason: string, cause: unknown): StoreError {
     return damaged(this.#file, `expected a hard state of format ${FORMAT}, got ${reason}`, cause);
   }
-}
-
-function checksumOf(openings: readonly string[], state: HardState): string {
-  return `${CHECKSUM}${withText(0, JSON.stringify([openings, Object.entries(state).sort(([one], [other]) => (one < other ? -1 : 1))]))}`;
 }
 
 function isName(value: unknown): boolean {

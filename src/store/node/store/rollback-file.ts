@@ -4,7 +4,7 @@
  * Invariant: a row is durable in this file before it is removed from the data. After a crash in between, the rollback is repeated, and the
  * file may have the row twice; reading returns it once. The file may be larger than the memory, so it is read in parts.
  *
- * Each line ends with a checksum of the text before it. Lines of an older kvctl have none.
+ * Each line ends with a checksum of the text before it.
  */
 
 import { type FileHandle, open } from 'node:fs/promises';
@@ -58,7 +58,7 @@ export class RollbackFile {
    */
   async *read(): AsyncGenerator<RolledBack> {
     let number = 0;
-    for await (const line of this.#lines()) {
+    for await (const line of readLines(this.#file)) {
       number += 1;
       if (isChanged(line))
         throw new StoreError(
@@ -69,23 +69,24 @@ export class RollbackFile {
   }
 
   async *#rows(): AsyncGenerator<RolledBack> {
-    for await (const line of this.#lines()) yield* parseLine(line);
+    for await (const line of readLines(this.#file)) yield* parseLine(line);
   }
+}
 
-  async *#lines(): AsyncGenerator<string> {
+/** Yields nothing if the file does not exist. The last line is empty, unless a crash has cut it off. */
+export async function* readLines(file: string): AsyncGenerator<string> {
+  try {
+    const handle = await open(file);
     try {
-      const handle = await open(this.#file);
-      try {
-        const lines = new LineSplitter({ isStrict: false });
-        for await (const piece of handle.createReadStream({ autoClose: false })) yield* lines.push(piece as Buffer);
-        yield lines.end();
-      } finally {
-        await handle.close();
-      }
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
-      throw storageError('read', this.#file, error);
+      const lines = new LineSplitter({ isStrict: false });
+      for await (const piece of handle.createReadStream({ autoClose: false })) yield* lines.push(piece as Buffer);
+      yield lines.end();
+    } finally {
+      await handle.close();
     }
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
+    throw storageError('read', file, error);
   }
 }
 
@@ -100,14 +101,18 @@ function lineOf({ rolledBack, record, mayLoseAcknowledged }: Replacement): strin
   const { key, value, version, quorum, timestampMs } = rolledBack;
   const instead = record && formatVersion(record.version);
   const row = { version: formatVersion(version), key, value, need: quorum, timestamp_ms: timestampMs };
-  const text = JSON.stringify({ ...row, instead, may_lose_acknowledged: mayLoseAcknowledged });
-  return `${text.slice(0, -1)},"checksum":${withText(0, text)}}\n`;
+  return `${withChecksum(JSON.stringify({ ...row, instead, may_lose_acknowledged: mayLoseAcknowledged }))}\n`;
 }
 
-/** Returns true if the line does not fit its checksum. A line that a crash has cut off has none. */
+/** Adds the checksum to the JSON text of a row, as its last member. */
+export function withChecksum(text: string): string {
+  return `${text.slice(0, -1)},"checksum":${withText(0, text)}}`;
+}
+
+/** Returns true if the line does not fit its checksum, or is a row without one. A line that a crash has cut off is no row. */
 function isChanged(line: string): boolean {
-  const [, text, checksum] = /^(.*),"checksum":(\d+)\}$/s.exec(line) ?? [];
-  return text !== undefined && withText(0, `${text}}`) !== Number(checksum);
+  const [, text] = /^(.*),"checksum":\d+\}$/s.exec(line) ?? [];
+  return text === undefined ? parseLine(line).length > 0 : withChecksum(`${text}}`) !== line;
 }
 
 function parseLine(line: string): RolledBack[] {

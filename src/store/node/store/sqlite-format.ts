@@ -3,28 +3,27 @@
  *
  * - `kv` has one row for each key. `value` is NULL for a tombstone, and `need` is the write's quorum. A unique index orders the rows by
  *   version, for catch-up. The table has a rowid, because without one a lookup reads the large values of the keys that it passes
- *   (`npm run bench tables`). Files of an older kvctl keep their table without a rowid, so every statement must work on both kinds.
+ *   (`npm run bench tables`). The migration does not rewrite a table that has none, so every statement must work on both kinds.
  * - `node` has a single row with the replication position and the digest (digest.ts) after the last transaction. `opening` names the last
  *   process that opened the file (hard-state.ts).
  * - `history` has one row for the start of each recent epoch. `floor_epoch` and `floor_seq` are `OpenedEpoch.completeTo`.
  *
- * An older kvctl ignores the columns of checksums (checksum.ts) and does not update them. So they are valid only if `checked_by`
- * names the last process that opened the file.
+ * Checksums (checksum.ts) cover every column except `opening`, which is compared with the hard state.
  */
 
-import { dirname } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { describeNewerFormat } from '../../../lib/stored-format.ts';
 import type { Content, KvRecord, OpenedEpochs, Position, Progress, ProgressTable, QuorumSetting } from '../../core/record.ts';
 import { checksumOf, plus, withMemory, withNumber, withText } from './checksum.ts';
 import { EMPTY_CONTENT } from './digest.ts';
-import { Damage, nodeOf } from './file-errors.ts';
+import { Damage, damaged } from './file-errors.ts';
 import { isFsyncEnabled } from './fsync.ts';
 import { StoreError } from './store-error.ts';
 
 export const DATA_FILE = 'data.sqlite';
 
-/** Must be raised whenever an older kvctl could not use the schema. A file with another format is refused. */
-const FORMAT = 4;
+/** A change of the schema, of a checksum or of a side file needs the next number, and a step in migration/. */
+export const FORMAT = 5;
 
 /** The text "kvct", which marks the file as kvctl's. */
 const APPLICATION_ID = 0x6b766374;
@@ -45,16 +44,8 @@ const START_TIMEOUT_MS = 20_000;
 export const CHECKPOINT_PAGES = 1_000;
 export const CACHE_KIB = 4_096;
 
-const SCHEMA = `
-  CREATE TABLE kv (
-    key TEXT NOT NULL PRIMARY KEY,
-    epoch INTEGER NOT NULL,
-    seq INTEGER NOT NULL,
-    need INTEGER NOT NULL,
-    timestamp_ms REAL NOT NULL,
-    value TEXT
-  ) STRICT;
-  CREATE UNIQUE INDEX kv_by_version ON kv (epoch, seq);
+/** Creates the tables that describe the position of the node. `quorum` and `peers` are JSON. */
+export const POSITION_TABLES = `
   CREATE TABLE node (
     id INTEGER NOT NULL PRIMARY KEY CHECK (id = 1),
     watermark_epoch INTEGER NOT NULL,
@@ -62,42 +53,44 @@ const SCHEMA = `
     cursor_epoch INTEGER NOT NULL,
     cursor_seq INTEGER NOT NULL,
     scan_epoch INTEGER NOT NULL,
+    quorum TEXT,
     k_min INTEGER,
     changes INTEGER NOT NULL,
     peers TEXT NOT NULL,
     digest TEXT NOT NULL,
     live INTEGER NOT NULL,
+    row_sum INTEGER NOT NULL,
+    checksum INTEGER NOT NULL,
     opening TEXT NOT NULL
   ) STRICT;
-  INSERT INTO node VALUES (1, 0, 0, 0, 0, 0, NULL, 0, '{}', '${EMPTY_CONTENT.digest}', 0, '');
   CREATE TABLE history (
     epoch INTEGER NOT NULL PRIMARY KEY,
     leader TEXT NOT NULL,
     seq INTEGER NOT NULL,
     floor_epoch INTEGER NOT NULL,
     floor_seq INTEGER NOT NULL,
-    is_forced INTEGER NOT NULL
+    is_forced INTEGER NOT NULL,
+    certain_for_quorum INTEGER
   ) STRICT;
+`;
+
+const SCHEMA = `
+  CREATE TABLE kv (
+    key TEXT NOT NULL PRIMARY KEY,
+    epoch INTEGER NOT NULL,
+    seq INTEGER NOT NULL,
+    need INTEGER NOT NULL,
+    timestamp_ms REAL NOT NULL,
+    value TEXT,
+    checksum INTEGER
+  ) STRICT;
+  CREATE UNIQUE INDEX kv_by_version ON kv (epoch, seq);
+  ${POSITION_TABLES}
   PRAGMA application_id = ${APPLICATION_ID};
   PRAGMA user_version = ${FORMAT};
 `;
 
-/**
- * The column of the cluster's write quorum, as JSON. Files of an older kvctl get it when they are opened, and keep their format,
- * so that the older kvctl can still use them.
- */
-const ADD_QUORUM = 'ALTER TABLE node ADD COLUMN quorum TEXT;';
-
-/** The columns of checksums, which are added in the same way. check.ts fills them. */
-const ADD_CHECKSUMS = `
-  ALTER TABLE kv ADD COLUMN checksum INTEGER;
-  ALTER TABLE node ADD COLUMN row_sum INTEGER;
-  ALTER TABLE node ADD COLUMN checksum INTEGER;
-  ALTER TABLE node ADD COLUMN checked_by TEXT;
-`;
-
-/** The column of `OpenedEpoch.certainForQuorum`. No checksum covers it, because an older kvctl computes that without it. */
-const ADD_CERTAIN_FOR_QUORUM = 'ALTER TABLE history ADD COLUMN certain_for_quorum INTEGER;';
+const EMPTY_NODE: StoredNode = { position: [0, 0, 0, 0, 0, null, null, 0, '{}'], content: EMPTY_CONTENT, rowSum: 0, history: [] };
 
 /** A text as `exactText` selects it. */
 export type StoredText = string | Uint8Array;
@@ -121,10 +114,13 @@ export const SELECT_ROW = `SELECT ${ROW_COLUMNS} FROM kv WHERE key = ?`;
 
 const POSITION_COLUMNS = 'watermark_epoch, watermark_seq, cursor_epoch, cursor_seq, scan_epoch, quorum, k_min, changes, peers';
 
+export const NODE_COLUMNS = `${POSITION_COLUMNS}, digest, live, row_sum, checksum`;
+const NODE_PARAMETERS = Array(13).fill('?').join(', ');
+
 export const HISTORY_COLUMNS = 'epoch, leader, seq, floor_epoch, floor_seq, is_forced, certain_for_quorum';
 
 /** Expects the values of `nodeColumns`. */
-export const WRITE_NODE = `UPDATE node SET (${POSITION_COLUMNS}, digest, live, row_sum, checksum) = (${Array(13).fill('?').join(', ')}) WHERE id = 1`;
+export const WRITE_NODE = `UPDATE node SET (${NODE_COLUMNS}) = (${NODE_PARAMETERS}) WHERE id = 1`;
 
 const ROW_CHECKSUM_INDEX = 6;
 
@@ -246,10 +242,9 @@ export function nodeColumns(node: StoredNode): readonly (string | number | null)
 
 /** These two are memoised, because the peers and the history seldom change from commit to commit. */
 const checksumOfPeers = withMemory((peers: string) => withText(0, peers));
-// The last column, `certain_for_quorum`, is left out; see ADD_CERTAIN_FOR_QUORUM.
-const checksumOfHistory = withMemory((history: readonly HistoryRow[]) => withText(0, history.map((row) => row.slice(0, -1)).join()));
+const checksumOfHistory = withMemory((history: readonly HistoryRow[]) => withText(0, history.join()));
 
-function checksumOfNode({ position, content, rowSum, history }: StoredNode): number {
+export function checksumOfNode({ position, content, rowSum, history }: StoredNode): number {
   const texts = plus(checksumOfPeers(position[PEERS_INDEX]), checksumOfHistory(history));
   let checksum = withNumber(withNumber(withText(texts, content.digest), content.live), rowSum);
   for (const column of position.slice(0, PEERS_INDEX))
@@ -257,19 +252,19 @@ function checksumOfNode({ position, content, rowSum, history }: StoredNode): num
   return checksum;
 }
 
-/**
- * Reads the node's row and the history. Throws Damage if their checksum does not match.
- * @param verifiesChecksum false before check.ts has filled in the checksums of the file
- */
-export function readNode(database: DatabaseSync, verifiesChecksum = true): StoredNode {
-  const row = database
-    .prepare(`SELECT ${POSITION_COLUMNS}, digest, live, row_sum, checksum FROM node`)
-    .get() as unknown as readonly unknown[];
+/** Reads the node's row and the history. Throws Damage if their checksum does not match. */
+export function readNode(database: DatabaseSync): StoredNode {
+  const { node, checksum } = readUnverifiedNode(database);
+  if (checksum !== checksumOfNode(node)) throw new Damage('its position was changed');
+  return node;
+}
+
+export function readUnverifiedNode(database: DatabaseSync): { readonly node: StoredNode; readonly checksum: number } {
+  const row = database.prepare(`SELECT ${NODE_COLUMNS} FROM node`).get() as unknown as readonly unknown[];
   const [digest, live, rowSum, checksum] = row.slice(POSITION_COLUMN_COUNT) as [string, number, number, number];
   const history = database.prepare(`SELECT ${HISTORY_COLUMNS} FROM history ORDER BY epoch`).all() as unknown as readonly HistoryRow[];
-  const node = { position: row.slice(0, POSITION_COLUMN_COUNT) as unknown as PositionRow, content: { digest, live }, rowSum, history };
-  if (verifiesChecksum && checksum !== checksumOfNode(node)) throw new Damage('its position was changed');
-  return node;
+  const position = row.slice(0, POSITION_COLUMN_COUNT) as unknown as PositionRow;
+  return { node: { position, content: { digest, live }, rowSum, history }, checksum };
 }
 
 /**
@@ -280,21 +275,15 @@ function syncPragmas(): string {
   return isFsyncEnabled() ? 'PRAGMA synchronous = FULL; PRAGMA fullfsync = ON' : 'PRAGMA synchronous = OFF';
 }
 
-/** Opens the connection that writes, and creates the file if necessary. Throws if the file is not kvctl's or has another format. */
-export function openWriter(file: string): DatabaseSync {
+/**
+ * Opens the connection that writes, and creates the file if necessary. Throws if the file is not kvctl's or has another format.
+ * @param oldestFormat is lower only for the migration
+ */
+export function openWriter(file: string, oldestFormat = FORMAT): DatabaseSync {
   const database = new DatabaseSync(file, { timeout: START_TIMEOUT_MS, returnArrays: true });
   try {
-    if (isNew(database)) {
-      database.exec(`${syncPragmas()}; PRAGMA journal_mode = WAL`);
-      database.exec(`BEGIN IMMEDIATE; ${SCHEMA} ${ADD_QUORUM} ${ADD_CHECKSUMS} ${ADD_CERTAIN_FOR_QUORUM} COMMIT`);
-    } else {
-      refuseOtherFormats(database, file);
-      const lacksColumn = (column: string, table = 'node') =>
-        queryNumber(database, `SELECT count(*) FROM pragma_table_info('${table}') WHERE name = '${column}'`) === 0;
-      if (lacksColumn('quorum')) database.exec(ADD_QUORUM);
-      if (lacksColumn('checked_by')) database.exec(`BEGIN IMMEDIATE; ${ADD_CHECKSUMS} COMMIT`);
-      if (lacksColumn('certain_for_quorum', 'history')) database.exec(ADD_CERTAIN_FOR_QUORUM);
-    }
+    if (isNew(database)) createTables(database);
+    else refuseOtherFormats(database, file, oldestFormat);
     database.exec(
       `PRAGMA journal_mode = WAL; ${syncPragmas()}; PRAGMA cache_size = -${CACHE_KIB}; PRAGMA wal_autocheckpoint = ${CHECKPOINT_PAGES}`,
     );
@@ -303,6 +292,13 @@ export function openWriter(file: string): DatabaseSync {
     database.close();
     throw error;
   }
+}
+
+function createTables(database: DatabaseSync): void {
+  database.exec(`${syncPragmas()}; PRAGMA journal_mode = WAL`);
+  database.exec(`BEGIN IMMEDIATE; ${SCHEMA}`);
+  database.prepare(`INSERT INTO node (id, opening, ${NODE_COLUMNS}) VALUES (1, '', ${NODE_PARAMETERS})`).run(...nodeColumns(EMPTY_NODE));
+  database.exec('COMMIT');
 }
 
 /** Opens a connection that can only read. Each connection has its own view of the data. */
@@ -319,7 +315,7 @@ export function recordOpener(file: string, name: string | null): string {
   try {
     database.exec(syncPragmas());
     const [before] = database.prepare('SELECT opening FROM node').get() as unknown as readonly [string];
-    if (name !== null) database.prepare('UPDATE node SET opening = ?, checked_by = ?').run(name, name);
+    if (name !== null) database.prepare('UPDATE node SET opening = ?').run(name);
     return before;
   } finally {
     database.close();
@@ -336,17 +332,15 @@ function isNew(database: DatabaseSync): boolean {
   return queryNumber(database, 'SELECT count(*) FROM sqlite_schema') === 0 && readFormat(database) === 0;
 }
 
-function readFormat(database: DatabaseSync): number {
+export function readFormat(database: DatabaseSync): number {
   return queryNumber(database, 'PRAGMA user_version');
 }
 
-function refuseOtherFormats(database: DatabaseSync, file: string): void {
+function refuseOtherFormats(database: DatabaseSync, file: string, oldestFormat: number): void {
   if (queryNumber(database, 'PRAGMA application_id') !== APPLICATION_ID) {
     throw new StoreError(`expected a kvctl data file, got a database of another program at ${file}: set DATA_DIR to another directory`);
   }
   const format = readFormat(database);
-  if (format === FORMAT) return;
-  throw new StoreError(
-    `expected data of format ${FORMAT}, got format ${format} at ${file}: run the kvctl that wrote it. ${nodeOf(dirname(file)).refill}`,
-  );
+  if (format > FORMAT) throw new StoreError(describeNewerFormat(file, format, FORMAT));
+  if (format < oldestFormat) throw damaged(file, `expected data of format ${FORMAT}, got format ${format}`);
 }

@@ -16,6 +16,7 @@ import { lockDirectory } from './directory.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
 import { syncDirectory } from './fsync.ts';
+import { migrateDirectory } from './migration/directory.ts';
 import { RollbackFile } from './rollback-file.ts';
 import { SqliteCommits } from './sqlite-commits.ts';
 import { DATA_FILE, decodePosition, encodePosition, historyRows, peersText, recordOpener } from './sqlite-format.ts';
@@ -33,11 +34,13 @@ export interface SqliteOptions {
   readonly hasWriterThread: boolean;
   /** A simulated fault of the disk, for tests. */
   readonly fault?: DiskFault | null;
+  /** Called after each step of a migration, so that a test can kill the process there. */
+  readonly onMigrationStep?: () => void;
 }
 
 /**
- * Opens the data in a directory, which is created if necessary, and locks it until `close`. Throws a StoreError if the directory cannot be
- * written or is locked by another process, or if the file is damaged, not kvctl's, or of another format.
+ * Opens the data in a directory, which is created or migrated if necessary, and locks it until `close`. Throws a StoreError if the directory
+ * cannot be written or is locked by another process, or if the file is damaged, not kvctl's, or of a higher format.
  */
 export async function openSqliteStore(options: SqliteOptions): Promise<SqliteStore> {
   const lock = await lockDirectory(options.dataDir);
@@ -45,6 +48,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   let commits: SqliteCommits | undefined;
   let mark: CommitMark | undefined;
   try {
+    await migrateDirectory(options.dataDir, { onStep: options.onMigrationStep });
     commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
     mark = new CommitMark(options.dataDir, decodePosition(commits.reader.nodeRow()));
     const unseen = await UnseenRollbacks.load(options.dataDir);

@@ -18,7 +18,7 @@ export interface RolledBack {
    * it is newer than the record's version, it may have been written after it.
    */
   readonly instead: Version | null;
-  /** See `Replacement`; null if an older kvctl rolled the row back. */
+  /** See `Replacement`; null if it was not recorded. */
   readonly mayLoseAcknowledged: boolean | null;
 }
 

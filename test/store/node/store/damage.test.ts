@@ -1,15 +1,13 @@
 /** Data that changed on disk without the node are never served. The changes are made through SQLite, or as single bytes of the file. */
-import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { DatabaseSync } from 'node:sqlite';
-import { fileURLToPath } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { acceptChanges, hasChanges } from '../../../../src/store/node/store/check.ts';
+import { acceptChanges } from '../../../../src/store/node/store/changed-data.ts';
 import { openSqliteStore, type SqliteStore } from '../../../../src/store/node/store/sqlite.ts';
-import { makeTempDirectory, ODD_KEYS, positionAt, record, scanAll, version } from './model.ts';
+import { changeDataFile } from '../../../released/data-samples.ts';
+import { makeTempDirectory, positionAt, record, scanAll, version } from './model.ts';
 
 const DAMAGED = /^the data of this node are damaged: /;
-const RELEASED = fileURLToPath(new URL('../../../released/testdata/cluster/data/n2', import.meta.url));
 
 const POSITION = positionAt(version(40, 2), {
   quorum: { quorum: 2, setAt: version(1) },
@@ -29,16 +27,6 @@ async function written(): Promise<string> {
   await store.commit({ records: RECORDS, position: POSITION });
   await store.close();
   return dataDir;
-}
-
-/** Changes the file as another program would. */
-function change(dataDir: string, sql: string): void {
-  const database = new DatabaseSync(join(dataDir, 'data.sqlite'));
-  try {
-    database.exec(sql);
-  } finally {
-    database.close();
-  }
 }
 
 /** Everything that a node reads of its store. */
@@ -68,7 +56,7 @@ test.each([
   ['another digest', `UPDATE node SET digest = replace(digest, substr(digest, 1, 1), 'x')`],
 ])('a node does not start if its file has %s (failure 210)', async (_, sql) => {
   const dataDir = await written();
-  change(dataDir, sql);
+  changeDataFile(dataDir, sql);
   // A writer thread takes long to start, and checks by the same code.
   await expect(open(dataDir, sql.includes('history'))).rejects.toThrow(DAMAGED);
 });
@@ -80,7 +68,7 @@ describe.each([true, false])('with a writer thread: %s', (hasWriterThread) => {
     onTestFinished(() => store.close());
     const reports: string[] = [];
     store.onUnreadable(({ message }) => reports.push(message));
-    change(dataDir, `UPDATE kv SET value = '"other"' WHERE key = 'key1'`);
+    changeDataFile(dataDir, `UPDATE kv SET value = '"other"' WHERE key = 'key1'`);
     const damage = /^the data of this node are damaged: the row of key "key1" was changed/;
     expect(() => store.get('key1')).toThrow(damage);
     expect(() => scanAll(store)).toThrow(damage);
@@ -111,7 +99,7 @@ test('a changed byte is either found at the start, or changes nothing (failure 2
     writeFileSync(join(copy, 'data.sqlite'), changed);
     const store = await open(copy).catch((error: Error) => error.message);
     if (typeof store === 'string') {
-      expect(store).toMatch(/^(the data of this node are damaged: |expected data of format 4|expected a kvctl data file)/);
+      expect(store).toMatch(/^(the data of this node are damaged: |.* has format \d+, and this kvctl reads|expected a kvctl data file)/);
       refused += 1;
     } else {
       expect(contentOf(store), `byte ${at}`).toEqual(expected);
@@ -133,97 +121,11 @@ test('a changed key is found at the start, in the table and in the index (failur
   }
 });
 
-test('a file of the first release is checked by its digest, and completely from its first start on (failure 210)', async () => {
-  const released = join(await makeTempDirectory(), 'released');
-  cpSync(RELEASED, released, { recursive: true });
-  const damaged = `${released}-damaged`;
-  cpSync(released, damaged, { recursive: true });
-  change(damaged, `UPDATE kv SET value = '7' WHERE value IS NOT NULL`);
-  await expect(open(damaged)).rejects.toThrow(DAMAGED);
-
-  const store = await open(released);
-  const expected = contentOf(store);
-  await store.close();
-  const again = await open(released);
-  expect(contentOf(again)).toEqual(expected);
-  await again.close();
-  change(released, 'UPDATE kv SET need = need + 1 WHERE value IS NULL');
-  await expect(open(released)).rejects.toThrow(DAMAGED);
-});
-
-test.each([
-  ['an older kvctl wrote the file last', `UPDATE kv SET checksum = 1; UPDATE node SET opening = 'of the older one'`],
-  ['an earlier start left rows without checksums', 'UPDATE kv SET checksum = NULL'],
-])('a row that changes after the first start is not served if %s (failure 211)', async (_, sql) => {
-  const dataDir = await written();
-  const before = await open(dataDir);
-  await before.commit({ records: ODD_KEYS.map((key, i) => record(key, version(100 + i, 2), JSON.stringify(key))) });
-  const expected = contentOf(before);
-  await before.close();
-  change(dataDir, sql);
-  const store = await open(dataDir);
-  onTestFinished(() => store.close());
-  expect(contentOf(store)).toEqual(expected);
-  change(dataDir, `UPDATE kv SET value = '"other"' WHERE key = 'key1'`);
-  expect(() => store.get('key1')).toThrow(/the row of key "key1" was changed/);
-});
-
-test('an older kvctl can write to the file in between, although it leaves the checksums as they are', async () => {
-  const dataDir = await written();
-  const store = await open(dataDir);
-  store.recordOpener('of this kvctl');
-  await store.close();
-  // It changes only the columns that it knows.
-  change(dataDir, `UPDATE node SET opening = 'of the older one', k_min = 1; UPDATE kv SET need = 3, timestamp_ms = 5 WHERE key = 'key1'`);
-  const again = await open(dataDir);
-  expect(again.position().kMin).toBe(1);
-  expect(again.get('key1')).toMatchObject({ quorum: 3, timestampMs: 5 });
-  await again.close();
-  await (await open(dataDir)).close();
-});
-
 test('accepted damage names the whole key, and lets the node start, even if key and value contain a NUL', async () => {
   const dataDir = await written();
-  change(dataDir, `UPDATE kv SET key = 'k' || char(0) || 'y1', value = '"a' || char(0) || 'b"' WHERE key = 'key1'`);
-  expect(acceptChanges(dataDir)).toEqual(['k\0y1']);
+  changeDataFile(dataDir, `UPDATE kv SET key = 'k' || char(0) || 'y1', value = '"a' || char(0) || 'b"' WHERE key = 'key1'`);
+  expect(await acceptChanges(dataDir)).toEqual(['k\0y1']);
   const store = await open(dataDir);
   onTestFinished(() => store.close());
   expect(store.get('k\0y1')).toMatchObject({ key: 'k\0y1', value: '"a\0b"' });
-});
-
-describe('a file on which eb9cb45 ran `restart --force` with Node 24.4, which truncates keys at a NUL', () => {
-  async function forced(): Promise<string> {
-    const dataDir = await makeTempDirectory();
-    cpSync(new URL('./testdata/forced-with-truncated-keys.sqlite', import.meta.url), join(dataDir, 'data.sqlite'));
-    return dataDir;
-  }
-
-  test('opens with all its rows, and with the digest of a node that has the same rows', async () => {
-    const dataDir = await forced();
-    const store = await open(dataDir);
-    const rows = scanAll(store).flatMap((page) => page.rows);
-    const content = store.content();
-    await store.close();
-    expect(rows.map(({ key, value }) => [key, value])).toEqual([
-      ['a', '1'],
-      ['greeting', '"hello"'],
-      ['a\0b', '2'],
-      ['\0', '2'],
-      ['a\0c', null],
-    ]);
-    const other = await open(await makeTempDirectory());
-    onTestFinished(() => other.close());
-    await other.commit({ records: rows });
-    expect(content).toEqual(other.content());
-    expect(hasChanges(dataDir)).toBe(false);
-  });
-
-  test.each([
-    ['a row was lost', `DELETE FROM kv WHERE key = 'greeting'`],
-    ['a key was changed behind its NUL', `UPDATE kv SET key = key || 'x' WHERE seq = 3`],
-  ])('is still refused if %s', async (_, sql) => {
-    const dataDir = await forced();
-    change(dataDir, sql);
-    await expect(open(dataDir)).rejects.toThrow(DAMAGED);
-  });
 });

@@ -32,33 +32,21 @@ async function saved() {
 
 test('what was saved last is loaded, also if saves are not waited for, or a crash left an unfinished one', async () => {
   const { directory, file, path, loadAgain } = await saved();
-  await writeFile(`${path}.new`, '{"format":2,"line');
+  await writeFile(`${path}.new`, '{"format":3,"line');
   expect(await loadAgain()).toEqual(STATE);
   await Promise.all(Array.from({ length: 20 }, (_, i) => file.save({ ...STATE, promisedEpoch: i, blank: true })));
   expect(await loadAgain()).toEqual({ ...STATE, promisedEpoch: 19, blank: true });
   expect(await readdir(directory)).toEqual(['hard-state.json']);
 });
 
-test('a state that an older kvctl saved is loaded: with the last epoch that the node led, or without a checksum', async () => {
-  const { path, text, loadAgain } = await saved();
-  expect(text).toContain('"ledEpoch": 0');
-  await writeFile(path, text.replace('"ledEpoch": 0', '"ledEpoch": 2'));
-  expect(await loadAgain()).toEqual(STATE);
-  const { openings, ...others } = JSON.parse(text);
-  expect(openings).toEqual([expect.stringMatching(/^checksum:\d+$/)]);
-  // It puts the name of its own opening first, and keeps only the one before.
-  await writeFile(path, JSON.stringify({ ...others, openings: ['new', 'before'], promisedEpoch: 4 }));
-  expect(await loadAgain()).toEqual({ ...STATE, promisedEpoch: 4 });
-});
-
 test.each([
   ['nothing', () => ''],
   ['half a file', (text: string) => text.slice(0, text.length / 2)],
   ['zeros', (text: string) => '\0'.repeat(text.length)],
-  ['another format', (text: string) => text.replace('"format": 2', '"format": 1')],
+  ['another format', (text: string) => text.replace('"format": 3', '"format": 1')],
   ['a missing field', (text: string) => text.replace(/"promisedTo": "n2",/, '')],
   ['a negative epoch', (text: string) => text.replace('"promisedEpoch": 3', '"promisedEpoch": -3')],
-  ['an unknown field', (text: string) => text.replace('"format": 2', '"format": 2, "x": 1')],
+  ['an unknown field', (text: string) => text.replace('"format": 3', '"format": 3, "x": 1')],
   ['another promise', (text: string) => text.replace('"promisedTo": "n2"', '"promisedTo": "n3"')],
   ['another epoch', (text: string) => text.replace('"promisedEpoch": 3', '"promisedEpoch": 7')],
 ])('a file with %s is refused, never taken for a blank node (failure 9)', async (_, damage) => {
@@ -66,7 +54,7 @@ test.each([
   const damaged = damage(text);
   await writeFile(path, damaged);
   await expect(file.load()).rejects.toThrow(
-    /^the data of this node are damaged: expected a hard state of format 2, got .+ \(.*hard-state\.json\)\. Stop the node, remove /,
+    /^the data of this node are damaged: expected a hard state of format 3, got .+ \(.*hard-state\.json\)\. Stop the node, remove /,
   );
   expect(await readFile(path, 'utf8')).toBe(damaged);
 });

@@ -61,9 +61,8 @@ test('a changed line is reported with its number, and never shown (failure 210)'
   const text = await readFile(path, 'utf8');
   await writeFile(path, `${text.slice(0, text.length / 2)}${text.slice(text.length / 2).replace('1000', '9000')}`);
   await expect(allOf(file.read())).rejects.toThrow(/^line 2 of .*rolled-back\.ndjson was changed on disk/);
-  // A line of an older kvctl has no checksum.
   await writeFile(path, text.replaceAll(/,"checksum":\d+/g, ''));
-  expect(await allOf(file.read())).toHaveLength(2);
+  await expect(allOf(file.read())).rejects.toThrow(/^line 1 of /);
 });
 
 test('is read as it is asked for, never as a whole', async () => {

@@ -98,10 +98,10 @@ describe.each([
     foreign.exec('DROP TABLE recipes');
     foreign.close();
     await (await open(dataDir, false)).close();
-    const newer = new DatabaseSync(file);
-    newer.exec('PRAGMA user_version = 3');
-    newer.close();
-    await expect(open(dataDir, false)).rejects.toThrow(/expected data of format 4, got format 3 .*run the kvctl that wrote it/);
+    const other = new DatabaseSync(file);
+    other.exec('PRAGMA user_version = 3');
+    other.close();
+    await expect(open(dataDir, false)).rejects.toThrow(/are damaged: expected data of format 5, got format 3 /);
   });
 });
 
