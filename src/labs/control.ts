@@ -22,9 +22,16 @@ export const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
 
 /** `{node}` in both commands stands for the name of a node. */
 export function shellControl(stop: string, start: string): NodeControl {
-  const runFor = (command: string) => (nodes: readonly LabNode[]) =>
-    all(nodes.map(({ name }) => runCommand(command.replaceAll('{node}', name))));
-  return { stop: runFor(stop), start: runFor(start) };
+  const runFor = (option: string, command: string) => (nodes: readonly LabNode[]) =>
+    all(
+      nodes.map(async ({ name }) => {
+        const failure = await runCommand(command.replaceAll('{node}', name));
+        if (failure === null) return;
+        const output = failure.output === '' ? '' : `: ${failure.output}`;
+        throw new KvctlError('node_failed', `${option} failed for ${name} (${failure.reason})${output}`);
+      }),
+    );
+  return { stop: runFor('--stop-cmd', stop), start: runFor('--start-cmd', start) };
 }
 
 /** Waits for all of them and then throws the first error, so that one failure does not keep the others from being done. */
@@ -33,8 +40,16 @@ async function all(work: readonly Promise<void>[]): Promise<void> {
   if (failure?.status === 'rejected') throw failure.reason;
 }
 
-/** Runs a shell command to its end. Throws `node_failed` with its output if it fails. */
-export async function runCommand(command: string): Promise<void> {
+/** A command may contain a token, so a message names the option instead of the command. */
+export interface CommandFailure {
+  /** Such as `exit 7`. It contains no part of the command. */
+  readonly reason: string;
+  /** The end of what the command has printed. */
+  readonly output: string;
+}
+
+/** Runs a shell command to its end. Returns null if it succeeds. */
+export async function runCommand(command: string): Promise<CommandFailure | null> {
   const directory = mkdtempSync(join(tmpdir(), 'kvctl-check-'));
   const file = join(directory, 'output');
   const output = openSync(file, 'a+');
@@ -43,11 +58,10 @@ export async function runCommand(command: string): Promise<void> {
     // With a file as output, execa does not wait for a server that the command started in the background.
     const stdio = ['ignore', output as 3, output as 3] as const;
     const options = { timeout: COMMAND_MS, killSignal: 'SIGKILL', killDescendants: true } as const;
-    const { failed, exitCode, signal, originalMessage } = await execa(shell, args, { ...options, detached: true, stdio, reject: false });
-    if (!failed) return;
-    const mistake = (exitCode ?? signal) === undefined ? originalMessage : `exit ${exitCode ?? signal}`;
-    const said = readFileSync(file, 'utf8').trim().slice(-SHOWN_CHARACTERS);
-    throw new KvctlError('node_failed', `expected \`${command}\` to succeed, got ${mistake}${said === '' ? '' : `: ${said}`}`);
+    const { failed, exitCode, signal, code } = await execa(shell, args, { ...options, detached: true, stdio, reject: false });
+    if (!failed) return null;
+    const reason = exitCode === undefined ? `${signal ?? code}` : `exit ${exitCode}`;
+    return { reason, output: readFileSync(file, 'utf8').trim().slice(-SHOWN_CHARACTERS) };
   } finally {
     closeSync(output);
     rmSync(directory, { recursive: true, force: true });

@@ -194,6 +194,8 @@ export interface QuorumOfRunning {
   readonly quorum: number | null;
   /** A shell command that sets it, in which `{quorum}` stands for the number; null if there is none. */
   readonly command: string | null;
+  /** Gets the output of a command that failed. It may repeat a token of the command, as `curl -v` does, so no result contains it. */
+  readonly onFailedOutput: (output: string) => void;
 }
 
 /** How long servers may take to answer after a command has set their quorum, in ms. */
@@ -201,7 +203,8 @@ const READY_MS = 60_000;
 const PAUSE_MS = 200;
 
 /** Opens servers that already run. They go on running. */
-export async function openLab(running: RunningServers, { quorum, command }: QuorumOfRunning, options: LabOptions): Promise<Lab> {
+export async function openLab(running: RunningServers, known: QuorumOfRunning, options: LabOptions): Promise<Lab> {
+  const { quorum, command } = known;
   const { leader, followers } = running;
   options.onStep('detecting their HTTP API');
   const given = await givenCalls(options, options.signal);
@@ -218,25 +221,23 @@ export async function openLab(running: RunningServers, { quorum, command }: Quor
     remarks: [...given.remarks, ...reads.remarks],
     leaderLog: async () => '',
     setQuorum: async (wanted) => {
-      if (command !== null) return setByCommand(command.replaceAll('{quorum}', `${wanted}`), servers, options.signal);
-      return wanted === quorum ? ok(null) : fail(`the servers were started with quorum ${quorum}; --quorum-cmd sets others`);
+      if (command === null)
+        return wanted === quorum ? ok(null) : fail(`the servers were started with quorum ${quorum}; --quorum-cmd sets others`);
+      const failure = await runCommand(command.replaceAll('{quorum}', `${wanted}`));
+      if (failure === null) return waitForWrites(servers, options.signal);
+      if (failure.output !== '') known.onFailedOutput(failure.output);
+      return fail(`--quorum-cmd failed (${failure.reason})`);
     },
     closedConnections: async () => null,
     close: async () => undefined,
   };
 }
 
-/** Runs the command, and waits until the leader answers writes. */
-async function setByCommand(command: string, servers: Lab['servers'], signal: AbortSignal): Promise<Result<null>> {
-  try {
-    await runCommand(command);
-  } catch (error) {
-    if (error instanceof KvctlError) return fail(error.message);
-    throw error;
-  }
+/** Waits until the leader answers writes. */
+async function waitForWrites(servers: Lab['servers'], signal: AbortSignal): Promise<Result<null>> {
   const api = new Api(servers, signal);
   const write = () => api.write(servers.leader, START_KEY, START_KEY);
   const isReady = ({ status }: Reply) => status !== null && status !== NOT_READY;
   const reply = await pollFor(write, isReady, { withinMs: READY_MS, everyMs: PAUSE_MS, signal });
-  return isReady(reply) ? ok(null) : fail(`the leader did not answer for ${READY_MS / 1_000} s after \`${command}\``);
+  return isReady(reply) ? ok(null) : fail(`the leader did not answer for ${READY_MS / 1_000} s after --quorum-cmd`);
 }

@@ -44,7 +44,7 @@ export function opening({ about, checkArgs, start }: PlannedProgram): NonNullabl
 }
 
 /** Reads what the program is like without starting anything of it, and plans its rows. */
-export async function planProgram({ signal }: Context, program: Program, options: ProgramLoad): Promise<PlannedProgram> {
+export async function planProgram({ out, signal }: Context, program: Program, options: ProgramLoad): Promise<PlannedProgram> {
   const { load, seed, mapping, trust: isTrusted = false } = options;
   orUsage(checkLoad(load, (field) => `--${field.replace('_', '-')}`));
   const delay = delayRange(options.delay);
@@ -67,7 +67,8 @@ export async function planProgram({ signal }: Context, program: Program, options
     const quorums = quorumsOfRunning(options, followers.length);
     const about = { name: program.remote.url, isSubmission: false, leader: servers.leader.name, followers, quorums, load, seed, delay };
     const known = { quorum: options.quorumCmd === undefined ? (quorums[0] ?? null) : null, command: options.quorumCmd ?? null };
-    return planned(about, (lab) => openLab(servers, known, lab));
+    const onFailedOutput = (output: string): void => out.warn(`--quorum-cmd printed: ${output}`);
+    return planned(about, (lab) => openLab(servers, { ...known, onFailedOutput }, lab));
   }
   const given = mapping === undefined ? null : await readMapping(mapping, signal);
   const read = (ending: AbortSignal) => readLab(program.root, { isTrusted, mapping: given, signal: ending });

@@ -8,6 +8,12 @@ import { isEngine } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { RunProgress } from '../views/run-progress.ts';
 
+/** A run folder is passed on to others, so it records the values of these options without their secrets. */
+const RECORDED_AS: Readonly<Record<string, (value: string) => string>> = {
+  '--database': withoutPassword,
+  '--quorum-cmd': () => 'COMMAND',
+};
+
 /** @param args the words after `kvctl` that repeat this run alone; by default those of this process */
 export function createRunContext(
   { out, signal }: Context,
@@ -19,11 +25,13 @@ export function createRunContext(
 
 function reproducingCommand(args: readonly string[], plan: ExperimentPlan): string {
   // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
-  const others = without(args, '--out', '--runs', '--seed', '--database', ...(plan.testbed.kind === 'running' ? ['--delay'] : []));
-  // An address may have a password.
-  const database = lastValueOf(args, '--database');
-  const address = database === undefined ? [] : ['--database', withoutPassword(database)];
-  return [programName(), ...[...others, ...address, ...settingsOfCluster(args, plan), '--seed', `${plan.seed}`].map(shellWord)].join(' ');
+  const omitted = ['--out', '--runs', '--seed', ...(plan.testbed.kind === 'running' ? ['--delay'] : [])];
+  const others = without(args, ...omitted, ...Object.keys(RECORDED_AS));
+  const cleaned = Object.entries(RECORDED_AS).flatMap(([name, recorded]) => {
+    const value = lastValueOf(args, name);
+    return value === undefined ? [] : [name, recorded(value)];
+  });
+  return [programName(), ...[...others, ...cleaned, ...settingsOfCluster(args, plan), '--seed', `${plan.seed}`].map(shellWord)].join(' ');
 }
 
 /** Returns the options that a running cluster made unnecessary, and that a reader without this cluster needs. */

@@ -75,7 +75,11 @@ test('a load has keys of its own, and a follower that keeps the first value of a
   const servers = { leader: await startStore(serve), followers: [await startStore(usual, { name: 'f1', data: first })], control: null };
   const signal = new AbortController().signal;
   const options = { timeout: 20_000, delay: null, signal, onStep: (step: string) => steps.add(step) };
-  const lab = await openLab({ ...servers, quorum: 1, delay: null, isDurable: false }, { quorum: 1, command: null }, options);
+  const lab = await openLab(
+    { ...servers, quorum: 1, delay: null, isDurable: false },
+    { quorum: 1, command: null, onFailedOutput: () => {} },
+    options,
+  );
   const refusal = { ok: false, message: 'the servers were started with quorum 1; --quorum-cmd sets others' };
   expect([await lab.setQuorum(1), await lab.setQuorum(2)]).toEqual([{ ok: true, value: null }, refusal]);
   const progress = (doing: StepProgress) => steps.add('text' in doing ? `${doing.phase}: ${doing.text}` : doing.phase);

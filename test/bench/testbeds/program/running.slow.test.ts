@@ -1,6 +1,6 @@
 /** `bench` on a user's program that is already running, and its options. programs.slow.test.ts has programs that kvctl starts. */
 
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Row } from '../../../../src/bench/analysis/schemas/result-schema.ts';
@@ -21,7 +21,7 @@ test('servers that run are measured at each quorum that a command sets', { timeo
   const { stdout } = await runHere(home, ['bench', ...servers, ...options]);
   const { results, parity, lab, cluster } = JSON.parse(stdout);
   expect(results).toMatchObject([
-    { quorum: 0, requests: 0, verdict: 'ok', reasons: [], not_set: 'expected `test 0 = 1` to succeed, got exit 1' },
+    { quorum: 0, requests: 0, verdict: 'ok', reasons: [], not_set: '--quorum-cmd failed (exit 1)' },
     { quorum: 1, requests: 20, successes: 20, may_be_away: 0 },
   ]);
   const api = 'POST /write and GET /read?key={key}';
@@ -37,6 +37,24 @@ test('servers that run are measured at each quorum that a command sets', { timeo
   });
   expect(cluster).toMatchObject({ name: leader.url, followers: 1, store: 'lab', delay: '0', loss: 0 });
   expect(parity).toMatchObject([{ node: 'f', url: follower.url, status: 'match', compared_by: 'rows', altered: [] }]);
+});
+
+test.for([
+  { form: 'two words', words: (command: string) => ['--quorum-cmd', command] },
+  { form: 'one word', words: (command: string) => [`--quorum-cmd=${command}`] },
+])('no file of a run has the token of a --quorum-cmd in $form, even if it prints the token', { timeout: 60_000 }, async ({ words }) => {
+  using home = new Home();
+  const data = new Map<string, unknown>();
+  const [leader, follower] = [await startStore(usual, { data }), await startStore(usual, { data })];
+  const folder = join(home.path, 'run');
+  const servers = ['--leader', leader.url, '--follower', follower.url, ...words('echo Bearer s3cr3t; test {quorum} = 1')];
+  const { stderr } = await home.kvctl(['bench', ...servers, ...'--quorums 0,1 --writes 20 --out'.split(' '), folder]);
+  expect(stderr).toContain('warning: --quorum-cmd printed: Bearer s3cr3t');
+  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+  const filesWith = (text: string): string[] =>
+    files.filter(({ parentPath, name }) => readFileSync(join(parentPath, name), 'utf8').includes(text)).map(({ name }) => name);
+  expect(filesWith('s3cr3t')).toEqual([]);
+  expect(filesWith('--quorum-cmd COMMAND')).toEqual(expect.arrayContaining(['report.html', 'summary.md']));
 });
 
 test.for([
