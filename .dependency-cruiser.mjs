@@ -167,6 +167,7 @@ const INTERFACES = {
     'simulation/',
     'admin/application.ts',
     'admin/application-usage.ts',
+    'admin/make-flags.ts',
     'admin/other-addresses.ts',
     'admin/at-leader.ts',
     'admin/backup-store.ts',

@@ -14,25 +14,29 @@ def catch_up():
 
 
 def cluster_id(database):
-    with database.cursor() as cursor:
+    with closing(database), database.cursor() as cursor:
         cursor.execute("select system_identifier from pg_control_system()")
         return cursor.fetchone()[0]
 
 
 def require_kvctl_cluster():
-    """Exit unless the application's own connection leads to kvctl's cluster."""
+    """Exit unless the application's own settings lead to kvctl's cluster."""
+    if os.environ.get("SINGLE_DATABASE") == "1":
+        return
     url = os.environ.get("N1_DATABASE_URL")
     if not url:
         raise SystemExit("N1_DATABASE_URL is not set: run the tests with `kvctl exec`")
-    with closing(connection.Database.connect(url)) as n1:
-        if cluster_id(connection) != cluster_id(n1):
-            raise SystemExit("the application's database is not kvctl's cluster")
+    # Outside of a test, pytest-django blocks Django's connection, so this is a second one with the same settings.
+    actual = cluster_id(connection.Database.connect(**connection.get_connection_params()))
+    if actual != cluster_id(connection.Database.connect(url)):
+        raise SystemExit("the application's database is not kvctl's cluster")
 
 
 class Runner(DiscoverRunner):
+    """For `manage.py test`, which runs no test and no cleanup if the guard exits. pytest uses conftest.py instead."""
+
     def setup_databases(self, **kwargs):
-        if os.environ.get("SINGLE_DATABASE") != "1":
-            require_kvctl_cluster()
+        require_kvctl_cluster()
         databases = super().setup_databases(**kwargs)
         # Django's system checks connect to the test database on the replica.
         catch_up()

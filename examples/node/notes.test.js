@@ -2,7 +2,6 @@
 // With parallel workers: kvctl exec --engine postgres --delay 200 -- npm test
 // On a single database:  SINGLE_DATABASE=1 DATABASE_URL=postgres://… npm test
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { requireKvctlCluster } from './guard.js';
 import { createNote, createNoteCorrected, find, migrate, primary, replica } from './notes.js';
 
 /** Returns when the replicas have everything that was committed before the call. */
@@ -14,7 +13,6 @@ async function catchUp() {
 }
 
 beforeAll(async () => {
-  if (process.env.SINGLE_DATABASE !== '1') await requireKvctlCluster(primary);
   await migrate();
   await catchUp();
 });

@@ -1,2 +1,1 @@
-// Without this file, vitest would use the configuration of the repository around the example.
-export default { test: { include: ['*.test.js'], testTimeout: 30_000, hookTimeout: 30_000 } };
+export default { test: { include: ['*.test.js'], setupFiles: ['./setup.js'], testTimeout: 30_000, hookTimeout: 30_000 } };

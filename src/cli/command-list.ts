@@ -19,8 +19,8 @@ export interface CommandTraits {
   readonly isDestructive?: boolean;
   /** The command is refused on a system without this feature. */
   readonly feature?: Feature;
-  /** A line that follows every error of the command, also an error in its options. */
-  readonly afterError?: string;
+  /** True if a shell runs the output, as in `eval "$(kvctl env)"`. Such a shell does not see the exit code. */
+  readonly isEvaluated?: boolean;
 }
 
 const BASICS = 'Basics';
@@ -81,12 +81,7 @@ export const COMMAND_LIST = {
     ...CLEANS_UP,
     ...NO_CLUSTER,
   },
-  env: {
-    group: APPLICATIONS,
-    summary: 'print connection strings for an application',
-    afterError: "the shell's variables have not changed",
-    ...LOCAL,
-  },
+  env: { group: APPLICATIONS, summary: 'print connection strings for an application', isEvaluated: true, ...LOCAL },
   token: { group: APPLICATIONS, summary: 'print the token for requests to /admin', ...LOCAL },
 
   doctor: { group: HELP, summary: 'check whether this machine can run a cluster', ...NO_CLUSTER },

@@ -7,6 +7,7 @@ import type { Command } from 'commander';
 import { keepModules } from '#entry';
 import { findInPath } from '../io/find-in-path.ts';
 import { requireFeature } from '../io/host/features.ts';
+import { host } from '../io/host/host.ts';
 import { watchSuspensions } from '../io/suspension.ts';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { programName, setInvocation } from '../lib/suggested-command.ts';
@@ -34,6 +35,13 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
   let command = program;
   let context: Context | undefined;
   let exitCode: number = EXIT.ok;
+  const failShell = (): void => {
+    // An error in a global option comes before commander has chosen the command.
+    const entry = commands[command === program ? (commandNameIn(args) ?? '') : command.name()];
+    const isShellCode = entry?.isEvaluated === true && program.opts<GlobalOptions>().output === 'table';
+    if (isShellCode && host.failingLine !== null) process.stdout.write(`${host.failingLine}\n`);
+  };
+  interrupts.beforeExit = failShell;
 
   program.hook('preSubcommand', async (_program, chosen) => {
     const entry = commands[chosen.name()]!;
@@ -69,9 +77,10 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     else await program.parseAsync(withHelp(args), { from: 'user' });
   } catch (thrown) {
     const failure = describeFailure(thrown, command, context?.remote != null, context?.signal.aborted);
-    if (failure.error !== null) printFailure(failure.error, context, commands[command.name()]);
+    if (failure.error !== null) printFailure(failure.error, context);
     exitCode = failure.exitCode;
   }
+  if (exitCode !== EXIT.ok) failShell();
   setInvocation();
   if (exitCode === EXIT.violation && commands[command.name()]?.keepsViolation) return exitCode;
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
@@ -93,17 +102,20 @@ async function explainError(error: KvctlError, context: Context, command: Comman
 }
 
 /** @param context undefined if the command failed before it began to run */
-function printFailure(error: KvctlError, context: Context | undefined, entry: CommandEntry | undefined): void {
+function printFailure(error: KvctlError, context: Context | undefined): void {
   if (context === undefined) printText(process.stderr, `kvctl: ${error.message}\n`);
   else context.out.failure(error);
-  if (entry?.afterError !== undefined) printText(process.stderr, `${entry.afterError}\n`);
   if (process.env['KVCTL_DEBUG']) process.stderr.write(sanitize(`${stackOf(error)}\n`));
+}
+
+function commandNameIn(args: readonly string[]): string | undefined {
+  return args.find((arg) => Object.hasOwn(COMMAND_LIST, arg));
 }
 
 /** `kvctl put flag -V` would print the version and succeed without a write. */
 function refuseVersionAsData(args: readonly string[]): void {
   const at = args.findIndex((arg) => arg === '--version' || /^-q?V/.test(arg));
-  const name = args.slice(0, at).find((arg) => Object.hasOwn(COMMAND_LIST, arg)) ?? '';
+  const name = commandNameIn(args.slice(0, at)) ?? '';
   if (!['put', 'get', 'del'].includes(name) || (args.length === 2 && args[at] === '--version')) return;
   throw new KvctlError('usage', `${args[at]} is not an option of ${name} (${afterDashes(`${args[at]}`)})`);
 }

@@ -68,5 +68,6 @@ function exampleOf(command: Command): string {
   command.configureOutput({ writeOut: (text) => (help += text) }).outputHelp();
   const lines = help.split('\nExamples:\n')[1]?.split('\n\n')[0]?.split('\n') ?? [];
   const placeholders = command.registeredArguments.filter(({ required }) => required).map((argument) => argument.name().toUpperCase());
-  return lines.find((line) => line.includes(`${bare} `) && !/--purge|--all/.test(line))?.trim() ?? [bare, ...placeholders].join(' ');
+  const usesCommand = (line: string): boolean => line.includes(`${bare} `) || line.includes(`$(${bare})`);
+  return lines.find((line) => usesCommand(line) && !/--purge|--all/.test(line))?.trim() ?? [bare, ...placeholders].join(' ');
 }

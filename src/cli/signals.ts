@@ -18,6 +18,8 @@ export class Interrupts {
   #isGraceful = false;
   /** Printed before an interrupt ends a command at once; null for no message. */
   interruptMessage: string | null = null;
+  /** Called before an interrupt ends a command at once. */
+  beforeExit: () => void = () => {};
   /** Printed at the first interrupt of a command that ends by itself. */
   cleanUpMessage = 'restoring the previous state (press Ctrl-C again to skip this)';
   /** Gets the signals instead, if it is set. A repeat is the same keystroke again. */
@@ -85,6 +87,7 @@ export class Interrupts {
     const isForced = name !== 'SIGHUP' && this.#firstAtMs !== null && nowMs - this.#firstAtMs > SAME_KEYSTROKE_MS;
     if (!this.isGraceful || isForced) {
       if (this.interruptMessage !== null) this.#announce(this.interruptMessage);
+      this.beforeExit();
       process.exit(EXIT.interrupted);
     }
     if (this.#firstAtMs !== null) return;

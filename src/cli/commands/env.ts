@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander';
 import { accessOf, type ConnectionVariables, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
+import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -11,6 +12,7 @@ import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { targetNodeOf } from '../target.ts';
 import { connectionWarnings } from '../views/connection-warnings.ts';
+import { envRefusal } from '../views/other-server-errors.ts';
 
 interface EnvOptions {
   readonly admin?: boolean;
@@ -22,10 +24,10 @@ const CATCH_UP_MS = 10_000;
 export function describe(command: Command): void {
   command.option('--admin', "connect as the database's administrator").addHelpText(
     'after',
-    `${examples('eval "$(kvctl env || echo false)" && psql', 'kvctl env -n two -o json')}
+    `${examples('eval "$(kvctl env)" && psql', 'kvctl env -n two -o json')}
 
 DATABASE_URL leads to the leader, and REPLICA_DATABASE_URL to a follower. \
-If kvctl fails, \`echo false\` makes eval fail, too, so that the client does not reach another server. See docs/applications.md. \
+See docs/applications.md. \
 On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
   );
 }
@@ -37,14 +39,16 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   if (isAdmin && access === null)
     throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);
   const { node: leader } = await targetNodeOf(context, { cluster: state });
+  const variables = connectionVariables(state, leader, { isAdmin });
+  const { otherVariables } = surveyAddresses(state, { stores: [state.spec.store], variables, command: [] });
+  if (otherVariables.length > 0) throw envRefusal(otherVariables, state.spec.store, isAdmin);
   await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);
   });
-  const variables = connectionVariables(state, leader, { isAdmin });
   const overriding = access?.overriding ?? [];
   if (isAdmin) out.warn(`the URLs contain the cluster's token, which is the password of ${access?.administrator}`);
-  for (const warning of await connectionWarnings(state, { variables, command: null, isAdmin, isStoreChosen: false })) out.warn(warning);
+  for (const warning of await connectionWarnings(state, { command: [], isAdmin, isStoreChosen: false })) out.warn(warning);
   for (const warning of overridingWarnings(overriding)) out.warn(warning);
   out.result({
     table: () => shellLines(variables, overriding, state.name).join('\n'),

@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 import { accessOf, connectionVariables, guardVariables, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
-import { countConnections, findUnusedVariable, haveCatchUpsOverlapped } from '../../cluster/admin/application-usage.ts';
+import { connectionsSince, countConnections, haveCatchUpsOverlapped, needsReplicaUrl } from '../../cluster/admin/application-usage.ts';
+import { makeFlagsKeeping } from '../../cluster/admin/make-flags.ts';
+import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
@@ -10,19 +12,17 @@ import type { ClusterState, NodeAddress } from '../../cluster/state/cluster-stat
 import { stateHome } from '../../cluster/state/paths.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { ENGINES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
-import { connectionWarnings, GUARD_ADVICE } from '../views/connection-warnings.ts';
+import { connectionWarnings } from '../views/connection-warnings.ts';
+import { execRefusal, PRIMARY_UNUSED, unusedClusterError } from '../views/other-server-errors.ts';
 
 /** As for env(1), timeout(1) and `docker run`. */
 const EXIT_OWN_FAILURE = 125;
 const DELAY = '200';
-const PRIMARY_UNUSED =
-  'nothing connected to DATABASE_URL\n' +
-  'If the command has used a database, check which: it may read another variable, or a file such as .env may override this one.\n' +
-  GUARD_ADVICE;
 
 interface ExecOptions extends ClusterOptions {
   readonly admin?: boolean;
@@ -40,7 +40,7 @@ export function describe(command: Command): void {
     `${examples('kvctl exec --engine postgres --hold -- npm test', 'kvctl exec --engine mariadb --delay 50 -- pytest')}
 
 The command gets the variables of \`kvctl env\`, and kvctl returns its exit code. \
-Other codes: 125 the cluster did not start, 126 the command cannot be run, 127 it was not found. See docs/applications.md.`,
+Other codes: 125 the cluster did not start or the command may use another server, 126 the command cannot be run, 127 it was not found. See docs/applications.md.`,
   );
 }
 
@@ -70,24 +70,31 @@ export async function run(context: Context, options: ExecOptions, command: reado
   }
 }
 
-/** Runs the command on the started cluster, with the warnings before and after it. Returns its exit code. */
+/** Runs the command on the started cluster, with the checks before and after it. Returns its exit code. Throws `other_server`. */
 async function runApplication(context: Context, state: ClusterState, options: ExecOptions, command: readonly string[]): Promise<number> {
   const { out } = context;
   const isAdmin = options.admin ?? false;
   const isStoreChosen = options.engine !== undefined || options.store !== undefined;
-  const variables = connectionVariables(state, leaderOf(state), { isAdmin });
-  for (const warning of await connectionWarnings(state, { variables, command, isAdmin, isStoreChosen })) out.warn(warning);
+  const variables = { ...connectionVariables(state, leaderOf(state), { isAdmin }), KVCTL_HOME: stateHome() };
+  const survey = surveyAddresses(state, { stores: isStoreChosen ? [state.spec.store] : ENGINES, variables, command });
+  if (survey.otherArguments.length > 0 || survey.otherVariables.length > 0)
+    throw execRefusal(survey, isStoreChosen ? state.spec.store : null);
+  for (const warning of await connectionWarnings(state, { command, isAdmin, isStoreChosen })) out.warn(warning);
 
-  const environment = { ...(await guardVariables(state)), ...variables, KVCTL_HOME: stateHome() };
+  const MAKEFLAGS = makeFlagsKeeping([...Object.keys(variables), ...survey.overriddenByUser], process.env['MAKEFLAGS']);
+  const environment = { ...(await guardVariables(state)), ...variables, MAKEFLAGS };
   const connectionsBefore = await countConnections(state);
   context.signal.throwIfAborted();
   const { exitCode, hasStarted } = await runUserCommand(context, command, environment);
   if (!hasStarted) return exitCode;
 
-  const unusedVariable = await findUnusedVariable(state, connectionsBefore);
-  if (unusedVariable === 'DATABASE_URL') out.warn(PRIMARY_UNUSED);
+  const connections = await connectionsSince(state, connectionsBefore);
+  const isClusterUnused = connections?.leader === 0 && connections.replica === 0;
+  if (isClusterUnused && exitCode === 0 && survey.databaseUrlFiles.length > 0) throw unusedClusterError(survey.databaseUrlFiles);
+  if (connections?.leader === 0) out.warn(PRIMARY_UNUSED);
   // Tests that fail may end before their first read.
-  if (unusedVariable === 'REPLICA_DATABASE_URL' && exitCode === 0) out.warn('nothing connected to REPLICA_DATABASE_URL');
+  else if (connections?.replica === 0 && exitCode === 0 && (await needsReplicaUrl(state)))
+    out.warn('nothing connected to REPLICA_DATABASE_URL');
   if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
   for (const warning of tablespaceWarnings(state)) out.warn(warning);
   return exitCode;

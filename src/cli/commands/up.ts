@@ -164,7 +164,7 @@ function describeOutcome(
   const firstSteps = [
     'next:',
     ...commands.map((words) => `  ${commandLine(words, name)}`),
-    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)} || echo false)" && ${client}`]),
+    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
   ];
   return [
     paint('bold', `cluster "${state.name}" ${head}`),

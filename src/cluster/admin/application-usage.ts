@@ -31,22 +31,16 @@ export function countConnections(state: ClusterState): Promise<ConnectionCounts 
 }
 
 /**
- * Returns the variable to which a command is known to have made no connection, or null.
+ * Returns the connections that a command has made, or null if they are not known.
  *
  * @param state the state from before the command, in which a process that was replaced counts as stopped
  * @param before the counts from before the command, which include the connections of kvctl
  */
-export async function findUnusedVariable(
-  state: ClusterState,
-  before: ConnectionCounts | null,
-): Promise<'DATABASE_URL' | 'REPLICA_DATABASE_URL' | null> {
+export async function connectionsSince(state: ClusterState, before: ConnectionCounts | null): Promise<ConnectionCounts | null> {
   // If the command has restarted the gateway, the counts have begun again.
   if (before === null || lacksGateway(state)) return null;
   const after = await countConnections(state);
-  if (after === null) return null;
-  if (after.leader === before.leader) return 'DATABASE_URL';
-  if (after.replica === before.replica && (await needsReplicaUrl(state))) return 'REPLICA_DATABASE_URL';
-  return null;
+  return after && { leader: after.leader - before.leader, replica: after.replica - before.replica };
 }
 
 /**
@@ -54,7 +48,7 @@ export async function findUnusedVariable(
  * stopped. A test with several replicas or with an outage uses the addresses of the nodes instead, and a test of a promotion may use no
  * replica.
  */
-async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
+export async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
   const [leader, ...replicas] = state.nodes;
   if (leader === undefined || replicas.length !== 1) return false;
   const health = await clientFor(state)

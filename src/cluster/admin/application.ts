@@ -69,6 +69,11 @@ function nodeVariableName(id: string): string {
   return `${id.toUpperCase()}_DATABASE_URL`;
 }
 
+/** Returns true for `N1_DATABASE_URL` and its siblings, also for those of a larger cluster. */
+export function isNodeVariable(name: string): boolean {
+  return /^N\d+_DATABASE_URL$/.test(name);
+}
+
 /**
  * Returns the changes to the environment of a command that keep clients such as `psql` from connecting to another server than the cluster.
  * The value undefined removes a variable.

@@ -1,6 +1,6 @@
 /**
- * Finds the variables that a command certainly sets for all of its programs. It accepts only a few plain forms, because a variable that it
- * returns causes no warning.
+ * Finds the variables that a command certainly sets for all of its programs. It accepts only a few plain forms, because `exec` does not
+ * refuse a variable that it returns.
  */
 import { basename } from 'node:path';
 

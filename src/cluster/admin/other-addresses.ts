@@ -6,19 +6,32 @@
 import { relative } from 'node:path';
 import { DESCRIPTORS } from '../../databases/traits.ts';
 import { envFilePaths, readEnvFile } from '../../io/env-file.ts';
-import { isEngine } from '../../store/api/store.ts';
+import { isEngine, type StoreName } from '../../store/api/store.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { accessOf, type ConnectionVariables, isClusterAddress } from './application.ts';
+import { accessOf, type ConnectionVariables, isClusterAddress, isNodeVariable } from './application.ts';
 import { assignedVariables } from './assigned-variables.ts';
 
 /** Matches `$NAME`, `${NAME}`, `${NAME:-default}`, and `${NAME#*END}`, which removes the beginning of the value up to END. */
 const EXPANSION = /\$(?:(\w+)|\{(\w+)(?::?-[^}]{0,200}|#\*([@:/]{1,3}))?\})/g;
 
-export interface OtherAddresses {
-  /** The positions of the command's arguments that contain such a URL. The program has position 0. */
-  readonly argumentPositions: readonly number[];
-  /** The variables whose value is such a URL. */
-  readonly variables: readonly VariablePlace[];
+export interface SurveyedApplication {
+  /** The stores whose URLs count. kvctl's own store and etcd are reached by HTTP, so they have no such URLs. */
+  readonly stores: readonly StoreName[];
+  /** The variables that kvctl sets for the application. */
+  readonly variables: ConnectionVariables;
+  /** The program and its arguments; empty if they are not known. */
+  readonly command: readonly string[];
+}
+
+export interface AddressSurvey {
+  /** The positions of the command's arguments that contain the URL of another server. The program has position 0. */
+  readonly otherArguments: readonly number[];
+  /** The variables in which the application would find the URL of another server. */
+  readonly otherVariables: readonly VariablePlace[];
+  /** The variables of the files that the user has emptied or assigned, so that the value in the file must not take effect. */
+  readonly overriddenByUser: readonly string[];
+  /** The files with another `DATABASE_URL` than the cluster's. That value takes effect only if a file is loaded over the environment. */
+  readonly databaseUrlFiles: readonly string[];
 }
 
 export interface VariablePlace {
@@ -27,36 +40,42 @@ export interface VariablePlace {
   readonly file: string | null;
 }
 
-/**
- * Returns the places of the URLs that have a scheme of the cluster's database, but do not lead to the cluster.
- * @param replaced the variables that kvctl sets for the application
- * @param command the program and its arguments; empty if they are not known
- */
-export function findOtherAddresses(state: ClusterState, replaced: ConnectionVariables, command: readonly string[]): OtherAddresses {
-  const { store } = state.spec;
-  // An application reaches kvctl's own store and etcd by HTTP, so they have no database URL to look for.
-  const access = accessOf(store);
-  if (!isEngine(store) || access === null) return { argumentPositions: [], variables: [] };
-  const url = urlPattern([...Object.keys(DESCRIPTORS[store].url.schemes), ...(access.frameworkSchemes ?? [])]);
-  const leadsElsewhere = (found: string): boolean => !isClusterAddress(state, expand(found, replaced));
+interface Definition extends VariablePlace {
+  readonly value: string;
+}
 
-  const argumentPositions: number[] = [];
-  const urlInText = new RegExp(`(?<![\\w+])(${url})`, 'gi');
-  for (const [position, argument] of command.entries()) {
-    if (captures(argument, urlInText).some(leadsElsewhere)) argumentPositions.push(position);
-  }
+/** Looks at the command, the environment and the `.env` files. As with dotenv by default, the environment wins over the files. */
+export function surveyAddresses(state: ClusterState, { stores, variables, command }: SurveyedApplication): AddressSurvey {
+  const urls = stores.flatMap(schemesOf).map(urlPattern);
+  const leadsElsewhere = (url: string): boolean => !isClusterAddress(state, expand(url, variables));
+  const hasOtherUrl = (text: string, before: string): boolean =>
+    urls.some((url) => captures(text, new RegExp(`${before}(${url})`, 'gi')).some(leadsElsewhere));
+  // A variable such as the message of a commit in CI may mention a URL without being an address.
+  const isOtherUrl = ({ value }: Definition): boolean => hasOtherUrl(value, '^(?:jdbc:)?');
 
-  // Other variables, such as the message of a commit in CI, may mention a URL without being an address.
-  const urlAsValue = new RegExp(`^(?:jdbc:)?(${url})`, 'gi');
   const assigned = assignedVariables(command);
-  const variables: VariablePlace[] = [];
-  for (const { name, value, file } of applicationVariables()) {
-    // The application does not see the present value if kvctl or the command itself sets the variable.
-    const isOverridden = Object.hasOwn(replaced, name) || assigned.includes(name);
-    if (isOverridden) continue;
-    if (captures(value, urlAsValue).some(leadsElsewhere)) variables.push({ name, file });
-  }
-  return { argumentPositions, variables };
+  const isReplaced = ({ name }: Definition): boolean => Object.hasOwn(variables, name) || isNodeVariable(name) || assigned.includes(name);
+  const isInEnvironment = ({ name }: Definition): boolean => Object.hasOwn(process.env, name);
+  // A variable that is merely in the environment too, such as NODE_ENV, may still be changed by the user's Makefile.
+  const isOverriddenByUser = (each: Definition): boolean =>
+    assigned.includes(each.name) || process.env[each.name] === '' || (isInEnvironment(each) && isOtherUrl(each));
+
+  const inFiles = definitionsInFiles();
+  const inEnvironment = Object.entries(process.env).map(([name, value = '']) => ({ name, value, file: null }));
+  const inEffect = [...inEnvironment, ...inFiles.filter((each) => !isInEnvironment(each))].filter((each) => !isReplaced(each));
+  const databaseUrls = inFiles.filter(({ name, value }) => name === 'DATABASE_URL' && value !== '' && leadsElsewhere(value));
+  return {
+    otherArguments: [...command.keys()].filter((position) => hasOtherUrl(command[position] as string, '(?<![\\w+])')),
+    otherVariables: inEffect.filter(isOtherUrl).map(({ name, file }) => ({ name, file })),
+    overriddenByUser: inFiles.filter(isOverriddenByUser).map(({ name }) => name),
+    databaseUrlFiles: databaseUrls.map(({ file }) => file),
+  };
+}
+
+function schemesOf(store: StoreName): string[] {
+  const access = accessOf(store);
+  if (!isEngine(store) || access === null) return [];
+  return [...Object.keys(DESCRIPTORS[store].url.schemes), ...(access.frameworkSchemes ?? [])];
 }
 
 /** Inserts kvctl's variables as a shell or dotenv-expand will, as in `jdbc:postgresql://${DATABASE_URL#*@}`. Other variables stay. */
@@ -73,22 +92,15 @@ function expand(text: string, variables: ConnectionVariables): string {
  * Returns the source of a regular expression for a URL. Frameworks append their driver to a scheme, as in `mysql2://` and
  * `postgresql+psycopg2://`. A scheme alone, as in `--database postgres://`, names no server.
  */
-function urlPattern(schemes: readonly string[]): string {
-  const names = schemes.map((scheme) => scheme.replace(':', ''));
-  return `(?:${names.join('|')})\\d?(?:\\+\\w{1,40})?://[^\\s'";]+`;
+function urlPattern(scheme: string): string {
+  return `${scheme.replace(':', '')}\\d?(?:\\+\\w{1,40})?://[^\\s'";]+`;
 }
 
-/** Returns the variables that an application sees if it loads the files as dotenv does by default: the environment wins. */
-function applicationVariables(): (VariablePlace & { readonly value: string })[] {
-  const variables: (VariablePlace & { readonly value: string })[] = [];
-  for (const [name, value = ''] of Object.entries(process.env)) variables.push({ name, value, file: null });
-  for (const path of envFilePaths(process.cwd())) {
-    const file = relative(process.cwd(), path);
-    for (const [name, value] of readEnvFile(path)) {
-      if (!Object.hasOwn(process.env, name)) variables.push({ name, value, file });
-    }
-  }
-  return variables;
+function definitionsInFiles(): (Definition & { readonly file: string })[] {
+  const directory = process.cwd();
+  return envFilePaths(directory).flatMap((path) =>
+    Array.from(readEnvFile(path), ([name, value]) => ({ name, value, file: relative(directory, path) })),
+  );
 }
 
 /** Returns the first group of each match. */

@@ -11,6 +11,7 @@ export const posix = {
   quoteForShell: shownShellWord,
   withInputFile: (command, file) => `${command} < ${shownShellWord(file)}`,
   exportLine: (name: string, value: string) => `export ${name}=${shellWord(value)}`,
+  failingLine: 'false',
   endOfInputKey: 'Ctrl-D',
 
   // The kernel records the start time of every process.

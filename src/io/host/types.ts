@@ -115,6 +115,8 @@ export interface Host extends Processes, Files, Sockets {
   withInputFile(command: string, file: string): string;
   /** Returns a line for that shell, which sets an environment variable. */
   exportLine(name: string, value: string): string;
+  /** A line that fails if that shell evaluates it; null if the shell already fails with the program that has printed nothing. */
+  readonly failingLine: string | null;
   /** The key that ends the input of a terminal; null if there is none. */
   readonly endOfInputKey: string | null;
 }

@@ -19,6 +19,7 @@ export const windows: Host = {
   // PowerShell has no `<`, and its pipes change the encoding and the ends of lines.
   withInputFile: (command, file) => `cmd /c ${command} '<' ${quoteForShell(file)}`,
   exportLine: (name, value) => `$env:${name} = ${singleQuoted(value)}`,
+  failingLine: null,
   // https://github.com/nodejs/node/issues/61397
   endOfInputKey: null,
 

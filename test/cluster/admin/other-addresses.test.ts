@@ -3,11 +3,11 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { findOtherAddresses, type OtherAddresses } from '../../../src/cluster/admin/other-addresses.ts';
+import { type AddressSurvey, surveyAddresses } from '../../../src/cluster/admin/other-addresses.ts';
 import type { ClusterState } from '../../../src/cluster/state/cluster-state.ts';
-import type { StoreName } from '../../../src/store/api/store.ts';
+import { ENGINES, type StoreName } from '../../../src/store/api/store.ts';
 
-const NONE: OtherAddresses = { argumentPositions: [], variables: [] };
+const NONE = { argumentPositions: [], variables: [] };
 const VARIABLES = {
   DATABASE_URL: 'postgres://app:secret@127.0.0.1:8006/app',
   REPLICA_DATABASE_URL: 'postgres://app:secret@127.0.0.1:8007/app',
@@ -29,9 +29,14 @@ afterEach(() => {
 });
 
 /** The cluster has the ports 8000 to 8007. */
-function find(store: StoreName, ...command: string[]): OtherAddresses {
-  const state = { spec: { store, followers: 1 }, nodes: [{ port: 8000 }, { port: 8001 }] } as unknown as ClusterState;
-  return findOtherAddresses(state, VARIABLES, command);
+function survey(stores: readonly StoreName[], ...command: string[]): AddressSurvey {
+  const state = { spec: { store: 'postgres', followers: 1 }, nodes: [{ port: 8000 }, { port: 8001 }] } as unknown as ClusterState;
+  return surveyAddresses(state, { stores, variables: VARIABLES, command });
+}
+
+function find(store: StoreName, ...command: string[]) {
+  const { otherArguments, otherVariables } = survey([store], ...command);
+  return { argumentPositions: otherArguments, variables: otherVariables };
 }
 
 test.for([
@@ -67,6 +72,37 @@ test('a variable is skipped if kvctl replaces it, if the command assigns it, or 
   expect(find('redis', 'sh', '-c', 'export FIRST_URL=$DATABASE_URL; MY_SECOND_URL=1 npm test').variables).toEqual([
     { name: 'SECOND_URL', file: '.env' },
   ]);
+});
+
+test('the variables of single nodes never count, also if the cluster has no such node', () => {
+  vi.stubEnv('N3_DATABASE_URL', 'redis://a');
+  writeFileSync(join(directory, '.env'), 'N12_DATABASE_URL=redis://a\nMAIN1_DATABASE_URL=redis://a');
+  expect(find('redis').variables).toEqual([{ name: 'MAIN1_DATABASE_URL', file: '.env' }]);
+});
+
+test('among all engines, the URLs of the three databases count, and no HTTP address', () => {
+  writeFileSync(join(directory, '.env'), 'A=postgres://a\nB=mysql://a\nC=redis://a\nD=http://a');
+  expect(survey(ENGINES).otherVariables.map(({ name }) => name)).toEqual(['A', 'B', 'C']);
+});
+
+test('the user overrides a variable of a file by emptying or assigning it, and not by loading the file into the shell', () => {
+  const lines = ['EMPTIED=redis://a', 'EXPORTED=postgres://a', 'ASSIGNED=a', 'NODE_ENV=development', 'CACHE_URL=redis://a', 'OTHER=a'];
+  writeFileSync(join(directory, '.env'), lines.join('\n'));
+  const shell = { EMPTIED: '', EXPORTED: VARIABLES.DATABASE_URL, NODE_ENV: 'development', CACHE_URL: 'redis://a' };
+  for (const [name, value] of Object.entries(shell)) vi.stubEnv(name, value);
+  const { overriddenByUser } = survey(['postgres'], 'sh', '-c', 'export ASSIGNED=b CFLAGS=-g; make');
+  expect(overriddenByUser).toEqual(['EMPTIED', 'EXPORTED', 'ASSIGNED']);
+});
+
+test.for([
+  ['postgres://a', true],
+  ['$DEVELOPMENT_URL', true],
+  ['postgres://localhost:$PGPORT/app', false],
+  ['$DATABASE_URL', false],
+  ['', false],
+] as const)('DATABASE_URL=%s in a file is another one than that of the cluster: %s', ([value, isOther]) => {
+  writeFileSync(join(directory, '.env.test'), `DATABASE_URL=${value}`);
+  expect(survey(['postgres'])).toMatchObject({ otherVariables: [], databaseUrlFiles: isOther ? ['.env.test'] : [] });
 });
 
 test("a URL that a shell builds from kvctl's variable is an address of the cluster", () => {
@@ -105,7 +141,7 @@ test.for([
   expect(find('redis', ...line.split(' ')).variables).toHaveLength(isAssigned ? 0 : 1);
 });
 
-test.for(['applications.md', 'exec-command.md'])('the assignments that %s shows cause no warning', (page) => {
+test.for(['applications.md', 'exec-command.md'])('the assignments that %s shows are not refused', (page) => {
   const manual = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
   const scripts = Array.from(manual.matchAll(/sh -c '([^']*_URL=[^']*)'/g), ([, script = '']) => script);
   expect(scripts.length).toBeGreaterThan(2);

@@ -14,7 +14,7 @@ const TEXTS = ['a', 'b', 'c', 'd', 'Ä🙂'];
 
 test.for(['postgres', 'mariadb', 'redis'] as const)('%s: stale reads, waiting, and a promotion', async (engine, ctx) => {
   requireEngine(ctx, engine);
-  expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env || echo false)" && ');
+  expect(await start(engine, '--followers', '1', '--quorum', '0', '--delay', '0')).toContain('eval "$(kvctl env)" && ');
   const printed = await run('env', '-o', 'json');
   expect(printed).not.toContain(loadState('default', home.path).token);
   expect((await run('env')).includes('\nunset PGHOSTADDR PGSERVICE ')).toBe(engine === 'postgres');

@@ -1,7 +1,7 @@
 /** `kvctl exec` runs a command against a temporary cluster, and leaves nothing behind however it ends. */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -98,6 +98,12 @@ function requireDjango(ctx: TestContext): void {
   requireOrSkip(ctx, 'django', spawnSync(PYTHON, ['-c', 'import django, psycopg2']).status === 0, `${PYTHON} lacks django or psycopg2`);
 }
 
+function requirePytest(ctx: TestContext): void {
+  requireDjango(ctx);
+  requireOrSkip(ctx, 'django', spawnSync(PYTHON, ['-c', 'import pytest_django']).status === 0, `${PYTHON} lacks pytest-django`);
+}
+
+const PYTEST = `${PYTHON} -B -m pytest -p no:cacheprovider`;
 const LAGGING = ['exec', '--engine', 'postgres', '--hold', ...PATIENT, '--'];
 
 test('in the example with vitest, only the test of the bug fails', async (ctx) => {
@@ -122,18 +128,32 @@ test('in the example with Django, only the test of the bug fails', async (ctx) =
   expect(stderr).not.toContain('warning');
 });
 
-test.for([
-  { example: 'node', command: `'${NODE}' ../../node_modules/vitest/vitest.mjs run --no-cache` },
-  { example: 'django', command: `${PYTHON} -B manage.py test` },
-])('the example $example uses another server only with SINGLE_DATABASE', async ({ example, command }, ctx) => {
+test('in the example with Django under pytest, only the test of the bug fails', async (ctx) => {
   requireEngine(ctx, 'postgres');
-  if (example === 'django') requireDjango(ctx);
+  requirePytest(ctx);
+  const { exitCode, stdout } = await home.kvctl([...LAGGING, ...PYTEST.split(' ')], { cwd: join(packageRoot, 'examples', 'django') });
+  expect([exitCode, stdout.match(/^(FAILED|ERROR) \S+|\d+ passed/gm)]).toEqual([
+    1,
+    ['FAILED notes/tests.py::NoteTests::test_create_note', '2 passed'],
+  ]);
+});
+
+test.for([
+  { runner: 'vitest', example: 'node', command: `'${NODE}' ../../node_modules/vitest/vitest.mjs run --no-cache` },
+  { runner: 'manage.py', example: 'django', command: `${PYTHON} -B manage.py test` },
+  { runner: 'pytest', example: 'django', command: PYTEST },
+])('under $runner, the example uses another server only with SINGLE_DATABASE', async ({ runner, example, command }, ctx) => {
+  requireEngine(ctx, 'postgres');
+  if (runner === 'manage.py') requireDjango(ctx);
+  if (runner === 'pytest') requirePytest(ctx);
   await succeed(home, 'up', '--engine', 'postgres', '--followers', '0', '--port', `${await freePorts(4)}`, ...PATIENT);
   const { DATABASE_URL: other } = JSON.parse(await succeed(home, 'env', '-o', 'json')).variables;
   const cwd = join(packageRoot, 'examples', example);
   const alone = (env: object) => execa('sh', ['-c', command], { cwd, env: { DATABASE_URL: other, ...env }, all: true, reject: false });
 
-  const overridden = await home.kvctl([...LAGGING, 'env', `DATABASE_URL=${other}`, 'sh', '-c', `${command} 2>&1`], { cwd });
+  const dotenv = join(home.path, 'other.env');
+  writeFileSync(dotenv, `DATABASE_URL=${other}`);
+  const overridden = await home.kvctl([...LAGGING, 'sh', '-c', `. '${dotenv}'; ${command} 2>&1`], { cwd });
   expect(overridden).toMatchObject({ exitCode: 1, stdout: expect.stringContaining("is not kvctl's cluster") });
   expect(await alone({})).toMatchObject({ exitCode: 1, all: expect.stringContaining('N1_DATABASE_URL is not set') });
   const { exitCode, all } = await alone({ SINGLE_DATABASE: '1' });

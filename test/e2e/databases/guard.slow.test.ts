@@ -1,5 +1,5 @@
-/** The guards of the manual let a test suite run on kvctl's cluster, and stop it before it deletes a row of the developer's server. */
-import { mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+/** On each database, the rows of the developer's server survive a test suite that deletes rows: `exec`, `env` or the guard stops it. */
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { beforeAll, beforeEach, describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { packageRoot } from '#entry';
 import { findInPath } from '../../../src/io/find-in-path.ts';
 import { succeed } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
-import { NODE } from '../../cli/kvctl.ts';
+import { KVCTL, NODE } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { requireEngine, whyNoEngine } from '../../support/require.ts';
 import { sharedHome } from '../home-per-test.ts';
@@ -16,10 +16,10 @@ const PATIENT = ['--wait-timeout', '100s'];
 const FOREIGN = "the application's database is not kvctl's cluster";
 const read = (...path: string[]): string => readFileSync(join(packageRoot, ...path), 'utf8');
 
-/** For each database: its client library, and a module that connects through `DATABASE_URL`. */
+/** For each database: its guard, and a module that connects through `DATABASE_URL`. */
 const APPLICATIONS = {
   postgres: {
-    library: 'pg',
+    guard: 'node/guard.js',
     source: `import pg from 'pg';
       export const database = new pg.Pool({ connectionString: process.env.DATABASE_URL });
       export const fill = () => database.query('drop table if exists notes; create table notes as select 1');
@@ -27,7 +27,7 @@ const APPLICATIONS = {
       export const count = async () => (await database.query('select from notes')).rowCount;`,
   },
   mariadb: {
-    library: 'mysql2/promise',
+    guard: 'guards/mariadb.js',
     source: `import mysql from 'mysql2/promise';
       export const database = mysql.createPool(process.env.DATABASE_URL);
       export const fill = () => database.query('create or replace table notes as select 1 as id');
@@ -35,7 +35,7 @@ const APPLICATIONS = {
       export const count = async () => (await database.query('select id from notes'))[0].length;`,
   },
   redis: {
-    library: '@redis/client',
+    guard: 'guards/redis.js',
     source: `import { createClient } from '@redis/client';
       export const database = await createClient({ url: process.env.DATABASE_URL }).connect();
       export const fill = () => database.set('notes', '1');
@@ -47,31 +47,37 @@ const APPLICATIONS = {
 const FILES = {
   'migrate.mjs': `import { fill } from './app.mjs'; await fill(); process.exit();`,
   'count.mjs': `import { count } from './app.mjs'; console.log(String(await count())); process.exit();`,
-  'suite.mjs': `import { database, empty } from './app.mjs'; import { requireKvctlCluster } from './guard.mjs';
-    await requireKvctlCluster(database); await empty(); process.exit();`,
-  'override.mjs': `import { readFileSync } from 'node:fs'; import { parseEnv } from 'node:util';
-    Object.assign(process.env, parseEnv(readFileSync('.env', 'utf8'))); await import('./suite.mjs');`,
-  // Like `pg_isready`, the first line connects to the cluster.
-  Makefile: 'include .env\nexport\ntest:\n\tDATABASE_URL=$$REPLICA_DATABASE_URL "$$NODE" count.mjs || true\n\t"$$NODE" suite.mjs\n',
+  // A suite without a guard. As with dotenv, the environment wins over the file.
+  'unguarded.mjs': `process.loadEnvFile('.env');
+    const { DIRECT_URL, TEST_DATABASE_URL, DATABASE_URL } = process.env;
+    process.env.DATABASE_URL = process.argv[2] || DIRECT_URL || TEST_DATABASE_URL || DATABASE_URL;
+    const { fill, empty } = await import('./app.mjs');
+    await fill(); await empty(); console.log('emptied'); process.exit();`,
+  Makefile: 'include .env\nexport\ntest:\n\t@"$$NODE" unguarded.mjs\n',
+  // A suite with the set-up of the example, and a cleanup.
+  'vitest.config.js': read('examples', 'node', 'vitest.config.js'),
+  'setup.js': read('examples', 'node', 'setup.js'),
+  'notes.js': `export { database as primary } from './app.mjs';`,
+  'notes.test.js': `import { afterAll, test } from 'vitest'; import { count, empty } from './app.mjs';
+    afterAll(() => empty()); test('counts', () => count());`,
 };
+const UNGUARDED = '"$NODE" unguarded.mjs';
+const GUARDED = '"$NODE" node_modules/vitest/vitest.mjs run --no-cache --configLoader native';
+const SOURCE = 'set -a; . ./.env';
 
-function guardFor(library: string): string {
-  const blocks = `${read('docs', 'applications.md')}${read('docs', 'exec-command.md')}`.split(/^```(?:js)?\n/m);
-  const guards = blocks.filter((block) => block.includes('function requireKvctlCluster') && block.includes(`from '${library}'`));
-  expect(guards).toHaveLength(1);
-  return guards[0] as string;
-}
-
-test('the example has the guard of the manual, which comes before the first command of the guide', () => {
-  expect(read('examples', 'node', 'guard.js')).toBe(guardFor('pg'));
-  expect(read('docs', 'applications.md').split('```sh')[0]).toContain(guardFor('pg'));
+test('the guide shows the guard and the set-up of the example before its first command', () => {
+  const [beginning] = read('docs', 'applications.md').split('```sh');
+  expect(beginning).toContain(read('examples', 'node', 'guard.js'));
+  const setUp = read('examples', 'node', 'setup.js');
+  expect(beginning).toContain(setUp.replace(/^\/\/.*\n/, '').replace(/^if .*?\) /m, ''));
 });
 
 describe.each(['postgres', 'mariadb', 'redis'] as const)('%s', (engine) => {
+  const EXEC = `kvctl exec --engine ${engine} --hold ${PATIENT.join(' ')}`;
   const home = sharedHome();
   const developerHome = sharedHome();
   let cluster: Record<string, string>;
-  let developer: Record<string, string>;
+  let developer: { DATABASE_URL: string };
   let cwd: string;
 
   async function start(where: Home, followers: string): Promise<Record<string, string>> {
@@ -80,55 +86,100 @@ describe.each(['postgres', 'mariadb', 'redis'] as const)('%s', (engine) => {
     return JSON.parse(await succeed(where, 'env', '-o', 'json')).variables;
   }
 
-  const run = (line: string, env: Record<string, string>) => execa('sh', ['-c', line], { cwd, env: { ...env, NODE }, reject: false });
+  function run(line: string, variables: Record<string, string> = {}) {
+    const env = home.env({ ...variables, NODE, PATH: `${join(cwd, 'bin')}:${process.env['PATH']}` });
+    return execa('sh', ['-c', line], { cwd, env, reject: false, stdin: 'ignore' });
+  }
   const rowsOf = async (env: Record<string, string>): Promise<string> => (await run('"$NODE" count.mjs', env)).stdout;
+  const writeDotenv = (...names: string[]): void =>
+    writeFileSync(join(cwd, '.env'), names.map((name) => `${name}=${developer.DATABASE_URL}\n`).join(''));
 
   beforeAll(async () => {
     if (whyNoEngine(engine) !== '') return;
     cluster = await start(home, '1');
     // A second cluster is the hardest case, because its users and settings have the same names.
-    developer = await start(developerHome, '0');
+    developer = { DATABASE_URL: `${(await start(developerHome, '0'))['DATABASE_URL']}` };
     cwd = mkdtempSync(join(home.path, 'project-'));
     symlinkSync(join(packageRoot, 'node_modules'), join(cwd, 'node_modules'));
-    const { library, source } = APPLICATIONS[engine];
-    const files = { ...FILES, 'app.mjs': source, 'guard.mjs': guardFor(library), '.env': `DATABASE_URL=${developer['DATABASE_URL']}\n` };
+    mkdirSync(join(cwd, 'bin'));
+    writeFileSync(join(cwd, 'bin', 'kvctl'), `#!/bin/sh\nexec '${NODE}' '${KVCTL}' "$@"\n`, { mode: 0o755 });
+    const { guard, source } = APPLICATIONS[engine];
+    const files = { ...FILES, 'package.json': '{ "type": "module" }', 'app.mjs': source, 'guard.js': read('examples', guard) };
     for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
   }, 240_000);
 
   beforeEach(async (ctx) => {
     requireEngine(ctx, engine);
-    for (const env of [cluster, developer]) expect(await run('"$NODE" migrate.mjs', env)).toMatchObject({ exitCode: 0 });
+    writeDotenv('DATABASE_URL');
+    expect(await run('"$NODE" migrate.mjs', developer)).toMatchObject({ exitCode: 0 });
   });
-
-  async function expectOnlyClusterEmptied(line: string): Promise<void> {
-    expect(await run(line, cluster)).toMatchObject({ exitCode: 0, stderr: '' });
-    expect([await rowsOf(cluster), await rowsOf(developer)]).toEqual(['0', '1']);
-  }
 
   test.for([
-    { way: 'a Makefile includes .env', line: 'make -s test', error: FOREIGN },
-    { way: 'a loader overrides the environment after a migration', line: '"$NODE" migrate.mjs && "$NODE" override.mjs', error: FOREIGN },
-    { way: 'the shell loads .env again, as direnv does', line: 'set -a; . ./.env; "$NODE" suite.mjs', error: FOREIGN },
+    {
+      way: '.env has a second URL',
+      variable: 'DIRECT_URL',
+      line: `${EXEC} -- ${UNGUARDED}`,
+      code: 125,
+      error: /DIRECT_URL in \.env leads/,
+    },
+    { way: 'the shell inserts its URL', line: `${EXEC} -- ${UNGUARDED} "$DATABASE_URL"`, code: 125, error: /argument 2 of the command/ },
+    {
+      way: '--engine is forgotten',
+      variable: 'TEST_DATABASE_URL',
+      line: `kvctl exec ${PATIENT.join(' ')} -- ${UNGUARDED}`,
+      code: 125,
+      error: /TEST_DATABASE_URL in \.env leads.*--engine/s,
+    },
+    { way: 'env finds no cluster', line: `eval "$(kvctl env -n misspelt)" && ${UNGUARDED}`, code: 1, error: /no cluster "misspelt"/ },
+    { way: 'env finds a second URL', variable: 'DIRECT_URL', line: `eval "$(kvctl env)" && ${UNGUARDED}`, code: 1, error: /DIRECT_URL in/ },
+  ])('a suite without a guard does not run if $way', async ({ variable = 'DATABASE_URL', line, code, error }) => {
+    writeDotenv(variable);
+    const { exitCode, stdout, stderr } = await run(line, developer);
+    expect(await rowsOf(developer)).toBe('1');
+    expect({ exitCode, stdout, stderr }).toEqual({ exitCode: code, stdout: '', stderr: expect.stringMatching(error) });
+    expect(stderr).not.toContain(new URL(developer.DATABASE_URL).password);
+  });
+
+  test('a Makefile that includes .env runs a suite without a guard on the cluster', async (ctx) => {
+    if (findInPath('make') === null) ctx.skip('needs make');
+    writeDotenv('DATABASE_URL', 'DIRECT_URL', 'TEST_DATABASE_URL');
+    const ran = await run(`DIRECT_URL= ${EXEC} -- sh -c 'export TEST_DATABASE_URL="$DATABASE_URL"; make -s test'`);
+    expect(await rowsOf(developer)).toBe('1');
+    expect(ran).toMatchObject({ exitCode: 0, stdout: 'emptied' });
+  });
+
+  test('exec exits with 125 if only the guard has connected, and its refusal was ignored', async () => {
+    const { exitCode, stderr } = await run(`${EXEC} -- sh -c '${SOURCE}; ${GUARDED}; true'`);
+    expect(await rowsOf(developer)).toBe('1');
+    expect(stderr).toContain(FOREIGN);
+    expect({ exitCode, stderr }).toEqual({ exitCode: 125, stderr: expect.stringContaining('may have used the DATABASE_URL in .env') });
+  });
+
+  test.for([
+    {
+      way: 'a script loads .env after it has connected',
+      line: `${EXEC} -- sh -c '"$NODE" migrate.mjs && ${SOURCE}; ${GUARDED}'`,
+      error: FOREIGN,
+    },
     {
       way: 'a task runner drops the variables, as Turborepo does',
-      line: '"$NODE" migrate.mjs && env -i "$NODE" --env-file .env suite.mjs',
+      line: `env -i NODE="$NODE" sh -c '${SOURCE}; ${GUARDED}'`,
       error: 'N1_DATABASE_URL is not set',
     },
-  ])('the guard stops the suite if $way', async ({ line, error }, ctx) => {
-    if (line.startsWith('make') && findInPath('make') === null) ctx.skip('needs make');
-    expect(await run(line, cluster)).toMatchObject({ failed: true, stderr: expect.stringContaining(error) });
+  ])('the guard stops a suite and its cleanup if $way', async ({ line, error }) => {
+    const ran = await run(line);
     expect(await rowsOf(developer)).toBe('1');
+    expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(error) });
   });
 
-  test('the suite runs on the cluster with `make -e`', async (ctx) => {
-    if (findInPath('make') === null) ctx.skip('needs make');
-    await expectOnlyClusterEmptied('make -e -s test 2>/dev/null');
-  });
-
-  test('the suite runs on the cluster, also after a promotion', async () => {
-    await expectOnlyClusterEmptied('"$NODE" suite.mjs');
+  test('the guard lets the suite run on the cluster, also after a promotion', async () => {
+    const expectOnlyClusterEmptied = async (): Promise<void> => {
+      expect(await run(`"$NODE" migrate.mjs && ${GUARDED}`, cluster)).toMatchObject({ exitCode: 0, stderr: '' });
+      expect([await rowsOf(cluster), await rowsOf(developer)]).toEqual(['0', '1']);
+    };
+    await expectOnlyClusterEmptied();
     await succeed(home, 'promote', 'n2', ...PATIENT);
     await succeed(home, 'restart', ...PATIENT);
-    await expectOnlyClusterEmptied('"$NODE" migrate.mjs && "$NODE" suite.mjs');
+    await expectOnlyClusterEmptied();
   });
 });

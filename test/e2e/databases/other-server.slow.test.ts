@@ -1,6 +1,6 @@
 /**
  * A developer has a PostgreSQL server beside kvctl's cluster. However the variables are loaded, a command reaches the cluster, or it does
- * not run, or kvctl warns.
+ * not run, or kvctl reports it afterwards.
  */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,6 +21,7 @@ const ask = (variable: string): string => `psql -XAt "$${variable}" -c 'show por
 const READ_REPLICA = `psql -XAt "$REPLICA_DATABASE_URL" -c 'select 1' >/dev/null`;
 const EXEC = 'kvctl exec --engine postgres --wait-timeout 100s';
 const PRIMARY_UNUSED = 'warning: nothing connected to DATABASE_URL';
+const CLUSTER_UNUSED = 'so the command may have used the DATABASE_URL in .env';
 
 let developer: Readonly<Record<string, string>>;
 let developerUrl: string;
@@ -43,6 +44,7 @@ beforeEach((ctx) => requireEngine(ctx, 'postgres'));
 
 interface Attempt {
   readonly reached: 'the cluster' | "the developer's server" | 'nothing';
+  readonly exitCode: number | undefined;
   readonly stderr: string;
 }
 
@@ -68,104 +70,121 @@ async function attempt(ctx: TestContext, shell: string, line: string, { files = 
     PGSERVICEFILE: join(cwd, '.pg_service.conf'),
     ...Object.fromEntries(variables),
   });
-  const { stdout, stderr } = await execa(shell, ['-c', line], { cwd, env: environment, reject: false, stdin: 'ignore' });
+  const { exitCode, stdout, stderr } = await execa(shell, ['-c', line], { cwd, env: environment, reject: false, stdin: 'ignore' });
   expect(stderr).not.toContain(PGPASSWORD);
-  if (!/^\d+$/.test(stdout)) return { reached: 'nothing', stderr };
-  return { reached: stdout === developerPort ? "the developer's server" : 'the cluster', stderr };
+  if (!/^\d+$/.test(stdout)) return { reached: 'nothing', exitCode, stderr };
+  return { reached: stdout === developerPort ? "the developer's server" : 'the cluster', exitCode, stderr };
 }
+
+/** Returns the commands that an error advises, which it indents. */
+const advisedIn = (stderr: string): string[] => stderr.match(/(?<=^ {4}).*/gm) ?? [];
+
+const WITHOUT_WARNING = { reached: 'the cluster', exitCode: 0, stderr: expect.not.stringContaining('warning') };
 
 describe('exec', () => {
   const DOTENV = { '.env': 'DATABASE_URL=OTHER\n' };
   const overrideWith = (file: string): string =>
     `Object.assign(process.env, require('node:util').parseEnv(require('node:fs').readFileSync('${file}', 'utf8')));
-     require('node:child_process').execSync('sh test.sh', { stdio: 'inherit' });`;
+     require('node:child_process').execSync('sh ask.sh', { stdio: 'inherit' });`;
+  const ASK = { 'ask.sh': ask('DATABASE_URL') };
   const TEST = { 'test.sh': `${ask('DATABASE_URL')} && ${READ_REPLICA}` };
 
-  const ROWS: readonly (Project & { readonly way: string; readonly line: string; readonly warning: string })[] = [
-    {
-      way: 'a Makefile includes .env',
-      line: `${EXEC} -- make -s test`,
-      files: { ...DOTENV, ...TEST, Makefile: 'include .env\nexport\ntest:\n\tsh test.sh\n' },
-      needs: 'make',
-      warning: PRIMARY_UNUSED,
-    },
+  const ROWS: readonly (Project & { readonly way: string; readonly line: string; readonly code: number; readonly message: string })[] = [
     {
       way: 'a loader overrides the environment with .env.test',
       line: `${EXEC} -- '${NODE}' load.cjs`,
-      files: { '.env.test': 'DATABASE_URL=OTHER\n', ...TEST, 'load.cjs': overrideWith('.env.test') },
-      warning: PRIMARY_UNUSED,
+      files: { '.env.test': 'DATABASE_URL=OTHER\n', ...ASK, 'load.cjs': overrideWith('.env.test') },
+      code: 125,
+      message: `${CLUSTER_UNUSED}.test`,
     },
     {
-      way: 'a script sources .env',
+      way: 'a script sources .env, and fails',
+      line: `${EXEC} -- sh -c 'set -a; . ./.env; sh ask.sh; exit 7'`,
+      files: { ...DOTENV, ...ASK },
+      code: 7,
+      message: PRIMARY_UNUSED,
+    },
+    {
+      way: 'a script sources .env, and connects to the replica',
       line: `${EXEC} -- sh -c 'set -a; . ./.env; sh test.sh'`,
       files: { ...DOTENV, ...TEST },
-      warning: PRIMARY_UNUSED,
+      code: 0,
+      message: PRIMARY_UNUSED,
     },
     {
       way: '.zshenv sets the variable',
       line: `${EXEC} -- zsh test.sh`,
       files: { '.zshenv': 'export DATABASE_URL=OTHER\n', ...TEST },
       needs: 'zsh',
-      warning: PRIMARY_UNUSED,
-    },
-    {
-      way: 'the tests have a fixed address, and fail',
-      line: `${EXEC} -- sh test.sh`,
-      files: { 'test.sh': `URL=OTHER; ${ask('URL')}; exit 1` },
-      warning: PRIMARY_UNUSED,
+      code: 0,
+      message: PRIMARY_UNUSED,
     },
     {
       way: 'the tests have a fixed address, and the cluster has two replicas',
       line: `${EXEC} --followers 2 -- sh test.sh`,
       files: { 'test.sh': `URL=OTHER; ${ask('URL')}` },
-      warning: PRIMARY_UNUSED,
+      code: 0,
+      message: PRIMARY_UNUSED,
     },
     {
       way: 'the tests name a service of libpq',
       line: `${EXEC} -- sh test.sh`,
       files: { '.env': 'PGSERVICE=dev\n', 'test.sh': `set -a; . ./.env; psql -XAt -c 'show port'` },
-      warning: PRIMARY_UNUSED,
-    },
-    {
-      way: 'the outer shell inserts its URL',
-      line: `${EXEC} -- ${ask('DATABASE_URL')}`,
-      env: { DATABASE_URL: 'OTHER' },
-      warning: 'warning: argument 2 of the command has the URL of another PostgreSQL server',
+      code: 0,
+      message: PRIMARY_UNUSED,
     },
   ];
 
-  test.for(ROWS)('warns if $way', async ({ line, warning, ...project }, ctx) => {
-    const { reached, stderr } = await attempt(ctx, 'sh', line, project);
-    expect(reached, stderr).toBe("the developer's server");
-    expect(stderr).toContain(warning);
-    expect(stderr).not.toContain('nothing connected to REPLICA_DATABASE_URL');
+  test.for(ROWS)('reports afterwards, and exits with $code, if $way', async ({ line, code, message, ...project }, ctx) => {
+    const result = await attempt(ctx, 'sh', line, project);
+    expect(result).toEqual({ reached: "the developer's server", exitCode: code, stderr: expect.stringContaining(message) });
+    expect(result.stderr).not.toContain('nothing connected to REPLICA_DATABASE_URL');
   });
 
-  test('names a second variable in .env, and an export ends the warning', async (ctx) => {
-    // As with dotenv, the environment wins over the file.
-    const migration = `: "\${DIRECT_URL=OTHER}"; ${ask('DIRECT_URL')}; psql -XAt -c 'select 1' >/dev/null; ${READ_REPLICA}`;
-    const files = { '.env': 'DATABASE_URL=OTHER\nDIRECT_URL="OTHER"\n', 'test.sh': migration };
-    const first = await attempt(ctx, 'sh', `${EXEC} -- sh test.sh`, { files });
-    expect(first.reached).toBe("the developer's server");
-    expect(first.stderr).toContain('warning: DIRECT_URL in .env points to another PostgreSQL server');
-    expect(first.stderr).toMatch(/ DATABASE_URL.* REPLICA_DATABASE_URL.*#your-other-databases.*#guard-your-other-databases/s);
-    expect(first.stderr).not.toContain('export');
-
-    const remedy = `sh -c 'export DIRECT_URL="$DATABASE_URL"; sh test.sh'`;
-    const second = await attempt(ctx, 'sh', `${EXEC} -- ${remedy}`, { files });
-    expect(second).toEqual({ reached: 'the cluster', stderr: expect.not.stringContaining('warning') });
+  test('keeps the exit code 0 if the count of connections is unknown', async (ctx) => {
+    const result = await attempt(ctx, 'sh', `${EXEC} -- kvctl down`, { files: DOTENV });
+    expect(result).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('nothing connected') });
   });
 
-  test('does not warn a project that has only DATABASE_URL', async (ctx) => {
-    const project = { files: { ...DOTENV, ...TEST }, env: { DATABASE_URL: 'OTHER', PGSERVICE: 'dev' } };
-    const result = await attempt(ctx, 'sh', `${EXEC} -- sh test.sh`, project);
-    expect(result).toEqual({ reached: 'the cluster', stderr: expect.not.stringContaining('warning') });
+  test('refuses a second variable, and its advice assigns, empties and keeps the variable, also in a Makefile', async (ctx) => {
+    const files = {
+      '.env': 'DATABASE_URL=OTHER\nDIRECT_URL=OTHER\n',
+      Makefile: 'include .env\nexport\ntest:\n\tsh test.sh\n',
+      'test.sh': `{ [ -z "$DIRECT_URL" ] || ${ask('DIRECT_URL')}; } && ${READ_REPLICA}`,
+    };
+    const project = { files, env: { DIRECT_URL: 'OTHER' }, needs: 'make' };
+    const refused = await attempt(ctx, 'sh', `${EXEC} -- make -s`, project);
+    const finding = 'kvctl: DIRECT_URL in the environment leads to another PostgreSQL server, so the command was not run';
+    expect(refused).toEqual({ reached: 'nothing', exitCode: 125, stderr: expect.stringContaining(finding) });
+
+    const results = [];
+    for (const advice of advisedIn(refused.stderr)) {
+      const line = advice.replace(/…$/, '… -- COMMAND').replace(/(npx )?kvctl exec …/, EXEC);
+      const { reached, exitCode } = await attempt(ctx, 'sh', line.replace('COMMAND', 'make -s'), project);
+      results.push([reached, exitCode]);
+    }
+    expect(results).toEqual([
+      ['the cluster', 0],
+      ['nothing', 0],
+      ["the developer's server", 0],
+    ]);
+  });
+
+  test('accepts a project that has only DATABASE_URL, in a shell with the variables of a larger cluster', async (ctx) => {
+    const project = { files: { ...DOTENV, ...TEST }, env: { DATABASE_URL: 'OTHER', N3_DATABASE_URL: 'OTHER', PGSERVICE: 'dev' } };
+    expect(await attempt(ctx, 'sh', `${EXEC} -- sh test.sh`, project)).toEqual(WITHOUT_WARNING);
+  });
+
+  test('accepts the URL of a database, and no connection, if --store is chosen', async (ctx) => {
+    const project = { files: { '.env': 'DATABASE_URL=OTHER\nDIRECT_URL=OTHER\n' } };
+    expect(await attempt(ctx, 'sh', 'kvctl exec --store memory --wait-timeout 100s -- true', project)).toMatchObject({ exitCode: 0 });
   });
 });
 
 describe('env', () => {
-  const RECOMMENDED = 'eval "$(kvctl env || echo false)"';
-  const QUOTED_FORMS = [RECOMMENDED, 'kvctl env >app.env && . ./app.env'];
+  const RECOMMENDED = 'eval "$(kvctl env)"';
+  const WITH_FALLBACK = 'eval "$(kvctl env || echo false)"';
+  const QUOTED_FORMS = [RECOMMENDED, WITH_FALLBACK, 'kvctl env >app.env && . ./app.env'];
   const UNQUOTED_FORMS = ['eval $(kvctl env)', '$(kvctl env)', 'export $(kvctl env | xargs)'];
   const SHELLS = ['bash', 'dash', 'zsh'];
   const env = { DATABASE_URL: 'OTHER' };
@@ -230,22 +249,31 @@ describe('env', () => {
     { form: 'eval $(kvctl env)', reached: "the developer's server" },
   ])('warns of PGSERVICE, with which $form reaches $reached', async ({ form, reached }, ctx) => {
     const result = await attempt(ctx, 'bash', `${form} && psql -XAt -c 'show port'`, { env: { PGSERVICE: 'dev' } });
-    expect(result).toEqual({ reached, stderr: expect.stringMatching(/warning: PGSERVICE is set.*\n +unset PGSERVICE/s) });
+    expect(result).toMatchObject({ reached, stderr: expect.stringMatching(/warning: PGSERVICE is set.*\n +unset PGSERVICE/s) });
   });
 
-  test.for([...SHELLS, 'fish'])('%s runs nothing after the recommended line if env fails', async (shell, ctx) => {
-    const result = await attempt(ctx, shell, `${RECOMMENDED} && ${ask('DATABASE_URL')}`, { env: { ...env, KVCTL_NAME: 'misspelt' } });
-    expect(result).toEqual({ reached: 'nothing', stderr: expect.stringContaining("the shell's variables have not changed") });
+  test.for([...inEachShell([RECOMMENDED, WITH_FALLBACK, 'eval $(kvctl env)']), { shell: 'fish', form: RECOMMENDED }])(
+    '$shell runs nothing after $form if env fails',
+    async ({ shell, form }, ctx) => {
+      const result = await attempt(ctx, shell, `${form} && ${ask('DATABASE_URL')}`, { env: { ...env, KVCTL_NAME: 'misspelt' } });
+      expect(result).toEqual({ reached: 'nothing', exitCode: 1, stderr: expect.stringContaining('no cluster "misspelt"') });
+    },
+  );
+
+  test('refuses further variables, and after its advice the shell reaches the cluster and can load the variables again', async (ctx) => {
+    const project = { env: { DIRECT_URL: 'OTHER' }, files: { '.env': 'STAGING_URL=OTHER\n' } };
+    const refused = await attempt(ctx, 'sh', `${RECOMMENDED} && ${ask('DIRECT_URL')}`, project);
+    const finding = 'DIRECT_URL in the environment and STAGING_URL in .env lead to another PostgreSQL server';
+    expect(refused).toEqual({ reached: 'nothing', exitCode: 1, stderr: expect.stringContaining(finding) });
+
+    const advice = advisedIn(refused.stderr).map((command) => command.replace('npx ', ''));
+    const line = [...advice, RECOMMENDED, 'test -n "$DIRECT_URL"', ask('DIRECT_URL')].join(' && ');
+    expect(await attempt(ctx, 'sh', line, project)).toMatchObject({ reached: 'the cluster', exitCode: 0 });
   });
 
-  test('names a second variable of the environment, and an export ends the warning', async (ctx) => {
-    const project = { env: { DIRECT_URL: 'OTHER' } };
-    const first = await attempt(ctx, 'sh', `${RECOMMENDED} && ${ask('DIRECT_URL')}`, project);
-    expect(first.reached).toBe("the developer's server");
-    expect(first.stderr).toContain('warning: DIRECT_URL in the environment points to another PostgreSQL server');
-
-    const remedy = 'export DIRECT_URL="$DATABASE_URL"';
-    const line = `${RECOMMENDED.replace(' ||', ' 2>/dev/null ||')} && ${remedy} && ${RECOMMENDED} && ${ask('DIRECT_URL')}`;
-    expect(await attempt(ctx, 'sh', line, project)).toEqual({ reached: 'the cluster', stderr: expect.not.stringContaining('DIRECT_URL') });
+  test('keeps a variable that is emptied only for kvctl, and does not set MAKEFLAGS', async (ctx) => {
+    const line = `eval "$(QUEUE_URL= kvctl env)" && test -z "$MAKEFLAGS" && ${ask('QUEUE_URL')}`;
+    const { reached } = await attempt(ctx, 'sh', line, { env: { QUEUE_URL: 'OTHER', MAKEFLAGS: '' } });
+    expect(reached).toBe("the developer's server");
   });
 });
