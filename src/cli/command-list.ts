@@ -15,6 +15,8 @@ export interface CommandTraits {
   readonly mustBeQuick?: boolean;
   /** True if the command does not work on the cluster of -n or --leader. */
   readonly hasNoCluster?: boolean;
+  /** True if the command needs no administrative call, and so works on a running cluster of another version of kvctl. */
+  readonly acceptsAnyProtocol?: boolean;
   /** True if the command deletes data or stops nodes. No typo is corrected to such a command. */
   readonly isDestructive?: boolean;
   /** The command is refused on a system without this feature. */
@@ -36,30 +38,45 @@ const EXPERIMENT = { ...CLEANS_UP, keepsViolation: true } as const;
 const LOCAL = { isLocal: true } as const;
 const QUICK = { mustBeQuick: true } as const;
 const NO_CLUSTER = { hasNoCluster: true } as const;
+const ANY_PROTOCOL = { acceptsAnyProtocol: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
 export const COMMAND_LIST = {
-  up: { group: BASICS, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP },
-  down: { group: BASICS, summary: 'stop one cluster or all; data are kept, unless --purge', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
-  put: { group: BASICS, summary: 'write a key, or many from a file', ...QUICK },
-  get: { group: BASICS, summary: 'read a key', ...QUICK },
+  up: { group: BASICS, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP, ...ANY_PROTOCOL },
+  down: {
+    group: BASICS,
+    summary: 'stop one cluster or all; data are kept, unless --purge',
+    ...LOCAL,
+    ...CLEANS_UP,
+    ...DESTRUCTIVE,
+    ...ANY_PROTOCOL,
+  },
+  put: { group: BASICS, summary: 'write a key, or many from a file', ...QUICK, ...ANY_PROTOCOL },
+  get: { group: BASICS, summary: 'read a key', ...QUICK, ...ANY_PROTOCOL },
   quorum: { group: BASICS, summary: 'show or set the write quorum' },
   bench: { group: BASICS, summary: 'measure what each write quorum costs', ...EXPERIMENT },
   parity: { group: BASICS, summary: 'compare every replica with the leader', ...CLEANS_UP },
   run: { group: BASICS, summary: 'run a scenario file and check its expectations', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
 
-  status: { group: CLUSTER, summary: 'show role, version and replication lag of every node' },
-  restart: { group: CLUSTER, summary: 'restart nodes with their data, also if they are down', ...LOCAL, ...CLEANS_UP, ...DESTRUCTIVE },
+  status: { group: CLUSTER, summary: 'show role, version and replication lag of every node', ...ANY_PROTOCOL },
+  restart: {
+    group: CLUSTER,
+    summary: 'restart nodes with their data, also if they are down',
+    ...LOCAL,
+    ...CLEANS_UP,
+    ...DESTRUCTIVE,
+    ...ANY_PROTOCOL,
+  },
   promote: { group: CLUSTER, summary: 'make another node the leader: switchover or failover', ...DESTRUCTIVE },
   network: { group: CLUSTER, summary: 'show or set the simulated network' },
-  del: { group: CLUSTER, summary: 'delete a key', ...DESTRUCTIVE },
-  list: { group: CLUSTER, summary: 'list keys and values' },
+  del: { group: CLUSTER, summary: 'delete a key', ...DESTRUCTIVE, ...ANY_PROTOCOL },
+  list: { group: CLUSTER, summary: 'list keys and values', ...ANY_PROTOCOL },
   ls: { group: CLUSTER, summary: 'list the clusters on this machine', ...LOCAL, ...NO_CLUSTER },
-  logs: { group: CLUSTER, summary: 'show the logs of the nodes', ...LOCAL },
+  logs: { group: CLUSTER, summary: 'show the logs of the nodes', ...LOCAL, ...ANY_PROTOCOL },
 
-  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE },
-  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...LOCAL, ...DESTRUCTIVE },
-  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...LOCAL },
+  kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE, ...ANY_PROTOCOL },
+  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...LOCAL, ...DESTRUCTIVE, ...ANY_PROTOCOL },
+  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...LOCAL, ...ANY_PROTOCOL },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
 
@@ -82,7 +99,7 @@ export const COMMAND_LIST = {
     ...NO_CLUSTER,
   },
   env: { group: APPLICATIONS, summary: 'print connection strings for an application', isEvaluated: true, ...LOCAL },
-  token: { group: APPLICATIONS, summary: 'print the token for requests to /admin', ...LOCAL },
+  token: { group: APPLICATIONS, summary: 'print the token for requests to /admin', ...LOCAL, ...ANY_PROTOCOL },
 
   doctor: { group: HELP, summary: 'check whether this machine can run a cluster', ...NO_CLUSTER },
   completion: { group: HELP, summary: 'print the completion script for bash, zsh or fish', ...NO_CLUSTER },

@@ -17,6 +17,8 @@ export interface Context {
   readonly isLeaderTyped: boolean;
   /** True if the command refuses --leader. */
   readonly isLocal: boolean;
+  /** True if the command works on a running cluster of another protocol. */
+  readonly acceptsAnyProtocol: boolean;
   /** The cluster that the command has selected, whose diagnosis can explain a failure. Null before that, and for a temporary cluster. */
   usedCluster: Cluster | null;
   readonly out: Output;

@@ -59,14 +59,10 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       if (entry.cleansUp) keepModules(import.meta.dirname);
       // Each command declares its own options and arguments, which commander has parsed.
       const options = commandOptions(program, chosen) as never;
-      const attempt = async () => (await run(ready, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       try {
-        exitCode = await attempt();
+        exitCode = (await run(ready, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       } catch (error) {
-        if (!(error instanceof KvctlError)) throw error;
-        const explained = await explainError(error, ready, chosen);
-        if (explained !== error) throw explained;
-        exitCode = await afterUpgrade(error, ready, attempt);
+        throw error instanceof KvctlError ? await explainError(error, ready, chosen) : error;
       }
     });
   });
@@ -86,7 +82,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
   return interrupts.isInterrupted ? EXIT.interrupted : exitCode;
 }
 
-/** Returns a more helpful error for a port that is taken, and for a cluster that does not run or is broken. Any other error stays. */
+/** Returns a more helpful error for a port that is taken, and for a cluster that does not run, is broken or is old. Any other error stays. */
 async function explainError(error: KvctlError, context: Context, command: Command): Promise<KvctlError> {
   if (error.code === 'port_taken') {
     const { explainTakenPort } = await import('./taken-port.ts');
@@ -97,6 +93,10 @@ async function explainError(error: KvctlError, context: Context, command: Comman
     return explainNoCluster(error, context, command);
   }
   if (context.usedCluster === null || context.signal.aborted) return error;
+  if (error.code === 'other_protocol') {
+    const { otherProtocolWarning } = await import('../cluster/inspect/other-protocol.ts');
+    return new KvctlError(error.code, otherProtocolWarning(context.usedCluster) ?? error.message, error.detail, error);
+  }
   const { withDiagnosis } = await import('../cluster/inspect/diagnosed-error.ts');
   return withDiagnosis(error, context.usedCluster);
 }
@@ -125,20 +125,6 @@ function typedProgram(): string {
   if (process.env['npm_config_user_agent'] !== undefined) return 'npx kvctl';
   const isInClone = existsSync('bin/kvctl') && resolve('bin/kvctl') === process.argv[1];
   return isInClone && findInPath('kvctl') === null ? 'node bin/kvctl' : 'kvctl';
-}
-
-/** Tries again if the first attempt failed because nodes of an older kvctl have lost their files (cluster/lifecycle/restart-after-upgrade.ts). */
-async function afterUpgrade(
-  error: KvctlError,
-  { clusterName, remote, out, signal }: Context,
-  attempt: () => Promise<number>,
-): Promise<number> {
-  if (error.code !== 'internal' || remote !== null) throw error;
-  const { restartOlderNodes } = await import('../cluster/lifecycle/restart-after-upgrade.ts');
-  const renewed = await out.step('looking for nodes of an older kvctl', () => restartOlderNodes(clusterName, signal));
-  if (renewed.length === 0) throw error;
-  out.note(`${renewed.join(', ')} ran an older kvctl, whose files an upgrade has removed: started again, with their data`);
-  return attempt();
 }
 
 /** `kvctl help` and `kvctl help COMMAND` print help, too. */
@@ -178,6 +164,7 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
     mustBeQuick: entry.mustBeQuick ?? false,
     isLeaderTyped: program.getOptionValueSource('leader') === 'cli',
     isLocal: entry.isLocal ?? false,
+    acceptsAnyProtocol: entry.acceptsAnyProtocol ?? false,
     usedCluster: null,
     out,
     signal: interrupts.signal,

@@ -16,6 +16,7 @@ import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import type { RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../cluster/inspect/compose-cluster.ts';
+import { requireProtocol } from '../cluster/inspect/other-protocol.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
 import { noClusterError, readState } from '../cluster/state/state-file.ts';
@@ -44,6 +45,7 @@ export async function selectCluster(context: Context, worksOn: WorksOn): Promise
   if (context.remote !== null) return { kind: 'remote', address: context.remote };
   const state = readState(clusterPaths(context.clusterName));
   if (state !== null && (await countsAsRunning(state, worksOn))) {
+    if (!context.acceptsAnyProtocol) requireProtocol(state);
     if (!context.mustBeQuick) await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
     context.usedCluster = state;
     return { kind: 'running', state };

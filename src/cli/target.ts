@@ -18,6 +18,7 @@ import {
 import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import { askNodes, type LeaderSearch, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
+import { requireProtocol } from '../cluster/inspect/other-protocol.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { describeTooFewFollowers } from '../cluster/model/quorum-limit.ts';
 import { selectNodes } from '../cluster/spec/selector.ts';
@@ -84,6 +85,7 @@ export async function openRunning(
   }
   if (cluster === null) return null;
   setCurrentCluster(commandsFor(cluster));
+  if (!context.acceptsAnyProtocol) requireProtocol(cluster);
   context.usedCluster = cluster;
   return cluster;
 }

@@ -100,6 +100,7 @@ export const CLI_ERRORS = {
   no_cluster: { exitCode: EXIT.error },
   cluster_differs: { exitCode: EXIT.error },
   other_server: { exitCode: EXIT.error },
+  other_protocol: { exitCode: EXIT.error },
   port_taken: { exitCode: EXIT.error },
   node_failed: { exitCode: EXIT.error },
   unreachable: { exitCode: EXIT.error },

@@ -7,6 +7,7 @@ import { type ClusterState, withProcess } from '../../src/cluster/state/cluster-
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { loadState, writeState } from '../../src/cluster/state/state-file.ts';
 import { thisMachine, thisProcess } from '../../src/io/process.ts';
+import { PROTOCOL } from '../../src/store/api/protocol.ts';
 import { TOKEN } from '../support/real-node.ts';
 
 export function writeClusterState(home: string, name: string, ids: readonly string[], more: ClusterSpecInput = {}): void {
@@ -21,6 +22,7 @@ export function writeClusterState(home: string, name: string, ids: readonly stri
     name,
     target,
     token: TOKEN,
+    protocol: PROTOCOL,
     machine: thisMachine(),
     spec,
     data_root: plan.data_root,

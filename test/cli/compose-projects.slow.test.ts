@@ -82,7 +82,7 @@ test.each([
 
 test('a new container that is silent delays no command that does not need it, and up says that it takes precedence', async () => {
   const home = homeOfTest();
-  const nodes = await NodesHere.plan({ followers: 2, quorum: 1 });
+  const nodes = await NodesHere.plan({ followers: 2, quorum: 1, environment: { HOSTNAME: hostname() } });
   await nodes.startAll();
   await nodes.stop('n3');
   const containers = nodes.cluster.nodes.map(({ id, port }) => ({

@@ -1,5 +1,6 @@
 /** Status documents of nodes, for tests that imitate nodes. */
 import type { NodeStatus, ReplicaStatus } from '../../src/store/api/api.ts';
+import { PROTOCOL } from '../../src/store/api/protocol.ts';
 
 export const FOLLOWS: NodeStatus = {
   node: 'n1',
@@ -23,6 +24,7 @@ export const FOLLOWS: NodeStatus = {
   keys: 0,
   store: 'memory',
   dialect: 'native',
+  protocol: PROTOCOL,
   data_dir: null,
   pid: 1,
   uptime_ms: 1,

@@ -1,4 +1,5 @@
 /** Gives each test its own state directory and free ports, and cleans up after it. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -11,6 +12,7 @@ import type { ClusterState } from '../../src/cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { listNames } from '../../src/cluster/state/state-file.ts';
 import { thisMachine } from '../../src/io/process.ts';
+import { PROTOCOL } from '../../src/store/api/protocol.ts';
 import { claimPorts } from '../support/port-claims.ts';
 
 /** Creates a state directory. At the end of the test every cluster in it is stopped. */
@@ -30,6 +32,7 @@ export function stateOf(name: string, home: string): ClusterState {
   const nodes = plan.nodes.map(({ environment: _, ...node }) => ({ ...node, pid: null, start_time: null }));
   return {
     schema_version: 2,
+    protocol: PROTOCOL,
     name,
     target: 'local',
     token: 'secret',

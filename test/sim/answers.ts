@@ -31,7 +31,7 @@ export class Answers {
     switch (answer.t) {
       case 'refused':
         return this.#refused(request, answer);
-      case 'standing': {
+      case 'position': {
         // A look may be answered with less, while the node has not heard yet that its promise is durable.
         const isDurable =
           answer.promisedEpoch <= (hard?.promisedEpoch ?? store.head().epoch) &&

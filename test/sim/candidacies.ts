@@ -2,14 +2,14 @@
  * What each candidate heard from those whom it asked: who promised it the epoch, who handed over everything that it holds, and so on how many nodes the
  * opening rests. Counted from the answers that arrived, not from what the candidate makes of them.
  */
-import type { FenceRequest, NodeId, NodePosition, PeerRequest, PeerResponse, RowsRequest } from '../../src/store/core/message.ts';
+import type { NodeId, NodePosition, PeerRequest, PeerResponse, RowsRequest, VoteRequest } from '../../src/store/core/message.ts';
 import { isNewer } from '../../src/store/core/version.ts';
 import type { EpochHistory } from './epoch-history.ts';
 import type { SimNode } from './sim-node.ts';
 
 interface Asked {
   readonly to: NodeId;
-  readonly message: FenceRequest | RowsRequest;
+  readonly message: VoteRequest | RowsRequest;
 }
 
 interface Candidate {
@@ -56,7 +56,7 @@ export class Candidacies {
   }
 
   asks(node: SimNode, to: NodeId, request: number, message: PeerRequest): void {
-    if (message.t === 'fence' || message.t === 'rows') this.#of(node).asked.set(request, { to, message });
+    if (message.t === 'vote' || message.t === 'rows') this.#of(node).asked.set(request, { to, message });
   }
 
   answered(node: SimNode, request: number, answer: PeerResponse): void {
@@ -74,7 +74,7 @@ export class Candidacies {
     } else if (message.epoch < candidate.epoch) return;
     if (answer.t === 'refused') candidate.failed.add(to);
     if (answer.t === 'rows' && !isNewer(answer.page.head, answer.page.coversTo)) candidate.complete.add(to);
-    if (answer.t !== 'standing') return;
+    if (answer.t !== 'position') return;
     candidate.hasHeardBlank ||= answer.isBlank;
     if (answer.promisedEpoch !== message.epoch || answer.promisedTo !== node.id) return;
     if (answer.isBlank) candidate.blankVoters.add(to);

@@ -33,7 +33,7 @@ export class Dashboard implements Observer {
   }
 
   effect(node: SimNode, effect: Effect): void {
-    const isCampaigning = effect.t === 'send' && ['look', 'fence', 'rows'].includes(effect.message.t);
+    const isCampaigning = effect.t === 'send' && ['preVote', 'vote', 'rows'].includes(effect.message.t);
     if (this.#cluster === null || !isCampaigning || this.#sent === MAX_DRY_RUNS || this.#prng.next() > 0.1) return;
     this.#sent += 1;
     const request = { isDryRun: true, isForced: this.#prng.next() < 0.3, gathers: true, quorum: null, timeoutMs: 700 };

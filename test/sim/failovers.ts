@@ -90,14 +90,14 @@ export class Failovers {
     const { hard } = node.disk;
     const isLeaders = message.t === 'replicate' || message.t === 'install';
     // A node whose store has failed follows no leader.
-    if ((!isLeaders && message.t !== 'fence') || node.replica.storageFailure !== null) return;
+    if ((!isLeaders && message.t !== 'vote') || node.replica.storageFailure !== null) return;
     const promised = hard?.lineage === message.lineage ? hard.promisedEpoch : Number.POSITIVE_INFINITY;
     const isHeard = isLeaders ? message.epoch >= promised || hard === null : message.epoch > promised;
     const contacts = this.#of(node);
     // A leader that shuts down counts as missing from then on. So does one that gets no responses.
-    if (isHeard && message.t !== 'fence' && message.hasLeft)
+    if (isHeard && message.t !== 'vote' && message.hasLeft)
       contacts.heardAt = Math.min(contacts.heardAt, this.#cluster.now - this.#cluster.world.failoverMs);
-    else if (isHeard && (message.t === 'fence' || !message.isAlone)) this.#hears(node);
+    else if (isHeard && (message.t === 'vote' || !message.isAlone)) this.#hears(node);
   }
 
   sends(node: SimNode, to: NodeId, request: number, message: PeerRequest): void {
@@ -106,7 +106,7 @@ export class Failovers {
       if (message.successor !== undefined) this.#goals.reach('a leader that was to stop named its successor');
       this.#checkAlone(node, message);
     }
-    if (message.t === 'look' && message.isSuccessor) this.#looks(this.#of(node));
+    if (message.t === 'preVote' && message.isSuccessor) this.#looks(this.#of(node));
   }
 
   /** All nodes would stand in each other's way if they looked around after the same time. */

@@ -122,7 +122,7 @@ export class Oracle implements Observer {
 
   responded(node: SimNode, request: PeerRequest, answer: PeerResponse): void {
     this.#all.answers.responded(node, request, answer);
-    if (request.t === 'look') this.#all.failovers.lookedAt(node, this.#it.node(request.from));
+    if (request.t === 'preVote') this.#all.failovers.lookedAt(node, this.#it.node(request.from));
   }
 
   kept(node: SimNode, frame: Frame, isLate: boolean): void {

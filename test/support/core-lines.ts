@@ -63,9 +63,11 @@ function formatDeed(nodes: readonly string[], text: string): string {
 /** Returns the line of what nodes stored, with the reply that only confirms it, or null if the other line is something else. */
 function withReply(stored: string, reply: string): string | null {
   const [, who, to, what = ''] = /^([\d,]+)->(\d) (.*)$/.exec(reply) ?? [];
-  const [, nodes = '', position] = /^(n[n\d, ]+) (?:stores?|promises?|rolls? back) .*?((?:watermark|epoch) .*)$/.exec(stored) ?? [];
+  const [, nodes = '', storedPosition] = /^(n[n\d, ]+) (?:stores?|promises?|rolls? back) .*?((?:watermark|epoch) .*)$/.exec(stored) ?? [];
   if (who === undefined || nodes.replaceAll(/[n ]/g, '') !== who) return null;
   const [, at, rest = ''] = /^(?:stored; |I stand at ([\d.]+), promised )(.*)$/.exec(what) ?? [];
+  // The response to a write does not repeat the quorums that were stored with it.
+  const position = at === undefined ? storedPosition?.replace(/, (?:quorum \d+, )?k_min \w+/, '') : storedPosition;
   if (position === undefined || !rest.startsWith(position) || reply.includes('×')) return null;
   const news = [at === undefined ? '' : `at ${at}`, rest.slice(position.length)].join('').replace(/^, /, '');
   return `${stored}, reply to n${to}${news === '' ? '' : `: ${news}`}`;

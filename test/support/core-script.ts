@@ -119,8 +119,8 @@ class Player {
         return this.#each(words, (message) => this.#on.timeOut(message));
       case 'duplicate':
         return this.#each(words, (message) => this.#on.duplicate(message));
-      case 'fence':
-        return this.#fence(first, second, words[2] ?? '');
+      case 'vote':
+        return this.#vote(first, second, words[2] ?? '');
       case 'stored':
         for (const node of this.#nodes(first)) this.#on.completeCommit(node);
         return;
@@ -269,10 +269,10 @@ class Player {
   }
 
   /** Lets a candidate ask for a promise when it would not do so by itself. */
-  #fence(from: string, to: string, epoch: string): void {
+  #vote(from: string, to: string, epoch: string): void {
     const { lineage, members } = this.#node(to).hard ?? { lineage: '', members: [] };
-    const fence = {
-      t: 'fence',
+    const vote = {
+      t: 'vote',
       from: `n${from}`,
       lineage,
       epoch: Number(epoch),
@@ -280,9 +280,9 @@ class Player {
       start: null,
       members,
       peers: new Map(),
-      isBirth: false,
+      isBootstrap: false,
     } as const;
-    this.#on.deliver(this.#on.send(this.#node(from), this.#node(to), fence));
+    this.#on.deliver(this.#on.send(this.#node(from), this.#node(to), vote));
   }
 
   #change(node: CoreNode, change: LinkChange): void {

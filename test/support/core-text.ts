@@ -17,10 +17,10 @@ function formatMessage({ id, from, to, body }: VirtualMessage): string {
 
 export function formatRequest(message: PeerRequest): string {
   switch (message.t) {
-    case 'look':
+    case 'preVote':
       return message.isHandover ? 'I cannot lead: will you?' : 'where do you stand?';
-    case 'fence':
-      return `promise me epoch ${message.epoch}${message.isBirth ? ', to be born' : ''}`;
+    case 'vote':
+      return `promise me epoch ${message.epoch}${message.isBootstrap ? ', to be born' : ''}`;
     case 'rows':
       return `what do you hold above ${formatVersion(message.since)}?`;
     case 'install': {
@@ -60,15 +60,15 @@ export function formatAnswer(message: PeerResponse): string {
     }
     case 'refused':
       return `refused: ${message.code}, I promised epoch ${message.epoch}`;
-    case 'standing': {
+    case 'position': {
       const promise = message.promisedTo === null ? 'promised nothing' : `promised epoch ${message.promisedEpoch} to ${message.promisedTo}`;
       return `I stand at ${formatVersion(message.watermark)}, ${promise}${message.isBlank ? ', blank' : ''}`;
     }
     case 'replicated': {
-      const { watermark, cursor, movedInEpoch, kMin, isBlank, isCounted } = message;
+      const { watermark, cursor, movedInEpoch, isBlank, isCounted } = message;
       const isScanning = compareVersions(watermark, cursor) !== 0;
       const scan = isScanning ? `, scanned to ${formatVersion(cursor)} of epoch ${movedInEpoch}` : '';
-      return `stored; watermark ${formatVersion(watermark)}${scan}, k_min ${kMin ?? 'unknown'}${isBlank ? ', blank' : isCounted ? '' : ', not counted'}`;
+      return `stored; watermark ${formatVersion(watermark)}${scan}${isBlank ? ', blank' : isCounted ? '' : ', not counted'}`;
     }
   }
 }

@@ -9,7 +9,6 @@ import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
-import { requireProgramFiles } from '../../cluster/lifecycle/restart-after-upgrade.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, followersNamed, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -82,7 +81,6 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
   }
   if (!isForecast) await restoreFirst(context, cluster);
   const view = await viewRunningCluster(cluster, interactiveQuery(context));
-  if (!isForecast && cluster.target !== 'remote') await requireProgramFiles(cluster, view.leader);
   return {
     cluster: { kind: 'running', view },
     seed: options.seed ?? view.seed,

@@ -171,7 +171,7 @@ function describeGathered({ store, dry_run: isDryRun, lossless_for_quorum: quoru
 
 /** Promises only the log, because a replica can be made to skip a write and still report its position. */
 function describeLog({ node, store, log, dry_run: isDryRun, lossless_for_quorum: quorum, write_quorum: inForce }: Outcome): string[] {
-  if (log === undefined) return ["only kvctl's own writes were compared, because the cluster was started by an earlier version of kvctl"];
+  if (log === undefined) return [];
   const has = isDryRun ? 'would get' : 'has';
   if (quorum === 0 && log.source === node) return [];
   if (quorum === 0) return [`${node} ${has} the whole log of ${log.source}, whose writes ${isDryRun ? 'would be' : 'were'} stopped first`];

@@ -12,6 +12,7 @@ import {
   storeOf,
 } from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
+import { otherProtocolWarning } from '../../cluster/inspect/other-protocol.ts';
 import { readSettings } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
@@ -117,7 +118,13 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const drifts = isAdvised ? [] : driftWarnings(status, commandsFor(cluster).option);
   const unusedVariable = describeUnusedQuorumVariable(cluster, status.write_quorum);
   const variableLines = unusedVariable === null ? [] : [unusedVariable];
-  const warnings = [...memberWarnings(cluster), ...tablespaceWarnings(cluster), ...drifts];
+  const otherProtocol = isStopped(status) ? null : otherProtocolWarning(cluster);
+  const warnings = [
+    ...(otherProtocol === null ? [] : [otherProtocol]),
+    ...memberWarnings(cluster),
+    ...tablespaceWarnings(cluster),
+    ...drifts,
+  ];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const lostFiles = lostFilesWarning(cluster, status);
   if (lostFiles !== null) {

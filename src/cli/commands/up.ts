@@ -5,6 +5,7 @@ import { type Command, Option } from 'commander';
 import { accessOf } from '../../cluster/admin/application.ts';
 import { driverOf, requireDriver } from '../../cluster/drivers/select-driver.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
+import { otherProtocolWarning } from '../../cluster/inspect/other-protocol.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
 import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
@@ -80,6 +81,8 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
       // After a first start that has failed, no cluster is left.
       context.usedCluster = readState(clusterPaths(spec.name));
     });
+    const otherProtocol = otherProtocolWarning(started.state);
+    if (otherProtocol !== null) context.out.warn(otherProtocol);
     return makeWritable(started, launch);
   };
   const hasStartedAny = ({ isAlreadyRunning, restarted }: WritableOutcome): boolean => !isAlreadyRunning || restarted.length > 0;

@@ -7,7 +7,6 @@ import type { LogParityRow } from '../../cluster/parity/log-parity.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
-import { isEngine } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 
 /** Number of keys per node in the table. The JSON document has more. */
@@ -29,8 +28,6 @@ export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityA
     if (row.why !== undefined && !isUnread(row)) out.warn(`${row.node} answers, but could not be compared: ${row.why}`);
     if (row.log_error) out.warn(row.log_error);
   }
-  if (isEngine(storeOf(cluster)) && rows.some(({ log }) => log === undefined))
-    out.note("only kvctl's keys were compared, because the cluster was started by an earlier version of kvctl");
   for (const node of new Set(rows.flatMap(({ altered }) => altered))) {
     const command = cluster.target === 'remote' ? '' : ` with ${suggest(`restart ${node} --purge`, optionOf(cluster))}`;
     out.warn(

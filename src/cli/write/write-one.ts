@@ -10,15 +10,10 @@ import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
 import { NO_VERSION } from '../../store/api/key.ts';
-import { lacksIfVersion } from '../../store/api/older-messages.ts';
 import { isRefusedConnection } from '../../store/client/response.ts';
 import type { Context } from '../context.ts';
 import { duration, integer, writtenVersion } from '../options/parsers.ts';
 import { awaitFailover, failoverTimeoutMs, type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
-
-const olderNodeMessage = (): string =>
-  'expected a leader that can compare versions, but it runs an older kvctl, which has written nothing: ' +
-  `${suggest('restart all', '')}, where its cluster runs, starts the nodes with this one`;
 
 export interface WriteCommandOptions {
   readonly quorum?: number;
@@ -80,7 +75,6 @@ export async function timedWrite(
     if (!(error instanceof KvctlError)) throw error;
     if (error.code === 'version_differs')
       throw new KvctlError(error.code, `${error.message}\n${readJson} shows value and version`, error.detail, error);
-    if (lacksIfVersion(error)) throw new KvctlError(error.code, olderNodeMessage(), error.detail, error);
     if (error.definite || isRefusedConnection(error)) throw withClusterOfQuorum(error, cluster, quorum);
     if (error.code !== 'quorum_not_met') {
       const afterwards = `the write may or may not happen, so read the key with \`${read}\` before you write again`;

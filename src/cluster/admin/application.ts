@@ -7,7 +7,6 @@ import { APPLICATION, type ApplicationAccess, applicationPassword, type Endpoint
 import { DATABASES } from '../../databases/databases.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_LOG_WAIT_MS } from '../../store/api/query.ts';
@@ -15,7 +14,6 @@ import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
-import { nameOption } from '../spec/names.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
 import { portCount } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress, NodeState } from '../state/cluster-state.ts';
@@ -103,18 +101,12 @@ export async function fallbackNotice(state: ClusterState, stopped: readonly stri
 
 /**
  * Creates the user and the database of applications if they are missing, and then waits until the followers have them. Throws
- * `not_caught_up` if some do not in time, and `not_ready` for a cluster that an earlier version started.
+ * `not_caught_up` if some do not in time.
  */
 export async function prepareApplication(state: ClusterState, leader: NodeAddress, withinMs: Ms, signal: AbortSignal): Promise<void> {
   const access = accessOf(state.spec.store);
   if (access === null) return;
   const client = new KvClient(accessTo(state));
-  await client.roleConnections(leader.url).catch((error: unknown) => {
-    if (!(error instanceof KvctlError) || error.code !== 'not_found') throw error;
-    const option = nameOption(state.name);
-    const advice = `${suggest('down', option)} and ${suggest('up', option)} restart it with its data`;
-    throw new KvctlError('not_ready', `cluster "${state.name}" was started by an earlier version of kvctl: ${advice}`);
-  });
   const isCreated = await access.create?.(rolePortsOf(state).leader, state.token).catch((cause: Error) => {
     const message = `could not create the database ${APPLICATION} in ${traitsOf(state.spec.store).title}: ${cause.message}`;
     throw new KvctlError('node_failed', message, {}, cause);

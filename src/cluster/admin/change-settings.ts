@@ -17,7 +17,7 @@ import { rethrowWithHint } from '../inspect/liveness.ts';
 import { type ClusterState, withLeader } from '../state/cluster-state.ts';
 import { updateBackup, withLockForChange } from './backup-store.ts';
 import { changeState, RECORD_TIMEOUT_MS } from './change-state.ts';
-import { correctVerdictOfOlderNode, forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
+import { forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
 import { sendTableIfBehind, updateNetwork } from './update-network.ts';
 
 /** The cluster, the node that gets the request for the change, and a client. */
@@ -79,8 +79,7 @@ export async function changeQuorum(
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
     // `typed_quorums` lists the quorums that the user has set with `kvctl quorum` during the benchmark.
     await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
-    // A failure to write the state file gives no warning here, because the nodes store the quorum themselves. Only the gateway of an
-    // earlier version needs the quorum of the state file, after a restart.
+    // A failure to write the state file gives no warning here, because the nodes store the quorum themselves.
     await changeState(cluster, { signal }, (state) =>
       stateAfterQuorumChange(state, node.id, { quorum, previous: answer.previous, isForced }),
     );
@@ -120,7 +119,7 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   await refuseReplacedLeader(cluster, before);
   if (!request.dry_run) await sendTableIfBehind(cluster, [node.id], { signal });
   const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
-  const received = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
+  const response = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
     const { refineNextSteps } = await import('../inspect/advice.ts');
     const refined = await refineNextSteps(error, cluster);
@@ -131,10 +130,6 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
   });
   // Only a leader that accepts writes has the phase `open`.
   const wasLeader = before.phase === 'open';
-  // A response says whether the promotion may lose writes. kvctl's own node of an older version wrongly denies that in every dry run with
-  // --force, so its verdict is computed again.
-  const isVerdictReliable = wasLeader || isDatabase(before.store);
-  const response = isVerdictReliable ? received : correctVerdictOfOlderNode(received, request);
 
   const promotion = { id: node.id, before, request, response };
   const recordingFailure = request.dry_run ? null : await recordPromotion(cluster, promotion, signal);

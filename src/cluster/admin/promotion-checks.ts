@@ -3,7 +3,7 @@
  * replaced while it was cut off, or that a lower quorum was forced on the old leader.
  */
 import { KvctlError } from '../../lib/errors.ts';
-import type { NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
+import type { NodeStatus, PromoteResponse } from '../../store/api/api.ts';
 import { type Cluster, commandsFor } from '../inspect/cluster-ref.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { isReplaced, newestOf } from '../inspect/leader-rules.ts';
@@ -39,16 +39,4 @@ export function forcedQuorumWarning(cluster: Cluster, response: PromoteResponse)
   const isQuorumCovered = quorum >= response.lossless_for_quorum;
   if (hasOldLeaderResponded || isQuorumCovered) return null;
   return `quorum ${quorum} was forced on ${leader}: writes that ${leader} acknowledged with that quorum may be lost`;
-}
-
-/**
- * Corrects the response to a dry run with --force. A node of an older kvctl always reports `forced: false` there, which means safe. The
- * promotion is unsafe if it collects no data from the other nodes, or if it keeps only the writes of a higher quorum
- * (`lossless_for_quorum`) than the lowest one that was in use (`k_min`).
- */
-export function correctVerdictOfOlderNode(response: PromoteResponse, request: PromoteRequest): PromoteResponse {
-  if (!request.dry_run || !request.force) return response;
-  const lowestQuorumInUse = response.k_min ?? Number.POSITIVE_INFINITY;
-  const isUnsafe = request.gather === 'none' || response.lossless_for_quorum > lowestQuorumInUse;
-  return isUnsafe ? { ...response, forced: true } : response;
 }

@@ -41,7 +41,7 @@ export async function killedRunLeftovers(cluster: Cluster): Promise<{ readonly f
   // This only plans an update, which takes the user's changes over HTTP into the table. They are not the benchmark's.
   const { record } = planNetworkUpdate(recordOf({ state: readOwnState(cluster), backup: before }, reports), reports, {});
   const usersRow = rowInForce({ ...record, overrides: NO_OVERRIDES }, now.leader, shape.ids);
-  const nodes = peersWithOtherConditions(usersRow, now.network, shape);
+  const nodes = peersWithOtherConditions(usersRow, now.network);
   const leftovers: string[] = [];
   if (now.quorum !== before.quorum) leftovers.push(`quorum ${now.quorum} instead of ${before.quorum}`);
   if (nodes.length > 0) leftovers.push(`other delays to ${nodes.join(', ')}`);

@@ -129,7 +129,7 @@ export class SettingsLease {
   isNetworkChanged(leader: string, current: NetworkResponse): boolean {
     if (this.backup.network_changes !== undefined) return true;
     const shape = shapeOf(this.#cluster);
-    return peersWithOtherConditions(rowInForce(this.#network as NetworkRecord, leader, shape.ids), current, shape).length > 0;
+    return peersWithOtherConditions(rowInForce(this.#network as NetworkRecord, leader, shape.ids), current).length > 0;
   }
 
   /**

@@ -6,7 +6,6 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { sleep } from '../../io/wait.ts';
 import { parseJson } from '../../lib/text.ts';
 import { type DamageReport, damageReport } from '../../store/api/damage.ts';
-import { damageInOldMessage } from '../../store/api/older-messages.ts';
 import type { NodeState } from '../state/cluster-state.ts';
 import { type LogLine, parseLogLine } from './log-lines.ts';
 
@@ -64,7 +63,7 @@ export function startFailureInLines(lines: readonly LogLine[]): NodeFailure | nu
   if (message === undefined) return null;
   const fields = parseJson(before) as { readonly damage?: unknown } | null | undefined;
   const reported = fields?.damage;
-  return { message, damage: damageReport.safeParse(reported).data ?? damageInOldMessage(message) };
+  return { message, damage: damageReport.safeParse(reported).data ?? null };
 }
 
 /**

@@ -15,6 +15,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { describeMemberChange, type MemberChange } from '../../store/api/members.ts';
+import { protocolOf } from '../../store/api/protocol.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
@@ -46,6 +47,8 @@ export interface RemoteCluster {
   readonly target: 'remote';
   readonly token: string | null;
   readonly store: StoreName;
+  /** The protocol of the node `entry`. */
+  readonly protocol: number;
   /** With the addresses at which they are reached from here. Their logs are not on this machine. */
   readonly nodes: readonly (NodeAddress & { readonly log: null })[];
   /** The id of the node at the URL that the user gave. */
@@ -116,6 +119,7 @@ export async function discoverCluster(
     target: 'remote',
     token,
     store: answer.store,
+    protocol: protocolOf(answer),
     nodes: answer.members.map((member) => ({ id: member.id, url: member === entry ? entryUrl : urlOf(member), log: null })),
     option,
     entry: answer.node,
@@ -201,18 +205,14 @@ export function describeUnusedQuorumVariable(cluster: Cluster, quorum: number | 
 
 /** Returns what a client needs to recognise the nodes of the cluster. */
 export function accessTo(cluster: Cluster): Access {
-  const { token } = cluster;
+  const { token, protocol } = cluster;
   const isGateway = traitsOf(storeOf(cluster)).hasGateway;
   // A remote cluster has no state file, so the client gets no list of the nodes to expect.
   if (cluster.target === 'remote') {
     const stopped = cluster.nodes.filter(({ id }) => remoteProcessOf(cluster, id) === 'stopped');
-    return { token, isGateway, stoppedUrls: stopped.map(({ url }) => url) };
+    return { token, protocol, isGateway, stoppedUrls: stopped.map(({ url }) => url) };
   }
-  const { gateway, target } = cluster;
-  // The client verifies a node before it sends the token. `pid` names the process that responds for the nodes of a database: the gateway.
-  // `areContainers` tells the client that Docker publishes the ports, so that no other program can have the port of a running node.
-  const nodes = cluster.nodes.map(({ id, url }) => ({ id, url, pid: isGateway ? gateway?.pid : undefined }));
-  return { token, nodes, isGateway, areContainers: target === 'compose' && !isGateway };
+  return { token, protocol, isGateway, nodes: cluster.nodes.map(({ id, url }) => ({ id, url })) };
 }
 
 export function storeOf(cluster: Cluster): StoreName {

@@ -17,7 +17,8 @@ import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
-import { compareMembers, type MemberChange } from '../../store/api/members.ts';
+import { compareMembers } from '../../store/api/members.ts';
+import { protocolOf } from '../../store/api/protocol.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import { containerProgram } from '../drivers/compose/program.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
@@ -176,21 +177,6 @@ function dropAddedContainers(observed: ProjectResponses): ProjectResponses {
   return { project: { ...project, containers }, answers: answers.filter(({ node }) => !added.includes(node)) };
 }
 
-/** Reads the configuration from Docker, because the nodes of an older image do not report a difference. */
-function memberChangeIn(project: UserProject, stored: NodeStatus['members']): MemberChange | undefined {
-  const lists = runningIn(project).map(configuredMembersOf);
-  for (const configured of lists) {
-    const change = configured.length === 0 ? undefined : compareMembers(configured, stored);
-    if (change) return change;
-  }
-  return undefined;
-}
-
-function configuredMembersOf({ environment }: NodeContainer): { readonly id: string }[] {
-  const entries = (environment.get('NODES') ?? '').split(',').filter((entry) => entry.includes('='));
-  return entries.map((entry) => ({ id: entry.slice(0, entry.indexOf('=')).trim() }));
-}
-
 /** Polls the project until the needed nodes respond, no node is starting any more, or the time is over. Returns the last responses. */
 async function waitForNodes(directory: string | null, query: ComposeQuery): Promise<ProjectResponses | null> {
   const { signal, timeoutMs: withinMs = START_MS, onWait } = query;
@@ -255,7 +241,8 @@ function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteC
     option: '',
     token: running[0]?.environment.get('CLUSTER_TOKEN')?.trim() || null,
     store: entry.store,
-    memberChange: memberChangeIn(project, members),
+    protocol: protocolOf(entry),
+    memberChange: answers.find(({ member_change: change }) => change !== undefined)?.member_change,
     nodes: members.map(({ id, url, public_url: publicUrl }) => ({ id, url: urlOf(id) ?? publicUrl ?? url, log: null })),
     entry: entry.node,
     lineage: answers.find(({ lineage }) => lineage !== null)?.lineage ?? null,
@@ -337,16 +324,7 @@ function leadsWithEnoughFollowers({ phase, replicas, write_quorum: clusterQuorum
   return connectedFollowers >= (needs.quorum ?? clusterQuorum);
 }
 
-/**
- * Returns true if the status comes from this container. If Docker runs on another machine, another node may listen at the same port here. A
- * node of an older image does not report its host name, so its members are compared with the container's variable NODES.
- */
-function isFrom(container: NodeContainer, answer: NodeStatus): boolean {
-  const { id, hostname, environment } = container;
-  if (answer.node !== id) return false;
-  if (answer.hostname !== undefined) return answer.hostname === hostname;
-  // The node still reports the members that were removed from NODES after its first start, so these are left out, except for itself.
-  const removed = compareMembers(configuredMembersOf(container), answer.members)?.removed ?? [];
-  const kept = answer.members.filter((member) => member.id === id || !removed.includes(member.id));
-  return kept.every((member) => environment.get('NODES')?.includes(`${member.id}=${member.url}`));
+/** Returns true if the status comes from this container. If Docker runs on another machine, another node may listen at the same port here. */
+function isFrom({ id, hostname }: NodeContainer, answer: NodeStatus): boolean {
+  return answer.node === id && answer.hostname === hostname;
 }

@@ -14,7 +14,7 @@ import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import { askNodes } from './leader-rules.ts';
 import { isRunning } from './liveness.ts';
 
-/** Older versions pass a variable with an empty default, like `${NAME:-}`, to the node as literal text, which the node refuses. */
+/** Older versions of Compose pass a variable with an empty default, like `${NAME:-}`, to the node as literal text, which the node refuses. */
 const OLDEST_PODMAN_COMPOSE = '1.6';
 
 /** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */

@@ -187,15 +187,8 @@ export function reportedLeaderOf(answers: readonly NodeStatus[]): ReportedLeader
   return null;
 }
 
-/**
- * Returns the time since the node's last request from its leader, if that was recent; otherwise null. A node of an older kvctl reports only
- * whether its election timeout has passed, so that timeout is returned as the upper bound.
- */
-function recentSilenceOf({ leader_silent_ms: silentMs, failover }: NodeStatus): Ms | null {
-  if (silentMs === undefined) {
-    const isWithinTimeout = failover?.missing_ms === null;
-    return isWithinTimeout ? failover.timeout_ms : null;
-  }
+/** Returns the time since the node's last request from its leader, if that was recent; otherwise null. */
+function recentSilenceOf({ leader_silent_ms: silentMs = null }: NodeStatus): Ms | null {
   return silentMs !== null && silentMs < RECENT_CONTACT_MS ? silentMs : null;
 }
 

@@ -147,10 +147,7 @@ function requestDryRun(client: Pick<KvClient, 'promote'>, url: string, request: 
   );
 }
 
-/**
- * A node refuses a dry run during a promotion, and a node of an older kvctl also when another dry run arrives. Such a refusal names no
- * missing nodes.
- */
+/** A node refuses a dry run during a promotion. Such a refusal names no missing nodes. */
 function wasInterrupted({ refusal }: DryRunResponse): boolean {
   return refusal?.code === 'not_open' && refusal.detail.missing === undefined;
 }

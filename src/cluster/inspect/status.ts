@@ -11,7 +11,6 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import type { DamageReport } from '../../store/api/damage.ts';
 import { knownLagMs } from '../../store/api/lag.ts';
-import { damageInOldMessage, findingInOldMessage } from '../../store/api/older-messages.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { writesBetween } from '../../store/core/progress.ts';
 import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
@@ -299,20 +298,12 @@ async function fetchStatuses(cluster: Cluster, running: readonly InspectedNode[]
   return [...quick, ...late];
 }
 
-/** Adds the failure and the partitions of a node to its status. Only databases and the nodes of an older kvctl need more requests. */
+/** Adds the failure and the partitions of a node to its status. For a database, the partitions need another request. */
 async function completeReport(client: KvClient, node: InspectedNode, status: NodeStatus | null): Promise<NodeReport> {
   if (status === null) return { status, failure: null, cutFrom: null };
-  if (status.cut_from !== undefined) return { status, failure: toFailure(status.failure, status.damage), cutFrom: status.cut_from };
-  // Databases get no health check, because the state of their process already shows a failure.
-  const checked = traitsOf(status.store).hasGateway ? [] : [node];
-  const [failures, cutFrom] = await Promise.all([fetchFailures(client, checked), client.network(node.url).then(cutsIn, () => null)]);
-  return { status, failure: toFailure(failures.get(node.id), status.damage), cutFrom };
-}
-
-/** @param damage undefined for a node of an older kvctl */
-function toFailure(message: string | null | undefined, damage: NodeStatus['damage']): NodeFailure | null {
-  if (message === null || message === undefined) return null;
-  return { message, damage: damage === undefined ? damageInOldMessage(message) : damage };
+  const { failure: message = null, damage = null } = status;
+  const cutFrom = status.cut_from ?? (await client.network(node.url).then(cutsIn, () => null));
+  return { status, failure: message === null ? null : { message, damage }, cutFrom };
 }
 
 /** Returns the ids of the nodes that run, but take nothing more until they are started again. */
@@ -464,7 +455,7 @@ function whyNotReady({ isDisconnected }: InspectedNode, { status, failure }: Nod
 
 function whyWaitingWithoutAdvice({ status, failure }: NodeReport): string | undefined {
   if (failure !== null || !status?.waiting_for) return undefined;
-  return status.waiting_finding ?? findingInOldMessage(status.waiting_for);
+  return status.waiting_finding ?? status.waiting_for;
 }
 
 function nodeState(state: ProcessState, status: NodeStatus | null, failure: NodeFailure | null): NodeRow['state'] {

@@ -13,6 +13,7 @@ import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { PROTOCOL } from '../../store/api/protocol.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -178,6 +179,7 @@ export async function reservePortsAndWriteState(
       project: spec.target === 'compose' ? project : undefined,
       token,
       owner: options.owner,
+      protocol: PROTOCOL,
       machine: thisMachine(),
       spec,
       loss: options.loss,

@@ -401,7 +401,7 @@ async function fetchWaitingFor({ nodes }: ClusterState, id: string): Promise<str
 
 /** Returns the nodes from which a partition separates the leader; none if it does not respond. */
 async function fetchCuts(state: ClusterState, leader: NodeStatus | null): Promise<readonly string[]> {
-  // A gateway, and a node of an older version, do not have this field.
+  // A gateway does not have this field.
   if (leader?.cut_from !== undefined) return leader.cut_from;
   // A busy leader may have missed the last poll.
   const url = state.nodes.find((node) => (leader === null ? node.role === 'leader' : node.id === leader.node))?.url;

@@ -17,6 +17,7 @@ import { attempt } from '../../io/file-error.ts';
 import { findProcess, thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { PROTOCOL } from '../../store/api/protocol.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
@@ -65,6 +66,7 @@ export async function restoreState(name: string, options: RestoreOptions = {}): 
       name,
       target: spec.target,
       token,
+      protocol: PROTOCOL,
       machine: thisMachine(),
       spec,
       inode: inodeOf(paths.directory),

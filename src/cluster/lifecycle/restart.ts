@@ -20,6 +20,7 @@ import { withLock } from '../state/lock.ts';
 import { idsIn, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
 import { loadState, writeState } from '../state/state-file.ts';
+import { requireNoneStays } from './change-protocol.ts';
 import { withoutStarting } from './cut-off-nodes.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import {
@@ -115,6 +116,10 @@ async function stopAndStart(
   const stopped = idsIn(observed, 'stopped');
   const wanted = ids ?? [...stopped, ...(await crashedNodes(state, observed))];
   if (wanted.length === 0) return lacksGateway(state) ? startGateway(state, observed, paths, options) : null;
+  requireNoneStays(
+    state,
+    observed.filter(({ node }) => !wanted.includes(node.id)),
+  );
 
   const driver = await driverOf(state);
   driver.requireStartable?.(state, paths);

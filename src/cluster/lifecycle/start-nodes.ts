@@ -19,6 +19,7 @@ import { type ClusterState, nodeIdsOf, withLeader, withProcess } from '../state/
 import { idsIn, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { writeState } from '../state/state-file.ts';
+import { withThisProtocol } from './change-protocol.ts';
 import { enforcersOf, withoutStarting } from './cut-off-nodes.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
 import { type ReadinessOptions, waitUntilReady } from './readiness.ts';
@@ -32,11 +33,12 @@ export type Started = Pick<ReadinessOptions, 'state' | 'wanted' | 'started' | 's
 
 /** Starts the nodes and records each process in the state file at once. */
 export async function startNodes(
-  planned: ClusterState,
+  recorded: ClusterState,
   wanted: readonly string[],
   paths: ClusterPaths,
   options: LaunchOptions,
 ): Promise<Started> {
+  const planned = await withThisProtocol(recorded, paths);
   const { signal, onStep, entry, environment = {}, network } = options;
   const withNetwork = network === undefined ? withNetworkInForce(planned) : withTable(planned, network(), planned.spec.seed);
   const plan = planOf(withNetwork, paths);

@@ -25,8 +25,8 @@ export interface LogParityRow extends ParityRow {
 export const LOG_GRACE_MS: Ms = 1_500;
 
 /**
- * Returns null if the leader has no such log: it is a node of kvctl's own store, or the gateway of an earlier version. Returns no
- * follower if aborted, so that an interrupted experiment keeps its row.
+ * Returns null if the leader has no such log: it is a node of kvctl's own store. Returns no follower if aborted,
+ * so that an interrupted experiment keeps its row.
  */
 export function waitForLog(
   client: KvClient,

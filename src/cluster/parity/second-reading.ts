@@ -97,7 +97,7 @@ export async function watchInPlaceWrites(
   };
 }
 
-/** Returns no stamps for MariaDB, and for the gateway of an earlier version. */
+/** Returns no stamps for MariaDB. */
 async function readStamps({ client, leader }: ComparedNodes, keys: Iterable<string>): Promise<ReadonlyMap<string, string | undefined>> {
   const stamps = new Map<string, string | undefined>();
   try {

@@ -6,12 +6,10 @@
  * by a user over HTTP. Such a *local change* is left out, so it stays until a command sets the same value, or the process ends. For
  * example, a cut that a user has posted to n1 survives `kvctl network --delay 5`, and ends with `kvctl heal`.
  */
-import { delayAtRank } from '../../lib/delay-plan.ts';
-import { formatDistribution } from '../../lib/distribution.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import type { NetworkOverrides, NetworkRow, PeerLink } from '../state/cluster-state.ts';
 import { type NetworkTable, rowOf } from './network-table.ts';
-import { type CutChange, decodeDelay, type LinkChanges, type NodePair, withCuts, withLinks } from './runtime-settings.ts';
+import { type CutChange, type LinkChanges, type NodePair, withCuts, withLinks } from './runtime-settings.ts';
 
 /** All that kvctl has recorded of a cluster's network. */
 export interface NetworkRecord {
@@ -66,7 +64,7 @@ type Links = NetworkRow['links'];
 export function planNetworkUpdate(found: NetworkRecord, reports: NetworkReports, change: TableChange): NetworkUpdate {
   const { ids, byNode, leader } = reports;
   const lastRowOf = (id: string): NetworkRow => found.behind[id] ?? rowInForce(found, id, ids);
-  const localChangesOf = (id: string): NetworkRow => localChanges(lastRowOf(id), byNode.get(id), reports);
+  const localChangesOf = (id: string): NetworkRow => localChanges(lastRowOf(id), byNode.get(id));
   const ofLeader = leader === null ? NO_OVERRIDES : conditionsOf(localChangesOf(leader));
 
   const ofUser = merge(ofLeader, expand(change, ids));
@@ -96,8 +94,8 @@ export function rowInForce({ table, seed, overrides }: Omit<NetworkRecord, 'behi
 }
 
 /** Returns the nodes to which a report has another delay or loss than the row. */
-export function peersWithOtherConditions(row: NetworkRow, report: NetworkResponse, cluster: ClusterShape): string[] {
-  return Object.keys(conditionsOf(localChanges(row, report, cluster)).links);
+export function peersWithOtherConditions(row: NetworkRow, report: NetworkResponse): string[] {
+  return Object.keys(conditionsOf(localChanges(row, report)).links);
 }
 
 /** Returns the row without its seed, delays and losses. As an entry of `behind`, it lets the table replace them at this node. */
@@ -106,28 +104,20 @@ export function onlyCuts({ links }: NetworkRow): NetworkRow {
 }
 
 /** Returns the reported values that differ from those of the row. A value that the row lacks is not compared. */
-function localChanges(row: NetworkRow, report: NetworkResponse | undefined, cluster: ClusterShape): NetworkRow {
+function localChanges(row: NetworkRow, report: NetworkResponse | undefined): NetworkRow {
   if (report === undefined) return { links: {} };
   const links = mapLinks(row.links, (given, peer) => {
     const link = report.nodes[peer];
     if (link === undefined) return {};
+    const delay = link.given_delay ?? link.delay;
     const cut = link.is_partitioned ? 'both' : (link.one_way ?? 'none');
     return {
-      delay: given.delay === undefined || hasDelay(link, given.delay, cluster) ? undefined : (link.given_delay ?? link.delay),
+      delay: given.delay === undefined || given.delay === delay ? undefined : delay,
       loss: given.loss === undefined || given.loss === link.loss ? undefined : link.loss,
       cut: given.cut === undefined || given.cut === cut ? undefined : cut,
     };
   });
   return row.seed === undefined || row.seed === report.seed ? { links } : { seed: report.seed, links };
-}
-
-function hasDelay(link: NetworkResponse['nodes'][string], delay: string, { ids, hasGateway }: ClusterShape): boolean {
-  if ((link.given_delay ?? link.delay) === delay) return true;
-  if (link.given_delay !== undefined || !hasGateway) return false;
-  // The gateway of an older version reports only the constant that it has taken from the delay.
-  const constantAt = (rank: number): string =>
-    formatDistribution({ kind: 'constant', value: delayAtRank(decodeDelay(delay), rank, ids.length) });
-  return Array.from({ length: ids.length - 1 }, (_, index) => constantAt(index + 1)).includes(link.delay);
 }
 
 /** Replaces `*` with every node, the leader included, because it follows after a promotion. */

@@ -113,6 +113,8 @@ export const clusterState = z.object({
   owner: z.optional(z.object({ pid: z.int(), start_time: z.string(), is_exclusive: z.optional(z.boolean()) })),
   /** The backup of the settings; absent unless a benchmark uses this cluster, or was killed while it did. */
   run: z.optional(settingsBackup),
+  /** The protocol of the processes that were started last (store/api/protocol.ts). All running processes have the same. */
+  protocol: z.int(),
   /** The machine that last started nodes. On others that share the state directory, the pids mean nothing. */
   machine: z.object({ host: z.string(), id: z.string() }),
   /**

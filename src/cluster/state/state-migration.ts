@@ -5,6 +5,7 @@
  * older kvctl can still use it. The next command that changes the cluster writes format 2.
  */
 import * as z from 'zod/mini';
+import { UNNUMBERED_PROTOCOL } from '../../store/api/protocol.ts';
 import { tableOf, withTable } from '../spec/network-table.ts';
 import { NO_OVERRIDES } from '../spec/network-update.ts';
 import { withLinks } from '../spec/runtime-settings.ts';
@@ -12,12 +13,12 @@ import { type ClusterState, clusterState, SCHEMA_VERSION, type SettingsBackup, s
 
 /** Up to 1fb38d7, a benchmark did not record which values of the network it had replaced. */
 const backupOfFormat1 = z.partial(settingsBackup, { overrides: true });
-const format1 = z.extend(clusterState, { schema_version: z.literal(1), run: z.optional(backupOfFormat1) });
+const format1 = z.extend(z.omit(clusterState, { protocol: true }), { schema_version: z.literal(1), run: z.optional(backupOfFormat1) });
 
 /** Throws if the document is not a state of format 1. */
 export function fromFormat1(document: unknown): ClusterState {
   const { run, ...others } = format1.parse(document);
-  const state: ClusterState = { ...others, schema_version: SCHEMA_VERSION };
+  const state: ClusterState = { ...others, schema_version: SCHEMA_VERSION, protocol: UNNUMBERED_PROTOCOL };
   if (run === undefined) return state;
   if (run.overrides !== undefined) return { ...state, run: { ...run, overrides: run.overrides } };
   return {

@@ -9,6 +9,7 @@ import { formatAdvice } from '../../lib/next-step-text.ts';
 import { currentCluster } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import { PROTOCOL } from '../../store/api/protocol.ts';
 import { formatSeq, isRefused } from '../engine.ts';
 import { isExternalReplica } from '../external-replicas.ts';
 import type { GatewayContext } from './context.ts';
@@ -79,6 +80,7 @@ export class Reporter {
       store: config.engine,
       ...this.#settings(),
       dialect: 'native',
+      protocol: PROTOCOL,
       data_dir: null,
       pid: processes.pidOf(node) ?? 0,
       uptime_ms: time.now(),

@@ -451,7 +451,7 @@ function epochOf(position: number): number {
 
 /**
  * The upper bits of `uuid_short` are the id of the server and the second of its start. `init_slave` differs even between two starts
- * within one second, but is empty if an older kvctl has started the server.
+ * within one second.
  */
 async function startIdOf(server: Connection): Promise<string> {
   const [row] = await server.query<{ id: string }>(`select concat_ws('', uuid_short() >> 24, @@init_slave) as id`);

@@ -45,7 +45,6 @@ import { Connections } from '../gateway/connections.ts';
 import { ReconnectingClient } from '../reconnecting-client.ts';
 import { ReplacedData } from '../replaced-data.ts';
 import type { SnapshotContents, SnapshotReader } from '../snapshot.ts';
-import { shareSettings } from './accounts.ts';
 import {
   type AppendOnlyFile,
   CHANGES_PER_MARK,
@@ -196,7 +195,7 @@ export class RedisEngine implements Engine {
     this.#replaced = new ReplacedData(options, LOG_FILES);
     this.#connections = new Connections(options.ports.length, MAX_CONNECTIONS, {
       openPooled: (node) => this.#connect(node, POOL_CONNECT_MS),
-      openControl: (node) => this.#connectControl(node),
+      openControl: (node) => this.#connect(node, CONTROL_CONNECT_MS),
       identify: async (client) => `${(await infoOf(client, 'server'))?.get('run_id')}`,
       close: (client) => client.destroy(),
     });
@@ -529,15 +528,6 @@ export class RedisEngine implements Engine {
   close(): void {
     for (const tracker of this.#trackers) tracker.close();
     this.#connections.close();
-  }
-
-  async #connectControl(node: number): Promise<Client> {
-    const client = await this.#connect(node, CONTROL_CONNECT_MS);
-    await shareSettings(client, this.#options.password).catch((error: unknown) => {
-      client.destroy();
-      throw error;
-    });
-    return client;
   }
 
   async #connect(node: number, timeoutMs: Ms): Promise<Client> {

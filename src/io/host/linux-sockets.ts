@@ -1,11 +1,11 @@
 /** Finds the processes of TCP sockets: /proc/net/tcp lists the sockets by inode, and a process has the inode among its open files. */
-import type { Socket } from 'node:net';
 import { readText } from '../read-text.ts';
 import { allPids, findOpenFile, isStillOpen, type OpenFile } from './linux-open-files.ts';
 import type { PortOwner } from './types.ts';
 
-const ESTABLISHED = '01';
 const LISTENING = '0A';
+/** How 127.0.0.1 ends in /proc/net/tcp, and in tcp6, where it has a prefix. */
+const LOOPBACK = '0100007F';
 
 export function portOwner(port: number): PortOwner | null {
   const rows = rowsOf(tableOfConnections()).filter(([, own, , state]) => state === LISTENING && own?.endsWith(`:${hex(port, 4)}`));
@@ -26,14 +26,9 @@ export function mayListen(pid: number, port: number): boolean {
   if (known !== undefined && isStillOpen(known)) return true;
   // When a server is killed, each connection that was being opened asks about it. So many searches would block the caller for seconds.
   if (findOpenFile(pid, (target) => target.startsWith('socket:')) === null) return false;
-  const found = findSocket(pid, findListener(rowsOf(tableOfConnections()), endOf('127.0.0.1', port)));
+  const found = findSocket(pid, findListener(rowsOf(tableOfConnections()), `${LOOPBACK}:${hex(port, 4)}`));
   if (found !== null) listeners.set(key, found);
   return found !== null;
-}
-
-export async function isPeerStartedWith(variable: string, pid: number, socket: Socket): Promise<boolean> {
-  const isPeer = findSocket(pid, findInode(tableOfConnections(), socket)) !== null;
-  return isPeer && readText(`/proc/${pid}/environ`).split('\0').includes(variable);
 }
 
 function findSocket(pid: number, inode: string | null): OpenFile | null {
@@ -44,21 +39,7 @@ function tableOfConnections(): string {
   return readText('/proc/net/tcp') + readText('/proc/net/tcp6');
 }
 
-/**
- * Returns the inode of the other end's socket from the text of /proc/net/tcp and tcp6; null if it is not there. The second field
- * is the address of that end, the third that of this one, then comes the state, and the tenth is the inode (proc_pid_net(5)).
- * Until the process accepts the connection, the inode is 0, and the connection belongs to the listening socket.
- */
-export function findInode(
-  table: string,
-  { localAddress, localPort, remoteAddress, remotePort }: Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>,
-): string | null {
-  const [near, far] = [endOf(localAddress, localPort), endOf(remoteAddress, remotePort)];
-  const rows = rowsOf(table);
-  const accepted = rows.find(([, own, other, state]) => state === ESTABLISHED && own?.endsWith(far) && other?.endsWith(near))?.[9] ?? null;
-  return accepted === '0' ? findListener(rows, far) : accepted;
-}
-
+/** Returns the fields of each socket: the second is its address, the fourth its state, and the tenth its inode (proc_pid_net(5)). */
 function rowsOf(table: string): string[][] {
   return table.split('\n').map((line) => line.trim().split(/\s+/));
 }
@@ -69,13 +50,6 @@ function findListener(rows: readonly (readonly string[])[], end: string): string
   const everywhere = new RegExp(`^0+${end.slice(end.indexOf(':'))}$`);
   const found = listening.find(([, own]) => own?.endsWith(end)) ?? listening.find(([, own = '']) => everywhere.test(own));
   return found?.[9] ?? null;
-}
-
-/** Returns how an address and port end in /proc/net/tcp, and in tcp6, where an IPv4 address has a prefix. Of IPv6 only ::1 is known. */
-function endOf(address = '', port = 0): string {
-  const bytes = address.replace('::ffff:', '').split('.').reverse();
-  const host = address === '::1' ? '00000000000000000000000001000000' : bytes.map((byte) => hex(Number(byte), 2)).join('');
-  return `${host}:${hex(port, 4)}`;
 }
 
 function hex(number: number, digits: number): string {

@@ -9,7 +9,7 @@ import { fileError } from '../file-error.ts';
 import { readText } from '../read-text.ts';
 import { readCpuQuota } from './linux-cpu-quota.ts';
 import { allPids, findOpenFile } from './linux-open-files.ts';
-import { isPeerStartedWith, mayListen, portOwner } from './linux-sockets.ts';
+import { mayListen, portOwner } from './linux-sockets.ts';
 import { posix } from './posix.ts';
 import type { Host, ProcessFound } from './types.ts';
 
@@ -37,7 +37,6 @@ export const linux: Host = {
 
   portOwner,
   mayListen,
-  isPeerStartedWith,
 };
 
 /** Returns an empty text if there is no such process. Throws `io` for any other error, because the process may still run. */

@@ -1,7 +1,6 @@
 /** macOS, which reports its state through `ps`, `lsof` and `ioreg`. */
-import type { Socket } from 'node:net';
 import { posix } from './posix.ts';
-import { awaitOutputOf, outputOf, requireOutputOf } from './program-output.ts';
+import { outputOf, requireOutputOf } from './program-output.ts';
 import type { Host, PortOwner, ProcessFound } from './types.ts';
 
 export const macos: Host = {
@@ -24,7 +23,6 @@ export const macos: Host = {
 
   portOwner,
   mayListen: () => true,
-  isPeerStartedWith,
 };
 
 let hardware: string | undefined;
@@ -66,10 +64,4 @@ function portOwner(port: number): PortOwner | null {
   const fields = outputOf('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fpc']);
   const pid = /^p(\d+)$/m.exec(fields)?.[1];
   return pid === undefined ? null : { pid: Number(pid), command: /^c(.+)$/m.exec(fields)?.[1] ?? 'a process' };
-}
-
-async function isPeerStartedWith(variable: string, pid: number, { localPort, remotePort }: Socket): Promise<boolean> {
-  const files = await awaitOutputOf('lsof', ['-nP', '-a', '-p', `${pid}`, `-iTCP:${remotePort}`, '-Fn']);
-  if (!files.split('\n').some((line) => line.includes(`:${remotePort}->`) && line.endsWith(`:${localPort}`))) return false;
-  return (await awaitOutputOf('ps', ['eww', '-o', 'command=', '-p', `${pid}`])).split(/\s/).includes(variable);
 }

@@ -25,9 +25,3 @@ export function requireOutputOf(program: string, args: readonly string[]): strin
   if (error === undefined && signal === null) return stdout;
   throw fileError(`expected to run ${program}`, error ?? new Error(`${signal}`));
 }
-
-/** Like `outputOf`, without blocking the event loop. */
-export function awaitOutputOf(program: string, args: readonly string[]): Promise<string> {
-  const { execFile } = process.getBuiltinModule('node:child_process');
-  return new Promise((resolve) => execFile(program, args, options(), (_error, stdout) => resolve(stdout)));
-}

@@ -1,6 +1,5 @@
 /** What kvctl needs from an operating system. test/io/host/contract.integration.test.ts tests each implementation on its system. */
 import type { Stats } from 'node:fs';
-import type { Socket } from 'node:net';
 import type { Ms } from '../../lib/units.ts';
 
 /** The parts of kvctl that a system may lack. */
@@ -90,11 +89,6 @@ interface Sockets {
   readonly hiddenPortOwner: string;
   /** Returns false if the process does not listen on this port of 127.0.0.1; true also if checking would take longer than connecting. */
   mayListen(pid: number, port: number): boolean;
-  /**
-   * Returns true if the process has the other end of the connection, and was started with this `NAME=value` in its environment. The
-   * system shows that only to root and to the user of the process.
-   */
-  isPeerStartedWith(variable: string, pid: number, socket: Socket): Promise<boolean>;
 }
 
 export interface Host extends Processes, Files, Sockets {

@@ -57,7 +57,6 @@ export const windows: Host = {
   hiddenPortOwner: 'it is in use, or Windows has reserved it (`netsh interface ipv4 show excludedportrange protocol=tcp`)',
   mayListen: () => true,
   // Only nodes of releases that did not run on Windows need this proof.
-  isPeerStartedWith: async () => false,
 };
 
 function unavailable(): never {

@@ -262,7 +262,7 @@ export class Observer {
       const status = await this.#client.status(url).catch(() => null);
       if (status?.node !== id) return;
       const answeredMs = nowMs();
-      // The status of a database, or of a node of an older kvctl, does not have the partitions.
+      // The status of a database does not have the partitions.
       const cutFrom = status.cut_from ?? (await this.#client.network(url).then(cutsIn, () => []));
       this.#statuses.set(id, { ...status, cut_from: cutFrom, answeredMs });
     };

@@ -88,7 +88,12 @@ export const readyResponse = z.object({ ...healthResponse.shape, status: z.liter
 export const indexResponse = z.object({ service: z.string(), routes: z.record(z.string(), z.string()), more: z.string() });
 
 /** `proof` is null, and the only member, if the node has no token. */
-export const proofResponse = z.object({ node: z.optional(z.string()), start: z.optional(z.string()), proof: z.nullable(z.string()) });
+export const proofResponse = z.object({
+  node: z.optional(z.string()),
+  start: z.optional(z.string()),
+  proof: z.nullable(z.string()),
+  protocol: z.int(),
+});
 
 /** The ids become part of commands that users paste into a shell. */
 const encodedStep = z.object({
@@ -227,7 +232,7 @@ export const nodeStatus = z.object({
   /** The nodes of a database that have not followed since the last promotion, and those of them that need a new copy of the data. */
   missed_promotion: z.optional(z.array(z.string())),
   needs_copy: z.optional(z.array(z.string())),
-  /** `waiting_for` without its advice. Absent if the node does not wait, or runs an older kvctl. */
+  /** `waiting_for` without its advice. Absent if the node does not wait. */
   waiting_finding: z.optional(z.string()),
   /** The variable HOSTNAME, which identifies the container of the node. */
   hostname: z.optional(z.string()),
@@ -280,7 +285,7 @@ export const nodeStatus = z.object({
   failover: z.optional(
     z.nullable(z.object({ timeout_ms: z.number(), missing_ms: z.nullable(z.number()), waiting_for: z.nullable(z.string()) })),
   ),
-  /** Why the node needs a restart, as in `GET /health`; null if it does not. Absent for a real database, and from nodes of an older kvctl. */
+  /** Why the node needs a restart, as in `GET /health`; null if it does not. Absent for a real database. */
   failure: z.optional(z.nullable(z.string())),
   /** Set if the cause of `failure` is damaged data, and otherwise null. Optional like `failure`. */
   damage: z.optional(z.nullable(damageReport)),
@@ -298,6 +303,8 @@ export const nodeStatus = z.object({
   /** The real database behind the node, and the settings that reproduce its behaviour; absent for kvctl's own store. */
   engine: z.optional(engineFacts),
   dialect: z.string(),
+  /** The number of the protocol between nodes and of the administrative calls. Read it with `protocolOf` (protocol.ts). */
+  protocol: z.optional(z.int()),
   data_dir: z.nullable(z.string()),
   pid: z.int(),
   uptime_ms: z.number(),
@@ -365,8 +372,8 @@ export const rolledBackItem = z.object({
     'The version that the new leader had for this key; null if it had none. If it is newer than `version`, it may have been written after it',
   ),
   may_lose_acknowledged: described(
-    z.optional(z.nullable(z.boolean())),
-    'True if this rollback may have lost an acknowledged write. Null or absent if an older kvctl rolled it back',
+    z.nullable(z.boolean()),
+    'True if this rollback may have lost an acknowledged write. Null if that was not recorded',
   ),
 });
 export type RolledBackItem = z.infer<typeof rolledBackItem>;
@@ -436,8 +443,8 @@ export const faultsResponse = z.object({
   clock_offset_ms: z.number(),
   /** The node's wall clock including the injected offset, in ms of Unix time. */
   wall_clock_ms: z.number(),
-  /** By how many ms every durable write is delayed, in the notation of `--delay`; null if none is, absent from nodes of an older kvctl. */
-  disk_delay: z.optional(z.nullable(z.string())),
+  /** By how many ms every durable write is delayed, in the notation of `--delay`; null if none is. */
+  disk_delay: z.nullable(z.string()),
   storage_failure: z.nullable(z.string()),
 });
 export type FaultsResponse = z.infer<typeof faultsResponse>;

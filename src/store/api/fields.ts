@@ -4,7 +4,7 @@
  *
  * A record is sent as the row `[key, value text, epoch, seq, quorum, timestamp]`. The value is JSON text that is inserted as it is, so that
  * it is not serialised again for each follower. The start of an epoch is sent as `[epoch, leader, seq, complete up to, is forced,
- * certain for quorum]`. An older kvctl ignores the last element.
+ * certain for quorum]`.
  */
 
 import { KvctlError } from '../../lib/errors.ts';
@@ -69,10 +69,8 @@ export function encodeQuorum(setting: QuorumSetting | null): { readonly quorum: 
   return setting === null ? { quorum: null } : { quorum: setting.quorum, quorumSetAt: formatVersion(setting.setAt) };
 }
 
-/** @param setAt the default for messages of an older kvctl, which lack `quorumSetAt` */
-export function readQuorum(body: Fields, setAt: Version): QuorumSetting {
-  const quorum = readInteger(body, 'quorum');
-  return { quorum, setAt: body.quorumSetAt === undefined ? setAt : readVersionField(body, 'quorumSetAt') };
+export function readQuorum(body: Fields): QuorumSetting {
+  return { quorum: readInteger(body, 'quorum'), setAt: readVersionField(body, 'quorumSetAt') };
 }
 
 export function parseMessage(text: string): unknown {
@@ -127,7 +125,7 @@ export function readRows(value: unknown): readonly KvRecord[] {
 }
 
 function readRow(value: unknown): KvRecord {
-  if (!Array.isArray(value)) throw invalidField('a record as [key, value, epoch, seq, need, timestamp]', value);
+  if (!Array.isArray(value)) throw invalidField('a record as [key, value, epoch, seq, quorum, timestamp]', value);
   const [key, text, epoch, seq, quorum, timestampMs] = value as unknown[];
   const isRecord =
     typeof key === 'string' &&
@@ -135,7 +133,7 @@ function readRow(value: unknown): KvRecord {
     isNonNegativeInteger(epoch) &&
     isNonNegativeInteger(seq) &&
     isNonNegativeInteger(quorum);
-  if (!isRecord || !Number.isSafeInteger(timestampMs)) throw invalidField('a record as [key, value, epoch, seq, need, timestamp]', value);
+  if (!isRecord || !Number.isSafeInteger(timestampMs)) throw invalidField('a record as [key, value, epoch, seq, quorum, timestamp]', value);
   return { key, value: text, version: { epoch, seq }, quorum, timestampMs: timestampMs as number };
 }
 
@@ -144,9 +142,7 @@ function isNonNegativeInteger(value: unknown): value is number {
 }
 
 function invalidField(expected: string, got: unknown): KvctlError {
-  const message =
-    `expected ${expected}, got ${jsonStart(got, 80)}; ` +
-    "/replicate and /internal speak kvctl's own versioned protocol, between its nodes only";
+  const message = `expected ${expected}, got ${jsonStart(got, 80)}; /internal is only for the messages between kvctl's own nodes`;
   return new KvctlError('bad_request', message);
 }
 

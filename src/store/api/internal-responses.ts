@@ -7,7 +7,7 @@ import { unreachable } from '../../lib/assert.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import type { LeaderContact, PeerResponse, Rejection, ReplicateResponse } from '../core/message.ts';
-import { formatVersion, ZERO } from '../core/version.ts';
+import { formatVersion } from '../core/version.ts';
 import {
   encodePage,
   encodePeers,
@@ -32,7 +32,7 @@ export function encodeResponse(answer: Exclude<PeerResponse, Rejection>): string
   switch (answer.t) {
     case 'replicated':
       return JSON.stringify(replicatedFields(answer));
-    case 'standing':
+    case 'position':
       return JSON.stringify({
         ...answer,
         ...encodeQuorum(answer.quorum),
@@ -45,7 +45,7 @@ export function encodeResponse(answer: Exclude<PeerResponse, Rejection>): string
       return JSON.stringify({ t, answer: replicatedFields(answer.answer), ...body });
     }
     case 'rows':
-      return withRecords(JSON.stringify({ t: 'changes', page: encodePage(answer.page), start: answer.start }), answer.rows);
+      return withRecords(JSON.stringify({ t: 'rows', page: encodePage(answer.page), start: answer.start }), answer.rows);
     default:
       return unreachable(answer);
   }
@@ -68,15 +68,14 @@ export function decodeStreamResponse(text: string): { readonly order: number; re
 }
 
 function replicatedFields(answer: ReplicateResponse): object {
-  const { t, incarnation, start, watermark, cursor, movedInEpoch, kMin, isBlank, isCounted, newest, changes } = answer;
+  const { t, incarnation, start, watermark, cursor, movedInEpoch, isBlank, isCounted, newest, changes } = answer;
   return {
     t,
     incarnation,
     start,
     watermark: formatVersion(watermark),
     cursor: formatVersion(cursor),
-    cursorEpoch: movedInEpoch,
-    kMin,
+    movedInEpoch,
     isBlank,
     isCounted,
     newest: formatVersion(newest),
@@ -95,13 +94,11 @@ function answerIn(body: Fields): PeerResponse {
     const answer = replicated(readFields(body.answer));
     return { t: 'installed', answer, suspects: readSuspects(body.suspects), checkedTo: readVersionField(body, 'checkedTo') };
   }
-  if (body.t === 'changes') {
-    const start = body.start === undefined ? {} : { start: readInteger(body, 'start') };
-    return { t: 'rows', page: readPageHeader(body.page), rows: readRows(body.records), ...start };
-  }
-  if (body.t === 'standing') {
+  if (body.t === 'rows')
+    return { t: 'rows', page: readPageHeader(body.page), rows: readRows(body.records), start: readInteger(body, 'start') };
+  if (body.t === 'position') {
     return {
-      t: 'standing',
+      t: 'position',
       node: readString(body, 'node'),
       incarnation: readString(body, 'incarnation'),
       start: readInteger(body, 'start'),
@@ -111,8 +108,7 @@ function answerIn(body: Fields): PeerResponse {
       promisedEpoch: readInteger(body, 'promisedEpoch'),
       promisedTo: body.promisedTo === null ? null : readString(body, 'promisedTo'),
       watermark: readVersionField(body, 'watermark'),
-      // An older kvctl does not say it.
-      quorum: body.quorumSetAt === undefined ? null : readQuorum(body, ZERO),
+      quorum: body.quorum === null ? null : readQuorum(body),
       kMin: body.kMin === null ? null : readInteger(body, 'kMin'),
       ledEpoch: readInteger(body, 'ledEpoch'),
       hasCaughtUp: body.hasCaughtUp === true,
@@ -146,8 +142,7 @@ function replicated(body: Fields): ReplicateResponse {
     start: readInteger(body, 'start'),
     watermark: readVersionField(body, 'watermark'),
     cursor: readVersionField(body, 'cursor'),
-    movedInEpoch: readInteger(body, 'cursorEpoch'),
-    kMin: body.kMin === null ? null : readInteger(body, 'kMin'),
+    movedInEpoch: readInteger(body, 'movedInEpoch'),
     isBlank: body.isBlank === true,
     isCounted: body.isCounted === true,
     newest: readVersionField(body, 'newest'),

@@ -1,6 +1,5 @@
 /**
- * Encodes and parses the requests that nodes send each other, as JSON text: `POST /replicate`, `/internal/look`, `/internal/fence`,
- * `/internal/install` and `GET /internal/changes`.
+ * Encodes and parses the requests that nodes send each other, as JSON text.
  *
  * Requests are untrusted input. Each `decode…` function checks its input and
  * throws `bad_request` if it is invalid. The answers are in internal-responses.ts.
@@ -32,21 +31,24 @@ import {
   readVersionField,
   withRecords,
 } from './fields.ts';
+import { PROTOCOL } from './protocol.ts';
 import { integerParameter, parseQuery } from './query.ts';
 
+/** Each path has the number of the protocol, so nodes with different numbers find no route for each other's requests. */
+export const INTERNAL_PREFIX = `/internal/${PROTOCOL}/`;
+
 export const INTERNAL_PATHS = {
-  replicate: '/replicate',
-  /** The pre-vote. */
-  look: '/internal/look',
-  /** The vote (Raft: RequestVote). */
-  fence: '/internal/fence',
+  replicate: `${INTERNAL_PREFIX}replicate`,
+  preVote: `${INTERNAL_PREFIX}pre-vote`,
+  /** Raft: RequestVote. */
+  vote: `${INTERNAL_PREFIX}vote`,
   /** Rolls back the follower's rows that the leader does not have. */
-  install: '/internal/install',
+  install: `${INTERNAL_PREFIX}install`,
   /** Copies rows from a voter to the candidate. */
-  rows: '/internal/changes',
+  rows: `${INTERNAL_PREFIX}rows`,
 } as const;
 
-/** Name of the protocol in the header Upgrade, by which `GET /replicate` becomes a replication stream; see node/replication-stream.ts. */
+/** Name of the protocol in the header Upgrade, by which a GET of the path `replicate` becomes a replication stream; see node/replication-stream.ts. */
 export const STREAM_PROTOCOL = 'kvctl-replication';
 
 /** Largest body of a request between nodes, in bytes. It has room for 4 MiB of keys and values and one more record, written as JSON. */
@@ -63,7 +65,7 @@ export const TO_HEADER = 'kvctl-to';
 
 export const NODE_NAME = /^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/;
 
-/** Returns the body of the request, or the query for `GET /internal/changes`, which has no body. */
+/** Returns the body of the request, or the query for a request of rows, which has no body. */
 export function encodeRequest(message: PeerRequest): string {
   switch (message.t) {
     case 'replicate': {
@@ -90,11 +92,11 @@ export function encodeRequest(message: PeerRequest): string {
       const query = { lineage, epoch: `${epoch}`, incarnation, since: formatVersion(since), limit: `${limit}`, max_bytes: `${maxBytes}` };
       return new URLSearchParams(query).toString();
     }
-    case 'fence': {
+    case 'vote': {
       const { t, peers, ...body } = message;
       return JSON.stringify({ ...body, peers: encodePeers(peers) });
     }
-    case 'look': {
+    case 'preVote': {
       const { t, ...body } = message;
       return JSON.stringify(body);
     }
@@ -105,14 +107,13 @@ export function encodeRequest(message: PeerRequest): string {
 
 export function decodeReplicate(text: string): ReplicateRequest {
   const body = readFields(parseMessage(text));
-  if (isFromLabProgram(body)) throw labProgramError(body);
   return {
     t: 'replicate',
     ...readLeaderHeader(body),
     order: readInteger(body, 'order'),
     head: readVersionField(body, 'head'),
     committedThrough: readVersionField(body, 'committedThrough'),
-    quorum: readQuorum(body, { epoch: readInteger(body, 'epoch'), seq: 0 }),
+    quorum: readQuorum(body),
     kMin: readInteger(body, 'kMin'),
     peers: body.peers === null ? null : readPeers(body.peers),
     records: readRows(body.records),
@@ -121,23 +122,23 @@ export function decodeReplicate(text: string): ReplicateRequest {
   };
 }
 
-export function decodeLook(text: string): PeerRequest {
+export function decodePreVote(text: string): PeerRequest {
   const body = readFields(parseMessage(text));
   return {
-    t: 'look',
+    t: 'preVote',
     from: readString(body, 'from'),
     isHandover: body.isHandover === true,
     ...(body.isSuccessor === true && { isSuccessor: true }),
   };
 }
 
-export function decodeFence(text: string): PeerRequest {
+export function decodeVote(text: string): PeerRequest {
   const body = readFields(parseMessage(text));
   return {
-    t: 'fence',
+    t: 'vote',
     ...readLeaderHeader(body),
     peers: readPeers(body.peers),
-    isBirth: body.isBirth === true,
+    isBootstrap: body.isBootstrap === true,
     ...(body.refills === true && { refills: true }),
   };
 }
@@ -189,17 +190,4 @@ export function decodeRows(from: string, querystring: string): RowsRequest {
     limit: integerParameter('limit', query.limit ?? '', 1, MAX_PAGE_ROWS),
     maxBytes: integerParameter('max_bytes', query.max_bytes ?? '', 1, MAX_PAGE_BYTES),
   };
-}
-
-/** Returns true for a message from a student's solution of a lab assignment, which replicates a key and a value without a version. */
-function isFromLabProgram(body: Fields): boolean {
-  return Object.hasOwn(body, 'key') && !Object.hasOwn(body, 'lineage');
-}
-
-function labProgramError(body: Fields): KvctlError {
-  const message =
-    "expected a message of kvctl's own internal protocol (versioned records, with the lineage and the epoch of the leader " +
-    `that sends them), got ${JSON.stringify(Object.keys(body).slice(0, 10))} as a lab's own program sends it: ` +
-    "a lab's own program cannot be mixed with kvctl's nodes in one cluster; run every node of the cluster with kvctl, or none";
-  return new KvctlError('bad_request', message);
 }

@@ -38,7 +38,7 @@ export const KEY_PATH = '/kv/{key}';
 
 /** The rule is about prefixes, so that a caller without the token cannot find out which of these paths exist. */
 export function needsToken(path: string): boolean {
-  return /^\/(replicate|internal|admin)(\/|$)/.test(path);
+  return /^\/(internal|admin)(\/|$)/.test(path);
 }
 
 const MAX_TIMEOUT_MS = 600_000;

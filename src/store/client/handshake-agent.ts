@@ -11,8 +11,6 @@ import type { Call } from './response.ts';
 export interface KnownNode {
   readonly id: string;
   readonly url: string;
-  /** The process in front of a database, which answers for all nodes. */
-  readonly pid?: number | undefined;
 }
 
 /** What a client knows of the cluster. */
@@ -21,15 +19,12 @@ export interface Access {
   readonly token?: string | null;
   /** The nodes, if kvctl started them. At the address of each, only a program that proves to be this node is accepted. */
   readonly nodes?: readonly KnownNode[] | undefined;
-  /**
-   * True if Docker publishes the ports. Released nodes may then get the token, because no other program can have the port of a
-   * running container.
-   */
-  readonly areContainers?: boolean | undefined;
   /** The addresses of nodes that are down. They get no request, because another program may have their ports. */
   readonly stoppedUrls?: readonly string[] | undefined;
   /** True if the gateway of a database responds for the nodes. */
   readonly isGateway?: boolean | undefined;
+  /** The protocol of the nodes, if it is known. If it is not that of this kvctl, they get no administrative call. */
+  readonly protocol?: number | undefined;
 }
 
 /**
@@ -48,10 +43,10 @@ export function sendsToken({ isGateway }: Access, { path }: Call): boolean {
 }
 
 /** Returns what `handshake` needs to know about the node at the URL. */
-export function expectedAt(url: string, token: string, { nodes = [], areContainers = false }: Access, timeoutMs: number): ExpectedNode {
+export function expectedAt(url: string, token: string, { nodes = [] }: Access, timeoutMs: number): ExpectedNode {
   const node = nodes.find((each) => each.url === url);
   const isKnown = node !== undefined;
-  return { token, url, node: node?.id ?? null, pid: node?.pid, isTrusted: () => areContainers, mayLackToken: !isKnown, timeoutMs };
+  return { token, url, node: node?.id ?? null, mayLackToken: !isKnown, timeoutMs };
 }
 
 export class HandshakeAgent extends http.Agent {
@@ -82,7 +77,7 @@ export class HandshakeAgent extends http.Agent {
     socket.once('close', stopTimer);
     socket.once('connect', () => {
       stopTimer();
-      handshake(socket, this.#expected).then(({ authorization }) => {
+      handshake(socket, this.#expected).then((authorization) => {
         socket.off('error', fail);
         this.#authorizations.set(socket, authorization);
         callback(null, socket);

@@ -9,6 +9,7 @@ import http from 'node:http';
 import https from 'node:https';
 import type * as z from 'zod/mini';
 import { type HttpRequest, type HttpResponse, sendRequest } from '../../io/http.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import {
   catchUpsResponse,
   collectedSnapshotResponse,
@@ -51,6 +52,7 @@ import {
 } from '../api/api.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { keyPath } from '../api/key.ts';
+import { PROTOCOL } from '../api/protocol.ts';
 import { textOf } from './body.ts';
 import type { ReceivedDump } from './dump.ts';
 import { type Access, expectedAt, HandshakeAgent, needsHandshake, sendsToken } from './handshake-agent.ts';
@@ -70,8 +72,7 @@ export interface WriteOptions {
   /** How long the node waits for the quorum, in ms. */
   readonly timeoutMs?: number | undefined;
   /**
-   * The version that must be the newest of the key; `none` if it must have no value. Throws `version_differs`, or `bad_request`
-   * at older nodes.
+   * The version that must be the newest of the key; `none` if it must have no value. Throws `version_differs`.
    */
   readonly ifVersion?: string | undefined;
 }
@@ -329,6 +330,11 @@ export class KvClient {
   #send(call: Call, timeout: HttpRequest['timeout'], body?: string): Promise<HttpResponse> {
     const { method, path, signal } = call;
     if (this.#access.stoppedUrls?.includes(call.url)) return Promise.reject(failureOf(call, new Error('a container that is stopped')));
+    const { protocol = PROTOCOL } = this.#access;
+    if (protocol !== PROTOCOL && path.startsWith('/admin/'))
+      return Promise.reject(
+        new KvctlError('other_protocol', `expected a node with protocol ${PROTOCOL} at ${call.url}, got protocol ${protocol}`),
+      );
     const headers = { ...NATIVE_API_HEADERS, ...(body === undefined ? {} : { 'content-type': 'application/json' }) };
     const request: HttpRequest = { method, path, headers, body, agent: this.#agents, timeout, signal };
     return sendRequest(call.url, this.#withAuthentication(call, request)).catch(rethrowFor(call));

@@ -10,7 +10,6 @@ import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { errorBody } from '../api/api.ts';
-import { findingInOldMessage } from '../api/older-messages.ts';
 import { UnverifiedPeerError } from '../handshake/handshake.ts';
 
 /** The call, as it is named in error messages. */
@@ -39,7 +38,7 @@ export function parseResponse<T>(call: Call, status: number, body: string, schem
 export function errorOf(call: Call, status: number, body: string): KvctlError {
   const parsed = errorBody.safeParse(parseJson(body));
   if (!parsed.success || !isKnownCode(parsed.data.error)) return foreign(call, status, body, 'not an error code of kvctl');
-  const { message, finding = findingInOldMessage(message), detail } = parsed.data;
+  const { message, finding = message, detail } = parsed.data;
   const next = decodePlans(parsed.data.next);
   // The node's own message has no commands that select this cluster.
   return new KvctlError(parsed.data.error, next.length === 0 ? { message, finding } : { finding, next }, detail);

@@ -1,9 +1,9 @@
 /**
  * One attempt of this node to become the leader of a new epoch. `turn` takes these steps, and each is durable before the next begins:
  *
- * 1. Pre-vote (phase `looking`, request `look`): ask the other nodes for their positions. This changes nothing, so an attempt that
+ * 1. Pre-vote (phase `looking`): ask the other nodes for their positions. This changes nothing, so an attempt that
  *    cannot succeed is rejected here.
- * 2. Vote (phase `fencing`, request `fence`): promise the epoch to this node itself, and then ask the others to promise it. A node
+ * 2. Vote (phase `fencing`): promise the epoch to this node itself, and then ask the others to promise it. A node
  *    that has promised an epoch rejects all older leaders.
  * 3. Gather (request `rows`): copy the rows that this node lacks from the nodes that voted. Raft elects a node with an up-to-date log
  *    instead. That is impossible here, because followers receive writes in any order, so that each may have writes that the others lack.
@@ -11,7 +11,7 @@
  *
  * The safety rules are in responders.ts. They are checked twice: with the pre-vote, to give up early, and with the votes, which decide.
  *
- * Nodes respond to both `look` and `fence` with their position, in the message `standing`. `start` in a message is that of the sender or
+ * Nodes respond to both a pre-vote and a vote with their position. `start` in a message is that of the sender or
  * the receiver. See also INTERNALS.md, "Opening an epoch".
  *
  * The names of phases and messages are those of the HTTP API, and so cannot change.
@@ -23,7 +23,6 @@ import { Gathering } from './gathering.ts';
 import type { LeaderLimits, LeaderSettings } from './leader.ts';
 import type {
   ElectionOptions,
-  FenceRequest,
   Host,
   NodeId,
   NodePosition,
@@ -32,6 +31,7 @@ import type {
   Rejection,
   RowsRequest,
   RowsResponse,
+  VoteRequest,
 } from './message.ts';
 import { DEFAULT_WRITE_QUORUM } from './quorum.ts';
 import type { OpenedEpoch, Position, QuorumSetting, RunningIdentity } from './record.ts';
@@ -108,7 +108,7 @@ type PreVoteResult =
 /** The outcome of the vote so far. */
 export type VoteResult = { readonly t: 'won'; readonly won: WonEpoch } | { readonly t: 'wait'; readonly obstacle: Obstacle };
 
-type ElectionRequest = PositionRequest | FenceRequest | RowsRequest;
+type ElectionRequest = PositionRequest | VoteRequest | RowsRequest;
 
 export class Election {
   readonly candidate: CandidateInfo;
@@ -211,10 +211,10 @@ export class Election {
     // Once the epoch is won, no response changes that.
     if (sent === undefined || this.phase === 'storing') return;
     const { node, kind } = sent;
-    if (response.t === 'standing') {
+    if (response.t === 'position') {
       this.#highestEpoch = Math.max(this.#highestEpoch, response.promisedEpoch);
       this.#requests.onResponse(node);
-      if (kind === 'look') this.#onPreVote(node, response, now);
+      if (kind === 'preVote') this.#onPreVote(node, response, now);
       else this.#onVote(node, response, now);
     } else if (response.t === 'rows') {
       this.#requests.onResponse(node);
@@ -223,7 +223,7 @@ export class Election {
       this.#requests.onFailure(node, now);
       if (response.t !== 'refused') return;
       this.#highestEpoch = Math.max(this.#highestEpoch, response.epoch);
-      if (kind !== 'look' && RESTARTING_REJECTIONS.has(response.code)) this.#restartPreVote();
+      if (kind !== 'preVote' && RESTARTING_REJECTIONS.has(response.code)) this.#restartPreVote();
     }
   }
 
@@ -242,7 +242,7 @@ export class Election {
   #onRows(node: NodeId, response: RowsResponse): void {
     // A node that has restarted since its vote may hold less than it reported then.
     const startAtVote = this.#gathering.promisedBy(node)?.position.start;
-    const hasRestarted = startAtVote !== undefined && response.start !== undefined && response.start !== startAtVote;
+    const hasRestarted = startAtVote !== undefined && response.start !== startAtVote;
     if (hasRestarted) this.#restartPreVote();
     else this.#gathering.addPage(node, response);
   }
@@ -252,7 +252,7 @@ export class Election {
     // Once the epoch is won, no response changes that.
     if (sent === undefined || this.phase === 'storing') return;
     this.#requests.onFailure(sent.node, now);
-    if (sent.kind !== 'look') return;
+    if (sent.kind !== 'preVote') return;
     this.#positions.delete(sent.node);
     this.#chooseHandoverTarget(now);
   }
@@ -281,7 +281,7 @@ export class Election {
     const { config, options } = this.#parts;
     const { quorum: known, kMin } = this.assessment;
     if (options.quorum === null && known !== null) return known;
-    // Data of an older kvctl have no stored quorum, so the configured one is still in force.
+    // If no node has stored a quorum, the configured one is in force.
     const quorum = options.quorum ?? config.quorum ?? kMin ?? DEFAULT_WRITE_QUORUM;
     return { quorum: Math.min(quorum, this.#others.length), setAt: { epoch: this.epoch, seq: 0 } };
   }
@@ -429,7 +429,7 @@ export class Election {
       if (this.phase === 'looking') {
         if (!this.#needsPosition(node)) continue;
         this.#send(node, {
-          t: 'look',
+          t: 'preVote',
           from: this.candidate.nodeId,
           isHandover: node === this.#handoverTarget,
           ...(this.candidate.options.reason === 'failover' && { isSuccessor: true }),
@@ -443,11 +443,11 @@ export class Election {
     this.#requests.onSent(this.#host.send(node, message), node, message.t);
   }
 
-  #voteRequestFor(node: NodeId): FenceRequest {
+  #voteRequestFor(node: NodeId): VoteRequest {
     const { nodeId, members } = this.candidate;
     const known = this.#positions.get(node);
     return {
-      t: 'fence',
+      t: 'vote',
       from: nodeId,
       lineage: this.#lineage,
       epoch: this.promisedEpoch,
@@ -455,7 +455,7 @@ export class Election {
       start: known?.start ?? null,
       members,
       peers: this.#parts.follower.peers,
-      isBirth: this.#isBootstrap,
+      isBootstrap: this.#isBootstrap,
       ...(this.#refillsBlankNodes && { refills: true }),
     };
   }
@@ -549,9 +549,7 @@ export class Election {
   #isSource(promised: NodePosition): boolean {
     const reached = this.#ownPosition.watermark.epoch;
     if (this.candidate.options.isForced && promised.leftoverEpoch === reached) return this.#gathers;
-    // An outdated node of an older kvctl reports its epoch only in the pre-vote, because it is blank once it promises.
-    const held = promised.isBlank ? this.#positions.get(promised.node) : promised;
-    return this.#gathers && held?.isBlank === false && held.watermark.epoch === reached;
+    return this.#gathers && !promised.isBlank && promised.watermark.epoch === reached;
   }
 
   /** True if this node bootstraps the cluster, or was the leader when it stopped. It has every write, so it waits for no optional node. */

@@ -89,7 +89,7 @@ export class Follower {
     this.position = position;
     this.newest = head;
     this.#peers = new Map(position.peers);
-    // The node reports its own loss as another node would, so that candidates of an older kvctl detect it, too.
+    // The node reports its own loss as another node would, so that one rule detects both.
     if (hard !== null && markedChanges > position.changes)
       this.recordProgress(self.nodeId, { incarnation: self.incarnation, start: EARLIER_START, changes: markedChanges });
     this.#requests = new RequestQueue(host);
@@ -168,7 +168,7 @@ export class Follower {
     const { kMin } = this.#leftover ?? this.position;
     const { nodeId, incarnation, start } = this.#self;
     return {
-      t: 'standing',
+      t: 'position',
       node: nodeId,
       incarnation,
       start,
@@ -264,7 +264,7 @@ export class Follower {
       else this.#requests.respond(id, decision);
       return;
     }
-    assert(message.t !== 'fence', 'a fence is promised, refused or answered');
+    assert(message.t !== 'vote', 'a vote is promised, refused or answered');
     if (message.t === 'rows') this.#sendRows(id, message);
     else if (this.hard === null) this.#handleWhileBlank(id, message);
     else if (message.t === 'install') this.#install(id, message);
@@ -412,7 +412,7 @@ export class Follower {
   /** Returns the response to the leader. It reports only durable data, because the leader counts them as acked. */
   #replicateResponse(): ReplicateResponse {
     const { isBlank } = this;
-    const { watermark, cursor, movedInEpoch, kMin, changes } = this.position;
+    const { watermark, cursor, movedInEpoch, changes } = this.position;
     const { incarnation, start } = this.#self;
     return {
       t: 'replicated',
@@ -421,7 +421,6 @@ export class Follower {
       watermark,
       cursor,
       movedInEpoch,
-      kMin,
       isBlank,
       isCounted: !isBlank && watermark.epoch === this.hard?.promisedEpoch,
       newest: this.newest,
@@ -449,7 +448,7 @@ interface QueuedRequest {
 class RequestQueue {
   readonly #host: Host;
   readonly #queue: QueuedRequest[] = [];
-  /** A request that waits for the recovery of a blank node. If it stayed in the queue, the `fence` of a bootstrap would wait behind it forever. */
+  /** A request that waits for the recovery of a blank node. If it stayed in the queue, the vote of a bootstrap would wait behind it forever. */
   #deferred: QueuedRequest | null = null;
 
   constructor(host: Host) {

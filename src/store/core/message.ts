@@ -277,8 +277,6 @@ export interface ReplicateResponse {
   readonly watermark: Version;
   readonly cursor: Version;
   readonly movedInEpoch: number;
-  /** Only leaders of an older kvctl read this. */
-  readonly kMin: number | null;
   readonly isBlank: boolean;
   /** True if the node is not blank, had reached the leader's epoch, and the leader knew its start. The leader counts only such acks. */
   readonly isCounted: boolean;
@@ -332,13 +330,13 @@ export interface RowsResponse {
   readonly t: 'rows';
   readonly page: PageHeader;
   readonly rows: readonly KvRecord[];
-  /** After a restart, the node may hold less than it reported with its promise. Absent from nodes of an older kvctl. */
-  readonly start?: number;
+  /** After a restart, the node may hold less than it reported with its promise. */
+  readonly start: number;
 }
 
 /** Asks a node for its position (Raft: PreVote). A blank node also sends it, to learn what it had promised. */
 export interface PositionRequest {
-  readonly t: 'look';
+  readonly t: 'preVote';
   readonly from: NodeId;
   /**
    * True to ask the receiver to lead: the sender made nodes promise it an epoch and then found that it cannot lead, because the
@@ -350,8 +348,8 @@ export interface PositionRequest {
 }
 
 /** Asks a node to promise an epoch to `from` (Raft: RequestVote). It then rejects every leader of an older epoch. */
-export interface FenceRequest {
-  readonly t: 'fence';
+export interface VoteRequest {
+  readonly t: 'vote';
   readonly from: NodeId;
   readonly lineage: string;
   readonly epoch: number;
@@ -368,7 +366,7 @@ export interface FenceRequest {
    */
   readonly start: number | null;
   /** True if the cluster is being bootstrapped: every node is blank, and becomes a member by this promise. */
-  readonly isBirth: boolean;
+  readonly isBootstrap: boolean;
   /**
    * True if an operator forces this leader although too few nodes have data. Blank nodes then promise the epoch and are filled by
    * the leader.
@@ -376,15 +374,15 @@ export interface FenceRequest {
   readonly refills?: boolean;
 }
 
-/** The position of a node: its response to a pre-vote (`look`), and to a vote (`fence`) once the promise is durable. */
+/** The position of a node: its response to a pre-vote, and to a vote once the promise is durable. */
 export interface NodePosition {
-  readonly t: 'standing';
+  readonly t: 'position';
   readonly node: NodeId;
   readonly incarnation: string;
   readonly start: number;
   readonly lineage: string | null;
   readonly isBlank: boolean;
-  /** Only of a blank node that still has rows: the epoch that it had reached with them. An older kvctl does not report it. */
+  /** Only of a blank node that still has rows: the epoch that it had reached with them. */
   readonly leftoverEpoch?: number;
   /** Without a hard state, the epoch of the node's newest row, because it must have promised that one. */
   readonly promisedEpoch: number;
@@ -403,7 +401,7 @@ export interface NodePosition {
   readonly changes: number;
   /** How much data the other nodes had when this node last heard of them. */
   readonly peers: ProgressTable;
-  /** Only in responses to `look`, and only of a node with failover. */
+  /** Only in responses to a pre-vote, and only of a node with failover. */
   readonly contact?: LeaderContact;
 }
 
@@ -423,7 +421,7 @@ export interface Rejection {
   readonly message: string;
 }
 
-export type PeerRequest = ReplicateRequest | InstallRequest | PositionRequest | FenceRequest | RowsRequest;
+export type PeerRequest = ReplicateRequest | InstallRequest | PositionRequest | VoteRequest | RowsRequest;
 export type PeerResponse = ReplicateResponse | InstallResponse | NodePosition | RowsResponse | Rejection;
 
 /** Rows by their keys; null means that the key has no row. */

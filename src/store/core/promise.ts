@@ -5,18 +5,18 @@
  * candidates want the same epoch, only one can get a majority and lead it. A node that promised the epoch to the other one then promises it
  * to the leader, unless it has reached the epoch already. See INTERNALS.md, "Opening an epoch".
  *
- * The request `fence` asks for a promise (Raft: RequestVote). A request names its receiver by its `incarnation` and its `start`. Either is
+ * The request `vote` asks for a promise (Raft: RequestVote). A request names its receiver by its `incarnation` and its `start`. Either is
  * null if the sender does not know it.
  *
  * A node is blank in two stages. First it has no hard state (`hard` is null). Then it has learnt from the others what it may have promised
  * (recovery.ts), and `hard.blank` is true until a leader has filled it.
  */
-import type { FenceRequest, InstallRequest, NodePosition, Rejection, ReplicateRequest, RowsRequest } from './message.ts';
+import type { InstallRequest, NodePosition, Rejection, ReplicateRequest, RowsRequest, VoteRequest } from './message.ts';
 import type { HardState, Position, Progress, RunningIdentity } from './record.ts';
 import type { Version } from './version.ts';
 
 /** Requests that a follower handles one after the other. */
-export type SerialRequest = ReplicateRequest | InstallRequest | FenceRequest | RowsRequest;
+export type SerialRequest = ReplicateRequest | InstallRequest | VoteRequest | RowsRequest;
 
 /** What the node does with a request. */
 type Decision =
@@ -49,7 +49,7 @@ export interface StoredState extends DurableState {
 export function decideOnRequest(message: SerialRequest, self: RunningIdentity, durable: DurableState): Decision {
   if (isForOtherIncarnation(message, self)) return refuseIncarnation(durable, self, message.incarnation);
   switch (message.t) {
-    case 'fence':
+    case 'vote':
       return decideOnVote(message, self, durable);
     case 'rows':
       return decideOnRows(message, self, durable);
@@ -76,7 +76,7 @@ export function isUnderPromise(message: SerialRequest, self: RunningIdentity, ha
  */
 export function isCurrent(message: SerialRequest, self: RunningIdentity, { promisedEpoch, promisedTo }: HardState): boolean {
   if (message.t === 'rows') return false;
-  if (message.t === 'fence') return message.epoch > promisedEpoch;
+  if (message.t === 'vote') return message.epoch > promisedEpoch;
   const isForThisProcess = message.start === self.start;
   if (!isForThisProcess) return false;
   if (message.epoch !== promisedEpoch) return message.epoch > promisedEpoch;
@@ -101,7 +101,7 @@ function refuseStart(durable: DurableState, { nodeId, start }: RunningIdentity, 
   return refuse(durable, 'wrong_incarnation', text);
 }
 
-function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: DurableState): Decision {
+function decideOnVote(message: VoteRequest, self: RunningIdentity, durable: DurableState): Decision {
   const { hard, position } = durable;
   if (hard === null && !mayVoteWhileBlank(message, position)) return 'report position';
   // The node has restarted since the pre-vote, and may hold other data than it reported there. The candidate asks it again.
@@ -128,16 +128,16 @@ function decideOnVote(message: FenceRequest, self: RunningIdentity, durable: Dur
  * The vote of a blank node does not count, so it casts none. The exceptions are the bootstrap, and a leader that an operator forces
  * with the remaining data (`refills`), if this node has responded to its pre-vote, so that the request has a `start`.
  */
-function mayVoteWhileBlank(message: FenceRequest, position: Position): boolean {
+function mayVoteWhileBlank(message: VoteRequest, position: Position): boolean {
   return isBootstrap(message, position) || (message.refills === true && message.start !== null);
 }
 
 /**
- * Returns true if the request makes this node a member of a new cluster (`isBirth` on the wire). That needs the node's incarnation and
+ * Returns true if the request makes this node a member of a new cluster (`isBootstrap` on the wire). That needs the node's incarnation and
  * a store that never held anything. A late request could otherwise turn a node that lost its data into a member that counts.
  */
-function isBootstrap(message: FenceRequest, position: Position): boolean {
-  return message.isBirth && message.incarnation !== null && position.changes === 0;
+function isBootstrap(message: VoteRequest, position: Position): boolean {
+  return message.isBootstrap && message.incarnation !== null && position.changes === 0;
 }
 
 /** Only the candidate that this node promised the epoch to may read its rows. No leader can change them then between two pages. */

@@ -88,7 +88,7 @@ export interface OpenedEpoch {
   readonly isForced: boolean;
   /**
    * The lineage has every write of the previous epoch that was acknowledged with at least this quorum, even if a responder had lost
-   * the end of its log undetected. Absent if an older kvctl opened the epoch or passed the opening on.
+   * the end of its log undetected. Absent if the history was stored without it.
    */
   readonly certainForQuorum?: number;
 }

@@ -73,12 +73,12 @@ export class Recovery {
     if (epoch >= this.#leader.epoch) this.#leader = { node: from, epoch };
   }
 
-  /** Asks the missing nodes for their positions, with the request of a pre-vote (`look`). */
+  /** Asks the missing nodes for their positions, with the request of a pre-vote. */
   turn(now: Ms): void {
     if (now < this.#retryAt || this.#inFlight.size > 0) return;
     this.#retryAt = now + RETRY_MS;
     for (const node of this.missing)
-      this.#inFlight.set(this.#host.send(node, { t: 'look', from: this.#self.nodeId, isHandover: false }), node);
+      this.#inFlight.set(this.#host.send(node, { t: 'preVote', from: this.#self.nodeId, isHandover: false }), node);
   }
 
   /** Returns the hard state to continue with, or null if too few nodes have responded. */

@@ -392,8 +392,8 @@ export class Replica {
 
   #onRecoveryResponse(request: number, message: PeerResponse): void {
     const { follower } = this;
-    const state = message.t === 'standing' ? follower.recovery?.onResponse(request, message) : undefined;
-    if (message.t !== 'standing') follower.recovery?.onFailure(request);
+    const state = message.t === 'position' ? follower.recovery?.onResponse(request, message) : undefined;
+    if (message.t !== 'position') follower.recovery?.onFailure(request);
     // The node may have got a hard state in another way since.
     if (!state || follower.hard !== null || !this.#host.isStoreFree()) return;
     // The cluster exists already, so an attempt of this node to bootstrap it must end.
@@ -458,7 +458,7 @@ export class Replica {
       this.#emit({ t: 'respond', id, message: refusal });
       return;
     }
-    if (message.t === 'look') return this.#onPositionRequest(id, message);
+    if (message.t === 'preVote') return this.#onPositionRequest(id, message);
     const isLeading = this.leader !== null || this.#candidate.isActive;
     if (isLeading && isOfNewerLeader(message, this.follower, this.#candidate.promisedEpoch)) this.#depose(message.epoch, message.from);
     this.#failover?.onPeerRequest(message);

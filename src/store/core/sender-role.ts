@@ -31,7 +31,7 @@ export function isOfNewerLeader(message: SerialRequest, { hard, position }: Dura
  */
 export function isOfNewCandidate(message: SerialRequest, hard: HardState | null): boolean {
   if (hard === null) return false;
-  if (message.t === 'fence') return hard.lineage === message.lineage && message.epoch > hard.promisedEpoch;
+  if (message.t === 'vote') return hard.lineage === message.lineage && message.epoch > hard.promisedEpoch;
   return message.t === 'rows' && hard.promisedTo === message.from && hard.promisedEpoch === message.epoch;
 }
 

@@ -8,7 +8,7 @@
  */
 import type { Socket } from 'node:net';
 import type { buildConnector } from 'undici';
-import { type ExpectedNode, handshake, type VerifiedPeer } from './handshake.ts';
+import { type ExpectedNode, handshake } from './handshake.ts';
 
 export class NewProcessError extends Error {}
 
@@ -17,14 +17,12 @@ export class VerifiedConnections {
   authorization: string | null = null;
   readonly #open: buildConnector.connector;
   readonly #expected: ExpectedNode;
-  readonly #onVerified: (introduced: VerifiedPeer) => void;
   /** Connections whose first request had the wrong headers. The next requests use them. */
   #spare: Socket[] = [];
 
-  constructor(open: buildConnector.connector, expected: ExpectedNode, onVerified: (introduced: VerifiedPeer) => void = () => {}) {
+  constructor(open: buildConnector.connector, expected: ExpectedNode) {
     this.#open = open;
     this.#expected = expected;
-    this.#onVerified = onVerified;
   }
 
   /** The option `connect` of the pool. */
@@ -63,8 +61,6 @@ export class VerifiedConnections {
   }
 
   async #introduce(socket: Socket): Promise<void> {
-    const introduced = await handshake(socket, this.#expected);
-    this.#onVerified(introduced);
-    this.authorization = introduced.authorization;
+    this.authorization = await handshake(socket, this.#expected);
   }
 }

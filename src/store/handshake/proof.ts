@@ -7,13 +7,18 @@
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { parseJson } from '../../lib/text.ts';
+import { PROTOCOL } from '../api/protocol.ts';
 
 export const PROOF_PATH = '/proof';
 const SCHEME = 'kvctl';
 const CHALLENGE = /^[0-9a-f]{32}$/;
 
 /** What a node without a token answers: it accepts every request, so the caller must not send one. */
-export const NO_TOKEN = '{"proof":null}';
+export const NO_TOKEN = JSON.stringify({ proof: null, protocol: PROTOCOL });
+
+export function saysNoToken(answer: string): boolean {
+  return (parseJson(answer) as { readonly proof?: unknown } | null | undefined)?.proof === null;
+}
 
 /** The side of the node. */
 export class Prover {
@@ -30,7 +35,7 @@ export class Prover {
   /** Returns the answer as JSON text; null if the challenge is invalid. `node` is the name of the node that is asked. */
   answer(challenge: string, node: string): string | null {
     if (!CHALLENGE.test(challenge)) return null;
-    return JSON.stringify({ node, start: this.#start, proof: proofOf(this.#token, challenge, this.#start, node) });
+    return JSON.stringify({ node, start: this.#start, proof: proofOf(this.#token, challenge, this.#start, node), protocol: PROTOCOL });
   }
 }
 

@@ -51,7 +51,7 @@ export function receiverCheck(runtime: Runtime, log: Log): CheckReceiver {
  * sends `http://0.0.0.0:5000` as its address; it is replaced by the address from which the request came.
  */
 export function withAddress<Message extends PeerRequest>(message: Message, request: IncomingMessage): Message {
-  if (message.t === 'look' || message.t === 'rows') return message;
+  if (message.t === 'preVote' || message.t === 'rows') return message;
   const sender = message.members.find((member) => member.id === message.from);
   const address = request.socket.remoteAddress?.replace(/^::ffff:/, '');
   if (sender === undefined || address === undefined || !EVERYWHERE.test(sender.url)) return message;

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type Koa from 'koa';
 import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
+import { INTERNAL_PATHS } from '../api/internal.ts';
 import { DIALECTS } from '../api/labs/all.ts';
 import { maxBodyBytes } from '../api/value.ts';
 import { Prover } from '../handshake/proof.ts';
@@ -22,6 +23,7 @@ import { errorFor, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
 import { fastPathRoutes, isForStream, isPlainPut, streamReceiver } from './fast-path.ts';
 import type { Handlers } from './operation-routes.ts';
+import { otherProtocolRoutes } from './other-protocol.ts';
 import { asKvctlError, nativeErrorFormat } from './response.ts';
 import { adminHandlers, faultHandlers } from './routes/admin.ts';
 import { internalRoutes } from './routes/internal.ts';
@@ -55,6 +57,7 @@ export function createApp(parts: NodeParts): Server {
   const checkHost = hostChecker(config, () => runtime.replica.members);
   const serveWithKoa = koaApp(node, prover, dialect).callback();
   const serveFastPath = fastPathRoutes(node);
+  const refuseOtherProtocol = otherProtocolRoutes(node);
   const server = createApiServer({
     checkHost,
     brokenRequests,
@@ -63,7 +66,7 @@ export function createApp(parts: NodeParts): Server {
     mayOverlap: arePuts,
     isUpgrade: isForStream,
     serve: (request, response) => {
-      const isHandled = dialect?.serve(request, response) || serveFastPath(request, response);
+      const isHandled = dialect?.serve(request, response) || serveFastPath(request, response) || refuseOtherProtocol(request, response);
       if (!isHandled) void serveWithKoa(request, response);
     },
   });
@@ -97,7 +100,7 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
 /** Returns the methods of the fast path and of a lab's API. */
 function methodsOutsideKoa(request: IncomingMessage, path: string, dialect: DialectRoutes | null): readonly string[] {
   const labMethods = dialect?.methodsAt(request, path) ?? [];
-  return [...(path === '/replicate' ? ['POST'] : []), ...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : [])];
+  return [...(path === INTERNAL_PATHS.replicate ? ['POST'] : []), ...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : [])];
 }
 
 /** Returns the handler for HTTP upgrades, which turns a leader's connection into a replication stream. */

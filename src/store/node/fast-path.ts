@@ -1,5 +1,5 @@
 /**
- * The most frequent calls: `PUT /kv/:key`, and `/replicate` as a request or as a stream (replication-stream.ts). They do without Koa: even
+ * The most frequent calls: `PUT /kv/:key`, and the replication of writes as a request or as a stream (replication-stream.ts). They do without Koa: even
  * as the first middleware of its application, a write would cost the leader more CPU time.
  * A write gets the same checks here as in operation-routes.ts, which serves it instead if it has a condition in a header.
  */

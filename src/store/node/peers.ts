@@ -3,14 +3,13 @@
  * there is none. Nothing is retried here, because the core decides when to send something again.
  *
  * With a token, no request is written to a connection before the server has proved that it knows the token (store/handshake).
- * There are two exceptions, which get the token itself: a server whose HTTPS certificate is valid, and a node that responds like an
- * older kvctl without the handshake. That node must have been started with the token, or be on another machine and never have
- * given this process a proof (SECURITY.md).
+ * The exception is a server whose HTTPS certificate is valid, which gets the token itself.
  */
 import type { Socket } from 'node:net';
 import { buildConnector, Pool } from 'undici';
 import { encodeRequest, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES, STREAM_PROTOCOL, TO_HEADER } from '../api/internal.ts';
 import { decodeResponse } from '../api/internal-responses.ts';
+import { describeOtherProtocol } from '../api/protocol.ts';
 import type { NodeId, PeerRequest, PeerResponse } from '../core/message.ts';
 import type { Member } from '../core/record.ts';
 import { NewProcessError, VerifiedConnections } from '../handshake/connections.ts';
@@ -36,6 +35,7 @@ export interface PeersOptions {
 }
 
 interface Peer {
+  readonly id: NodeId;
   readonly pool: Pool;
   readonly headers: readonly string[];
   /** Performs the token handshake on each connection. Null without a token, and for HTTPS, where the certificate identifies the server. */
@@ -58,8 +58,8 @@ export class Peers {
   readonly #options: PeersOptions;
   readonly #urls = new Map<NodeId, string>();
   readonly #peers = new Map<NodeId, Peer>();
-  /** The nodes that have proved that they know the token. They never get the token itself. */
-  readonly #proven = new Set<NodeId>();
+  /** The nodes whose last response showed another protocol. The log has a line about each. */
+  readonly #refusing = new Set<NodeId>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -109,8 +109,8 @@ export class Peers {
     const path = INTERNAL_PATHS[message.t];
     const text = encodeRequest(message);
     const { failoverMs, requestTimeoutMs } = this.#options;
-    // A pre-vote (`look`) is repeated after each election timeout, so with a longer timeout they would pile up at a node that hangs.
-    const timeout = message.t === 'look' && failoverMs > 0 ? Math.min(failoverMs, requestTimeoutMs) : requestTimeoutMs;
+    // A pre-vote is repeated after each election timeout, so with a longer timeout they would pile up at a node that hangs.
+    const timeout = message.t === 'preVote' && failoverMs > 0 ? Math.min(failoverMs, requestTimeoutMs) : requestTimeoutMs;
     const request =
       message.t === 'rows' ? ({ path: `${path}?${text}`, method: 'GET' } as const) : ({ path, method: 'POST', body: text } as const);
     // undici's timeouts start when it writes the request. This timer covers the handshake before that, in which a node may hang, too.
@@ -123,7 +123,7 @@ export class Peers {
       { ...request, headers: headersOf(peer), headersTimeout: timeout, bodyTimeout: timeout },
       {
         onRequestStart: () => clearTimeout(timer),
-        onResponseStart() {},
+        onResponseStart: (_controller, status) => this.#checkProtocol(peer, status),
         onResponseData(controller, chunk) {
           bytes += chunk.length;
           if (bytes > maxBytes) controller.abort(new Error(`expected an answer of at most ${maxBytes} bytes`));
@@ -188,13 +188,17 @@ export class Peers {
     if (known !== undefined) return known;
     const url = this.#urls.get(to);
     if (url === undefined) return null;
-    const { token, knowsEveryNode } = this.#options;
+    const { token, knowsEveryNode, requestTimeoutMs } = this.#options;
+    const host = knowsEveryNode ? undefined : 'localhost';
     const headers = ['content-type', 'application/json', FROM_HEADER, this.#options.nodeId(), TO_HEADER, to];
     // Without NODES, the other node does not know its host name, and would reject a Host header with dots (auth.ts).
-    if (!knowsEveryNode) headers.push('host', 'localhost');
+    if (host !== undefined) headers.push('host', host);
     // A proxy in front of a node may offer HTTP/2, which does not support the upgrade to a stream.
     const connector = buildConnector({ timeout: CONNECT_TIMEOUT_MS, allowH2: false });
-    const verifiedConnections = token === null || url.startsWith('https:') ? null : this.#newVerifiedConnections(to, url, token, connector);
+    const verifiedConnections =
+      token === null || url.startsWith('https:')
+        ? null
+        : new VerifiedConnections(connector, { token, url, node: to, host, timeoutMs: requestTimeoutMs });
     if (token !== null && verifiedConnections === null) headers.push('authorization', `Bearer ${token}`);
     const pool = new Pool(url, {
       connections: this.#options.connections,
@@ -203,31 +207,26 @@ export class Peers {
       keepAliveTimeout: 60_000,
       allowH2: false,
     });
-    const peer: Peer = { pool, headers, verifiedConnections, stream: null, nextUpgradeAtMs: 0, upgradeBackoffMs: MIN_UPGRADE_BACKOFF_MS };
+    const peer: Peer = {
+      id: to,
+      pool,
+      headers,
+      verifiedConnections,
+      stream: null,
+      nextUpgradeAtMs: 0,
+      upgradeBackoffMs: MIN_UPGRADE_BACKOFF_MS,
+    };
     this.#peers.set(to, peer);
     return peer;
   }
 
-  #newVerifiedConnections(to: NodeId, url: string, token: string, connector: ReturnType<typeof buildConnector>): VerifiedConnections {
-    const { knowsEveryNode, requestTimeoutMs, warn } = this.#options;
-    let hasWarned = false;
-    // A remote node of an older kvctl has no handshake, and gets the token without a proof. Otherwise a rolling upgrade would be
-    // impossible.
-    const mayGetTokenWithoutProof = (isLocal: boolean) => {
-      if (isLocal || this.#proven.has(to)) return false;
-      if (!hasWarned)
-        warn(`${to} at ${url} cannot prove that it knows the cluster's token, as an older kvctl: it gets the token until it is updated`);
-      hasWarned = true;
-      return true;
-    };
-    const host = knowsEveryNode ? undefined : 'localhost';
-    return new VerifiedConnections(
-      connector,
-      { token, url, node: to, host, isTrusted: mayGetTokenWithoutProof, timeoutMs: requestTimeoutMs },
-      ({ isProven }) => {
-        if (isProven) this.#proven.add(to);
-      },
-    );
+  /** Warns once if the response shows that the node has no route for this protocol. */
+  #checkProtocol({ id }: Peer, status: number): void {
+    if (status !== 404) this.#refusing.delete(id);
+    else if (!this.#refusing.has(id)) {
+      this.#refusing.add(id);
+      this.#options.warn(describeOtherProtocol(id));
+    }
   }
 }
 

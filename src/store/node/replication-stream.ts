@@ -2,8 +2,8 @@
  * The leader's end of the connection on which it streams records to one follower and gets the acks. It replaces a request for
  * each batch. The follower's end is in fast-path.ts.
  *
- * It begins with `GET /replicate` and `Upgrade: kvctl-replication`, and is a plain socket after the answer 101. The leader writes
- * lines of JSON, each of which could be the body of a `POST /replicate`. The follower answers each with a line that has the
+ * It begins with a GET of the path `replicate` with `Upgrade: kvctl-replication`, and is a plain socket after the answer 101. The leader writes
+ * lines of JSON, each of which could be the body of a POST to that path. The follower answers each with a line that has the
  * `order` of the request, because answers may overtake each other. An invalid line ends the connection, and all requests without
  * an answer have failed. The core then sends a probe, an ordinary request.
  */

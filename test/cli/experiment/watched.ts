@@ -34,6 +34,7 @@ export function watchedContext(signal = new AbortController().signal) {
   const context: Context = {
     clusterName: 'default',
     isLocal: false,
+    acceptsAnyProtocol: false,
     usedCluster: null,
     remote: null, // Otherwise a test would use the containers that a developer has started in the repository.
     isClusterNamed: true,

@@ -21,10 +21,3 @@ test('the report of a node counts, whatever the words of its message', () => {
 test('the report of an earlier start does not count', () => {
   expect(refusalOf(report, 'kvctl node: other words', 'kvctl node: a full disk')).toEqual({ message: 'a full disk', damage: null });
 });
-
-test('the damage of a node of a released commit is recognised by its message', () => {
-  const refill = `kvctl node: ${damage.finding}. Remove them with \`kvctl restart n2 --purge\`, and the other nodes send them again`;
-  const accept = '. If no other node has them, `kvctl restart n2 --force` goes on with what is left';
-  expect(refusalOf(`${refill}${accept}`)?.damage).toEqual(damage);
-  expect(refusalOf(refill)?.damage).toEqual({ ...damage, is_acceptable: false });
-});

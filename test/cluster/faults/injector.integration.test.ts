@@ -1,14 +1,10 @@
 /**
  * Faults in a cluster of three processes. The golden file writes each `Action` in YAML, and its commands are named after the methods
- * that they call. At first n1 and n2 behave like an older kvctl whose files are gone.
+ * that they call.
  */
 
-import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { resolveEntry } from '#entry';
 import type { Episode } from '../../../src/bench/plan/chaos-schedule.ts';
 import { Nemesis } from '../../../src/bench/testbeds/cluster/nemesis.ts';
 import { startTemporaryCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
@@ -21,14 +17,6 @@ import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { freePorts, until } from '../sandbox.ts';
 
 const HOUR_MS = 3_600_000;
-const OLDER = `import { Server } from 'node:http';
-const { emit } = Server.prototype;
-Server.prototype.emit = function (event, request, response) {
-  const lacksFile = event === 'request' && request.url.startsWith('/admin/') && process.env.NODE_ID !== 'n3';
-  if (!lacksFile) return emit.apply(this, arguments);
-  response.writeHead(500).end('{"error":"internal","message":"no such module","definite":false,"detail":{}}');
-};
-await import(${JSON.stringify(pathToFileURL(resolveEntry('node/main')))});`;
 
 /** An `Action`, except that a constant delay is a number. */
 type WrittenAction = Action & { readonly nodes?: string; readonly delayMs?: number };
@@ -53,10 +41,9 @@ goldenTests(import.meta, async () => {
   const { home, names } = fixture;
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
-  writeFileSync(join(home.path, 'older.mjs'), OLDER);
   const { signal } = new AbortController();
   const spec = parseSpec({ followers: 2, quorum: 1, delay: '1', port: await freePorts(3), settings: { FAULT_INJECTION: 'on' } });
-  const cluster = Object.assign(await startTemporaryCluster(spec, { signal, entry: join(home.path, 'older.mjs') }), { entry: undefined });
+  const cluster = await startTemporaryCluster(spec, { signal });
   const { client, nodes } = cluster;
   let control: ClusterControl;
 

@@ -10,6 +10,7 @@ import { partial } from 'zod/mini';
 import { diagnoseNodes } from '../../../src/cluster/inspect/advice.ts';
 import type { RemoteCluster } from '../../../src/cluster/inspect/cluster-ref.ts';
 import { nodeStatus } from '../../../src/store/api/api.ts';
+import { PROTOCOL } from '../../../src/store/api/protocol.ts';
 import { changeClusterState, noteRunning, writeStateOfServers } from '../../cli/cluster-state.ts';
 import { cliFixture } from '../../cli/fixture.ts';
 import { runHere } from '../../cli/here.ts';
@@ -41,6 +42,7 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
   return {
     name: 'lab',
     target: 'remote',
+    protocol: PROTOCOL,
     token: TOKEN,
     store: 'sqlite',
     nodes: urls.map((url, index) => ({ id: `n${index + 1}`, url, log: null })),
@@ -69,8 +71,6 @@ const behaviour = z.strictObject({
   slow_ms: z.number().default(0),
   /** If set, a promotion succeeds unless its timeout is shorter: the other nodes take this long to respond to the pre-vote. */
   pre_vote_ms: z.number().optional(),
-  /** The status of GET /health. */
-  sick: z.number().default(200),
   /** The error of every change. */
   refuses: z.string().optional(),
   /** Members of its links, by the other node. */
@@ -91,17 +91,7 @@ goldenTests(import.meta, async () => {
   const scriptOf =
     (node: string): Script =>
     async ({ method, target, body }, response) => {
-      const {
-        leads,
-        silent,
-        ignores,
-        slow_ms: slowMs,
-        pre_vote_ms: preVoteMs,
-        sick,
-        links,
-        refuses,
-        ...own
-      } = says[node] ?? behaviour.parse({});
+      const { leads, silent, ignores, slow_ms: slowMs, pre_vote_ms: preVoteMs, links, refuses, ...own } = says[node] ?? behaviour.parse({});
       if (silent) return void response.destroy();
       if (says[node] !== undefined && ignores > 0) {
         says[node].ignores -= 1;
@@ -115,7 +105,7 @@ goldenTests(import.meta, async () => {
       hasPromoted ||= target === '/admin/promote';
       if (target === '/status' && hasPromoted && afterStatus?.id === node) [says, afterStatus] = [afterStatus.says, null];
       if (target === '/status') return answerJson(response, 200, { ...FOLLOWS, node, members, pid: process.pid, ...role, ...own });
-      if (target === '/health') return answerJson(response, sick, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
+      if (target === '/health') return answerJson(response, 200, { status: 'ok', role: 'follower', node_id: node, epoch: 1 });
       if (method === 'PUT' && saysAfterWrite !== null) [says, saysAfterWrite] = [saysAfterWrite, null];
       if (method !== 'GET' && refuses)
         return answerJson(response, 503, { error: refuses, message: refuses, definite: true, detail: { missing: [] } });

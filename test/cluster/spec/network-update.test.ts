@@ -5,7 +5,6 @@ import { type NetworkRecord, NO_OVERRIDES, planNetworkUpdate, type TableChange }
 import { decodeLinks, encodeLinks } from '../../../src/cluster/spec/runtime-settings.ts';
 import { parseDelayOption } from '../../../src/cluster/spec/spec.ts';
 import type { SettingsBackup } from '../../../src/cluster/state/cluster-state.ts';
-import { GatewayNetwork } from '../../../src/databases/gateway/network.ts';
 import type { NetworkRequest } from '../../../src/store/api/api.ts';
 import { toNetworkResponse } from '../../../src/store/api/from-core.ts';
 import { Network } from '../../../src/store/core/network.ts';
@@ -118,15 +117,6 @@ test.for([
   write();
   update(change);
   expect(write()).toEqual(restarts ? first : second);
-});
-
-test('the constants of an older gateway do not replace the range that they come from, but another constant does', () => {
-  const gateway = new GatewayNetwork(IDS, '0-90', 1);
-  const link = (delay: number) => ({ delay: `${delay}`, loss: 0, is_partitioned: false, one_way: null, blocked: 0 });
-  const nodes = { n1: link(gateway.delayOf(0, 2)), n2: link(17) };
-  const byNode = new Map([['n3', { seed: 1, writes_since_seed: 0, nodes }]]);
-  const { record } = planNetworkUpdate(RECORD, { ids: IDS, hasGateway: true, leader: 'n3', byNode }, {});
-  expect(Object.values(encodeLinks(record.table.links)).map(({ delay }) => delay)).toEqual(['0-90', '17', '0-90']);
 });
 
 const CUT_N2: TableChange = { cuts: { pairs: [['n1', 'n2']], change: 'cut' } };

@@ -222,7 +222,7 @@ export const MUTANTS: readonly Mutant[] = [
   // What the simulator found in the core, once more.
   mutant('a stranger keeps a blank node from being filled', Recovery.prototype, 'hasResponses', () => true),
   mutant("a birth's fence counts all nodes that respond", Replica.prototype, 'step', function (right, now, input: Input) {
-    if (input.t !== 'request' || input.message.t !== 'fence' || !input.message.isBirth) return right(now, input);
+    if (input.t !== 'request' || input.message.t !== 'vote' || !input.message.isBootstrap) return right(now, input);
     const { incarnation, start } = this.nodePosition();
     return right(now, { ...input, message: { ...input.message, incarnation, start } });
   }),

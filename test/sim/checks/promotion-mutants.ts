@@ -62,7 +62,7 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
   together(
     'nodes of an older lineage are gathered from, with all that they hold',
     heard('', (answer, replica) => {
-      if (answer.t !== 'standing' || answer.isBlank) return answer;
+      if (answer.t !== 'position' || answer.isBlank) return answer;
       const own = replica.nodePosition().watermark.epoch;
       return answer.watermark.epoch < own ? { ...answer, watermark: { epoch: own, seq: 0 } } : answer;
     }),
@@ -71,14 +71,14 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
     ),
   ),
   heard('candidates are compared by seq alone, whatever epoch they reached', (answer, replica) => {
-    if (answer.t !== 'standing' || answer.isBlank || answer.watermark.epoch === 0) return answer;
+    if (answer.t !== 'position' || answer.isBlank || answer.watermark.epoch === 0) return answer;
     return { ...answer, watermark: { ...answer.watermark, epoch: replica.nodePosition().watermark.epoch } };
   }),
   mutant('a promoted leader opens at once', Leader.prototype, 'nodesInEpoch', function (right) {
     return this.epoch === 1 ? right() : ['n1', ...this.links.map(({ node }: Link) => node)];
   }),
   heard('a blank node counts for a promotion', (answer, replica) => {
-    if (answer.t !== 'standing' || !answer.isBlank) return answer;
+    if (answer.t !== 'position' || !answer.isBlank) return answer;
     const { hard } = replica.follower;
     return { ...answer, isBlank: false, promisedEpoch: hard?.promisedEpoch ?? 0, promisedTo: replica.nodeId };
   }),

@@ -2,10 +2,9 @@ import { spawnSync } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { decodeFence, decodeInstall, decodeLook, decodeReplicate, decodeRows, encodeRequest } from '../../../src/store/api/internal.ts';
+import { decodeInstall, decodePreVote, decodeReplicate, decodeRows, decodeVote, encodeRequest } from '../../../src/store/api/internal.ts';
 import { decodeResponse, encodeResponse } from '../../../src/store/api/internal-responses.ts';
 import type {
-  FenceRequest,
   InstallRequest,
   InstallResponse,
   NodePosition,
@@ -16,12 +15,13 @@ import type {
   ReplicateResponse,
   RowsRequest,
   RowsResponse,
+  VoteRequest,
 } from '../../../src/store/core/message.ts';
 import type { KvRecord } from '../../../src/store/core/record.ts';
 import type { Version } from '../../../src/store/core/version.ts';
 import { refusalOf } from '../../support/failure-of.ts';
 import { character } from './any-text.ts';
-import { fenceRequest, replicateRequest } from './replicate-request.ts';
+import { replicateRequest, voteRequest } from './replicate-request.ts';
 
 const count = fc.oneof(fc.nat(), fc.constantFrom(0, Number.MAX_SAFE_INTEGER));
 const version: fc.Arbitrary<Version> = fc.record({ epoch: count, seq: count });
@@ -75,8 +75,8 @@ const install: fc.Arbitrary<InstallRequest> = fc.record({
     .tuple(fc.array(record, { maxLength: 4 }), fc.array(anyText, { maxLength: 4 }))
     .map(([found, absent]) => new Map([...absent.map((key) => [key, null] as const), ...found.map((row) => [row.key, row] as const)])),
 });
-const fence: fc.Arbitrary<FenceRequest> = fc.record({ t: fc.constant('fence'), ...leader, peers, isBirth: fc.boolean() });
-const look: fc.Arbitrary<PositionRequest> = fc.record({ t: fc.constant('look'), from: anyName, isHandover: fc.boolean() });
+const vote: fc.Arbitrary<VoteRequest> = fc.record({ t: fc.constant('vote'), ...leader, peers, isBootstrap: fc.boolean() });
+const preVote: fc.Arbitrary<PositionRequest> = fc.record({ t: fc.constant('preVote'), from: anyName, isHandover: fc.boolean() });
 const wellFormed = anyText.filter((text) => text.isWellFormed());
 const rowsAbove: fc.Arbitrary<RowsRequest> = fc.record({
   ...{ t: fc.constant('rows'), from: fc.constant('n3'), lineage: wellFormed, epoch: fc.constant(7), incarnation: wellFormed },
@@ -89,7 +89,6 @@ const replicated: fc.Arbitrary<ReplicateResponse> = fc.record({
   watermark: version,
   cursor: version,
   movedInEpoch: count,
-  kMin: nullableCount,
   isBlank: fc.boolean(),
   isCounted: fc.boolean(),
   newest: version,
@@ -101,12 +100,14 @@ const installed: fc.Arbitrary<InstallResponse> = fc.record({
   suspects: fc.array(fc.record({ key: anyText, version }), { maxLength: 5 }),
   checkedTo: version,
 });
-const rows: fc.Arbitrary<RowsResponse> = fc.record(
-  { t: fc.constant('rows'), page, rows: fc.array(record, { maxLength: 5 }), start: count },
-  { requiredKeys: ['t', 'page', 'rows'] },
-);
-const standing: fc.Arbitrary<NodePosition> = fc.record({
-  t: fc.constant('standing'),
+const rows: fc.Arbitrary<RowsResponse> = fc.record({
+  t: fc.constant('rows'),
+  page,
+  rows: fc.array(record, { maxLength: 5 }),
+  start: count,
+});
+const position: fc.Arbitrary<NodePosition> = fc.record({
+  t: fc.constant('position'),
   quorum: fc.option(quorumSetting, { nil: null }),
   node: anyText,
   incarnation: anyText,
@@ -127,8 +128,8 @@ describe('an internal message', () => {
   test.each<[string, fc.Arbitrary<PeerRequest>, (text: string) => PeerRequest]>([
     ['replicate', replicate, decodeReplicate],
     ['install', install, decodeInstall],
-    ['fence', fence, decodeFence],
-    ['look', look, decodeLook],
+    ['vote', vote, decodeVote],
+    ['preVote', preVote, decodePreVote],
     ['rows', rowsAbove, (text) => decodeRows('n3', text)],
   ])('of the kind %s comes out of its text as it went in, whatever its keys and values are', async (_kind, messages, decode) => {
     await fc.assert(
@@ -153,7 +154,7 @@ describe('an internal message', () => {
 
   test('that answers comes out as it went in', async () => {
     await fc.assert(
-      fc.property(fc.oneof(replicated, standing, installed, rows), (answer: PeerResponse) => {
+      fc.property(fc.oneof(replicated, position, installed, rows), (answer: PeerResponse) => {
         if (answer.t === 'refused') return;
         expect(decodeResponse(encodeResponse(answer))).toEqual(answer);
       }),
@@ -163,20 +164,19 @@ describe('an internal message', () => {
 
 const BODIES = {
   replicate: [encodeRequest(replicateRequest()), decodeReplicate],
-  install: [JSON.stringify({ ...fenceRequest(), after: '0.0', history: [], absent: [], records: [] }), decodeInstall],
-  fence: [encodeRequest(fenceRequest()), decodeFence],
-  look: ['{"from":"n1"}', decodeLook],
+  install: [JSON.stringify({ ...voteRequest(), after: '0.0', history: [], absent: [], records: [] }), decodeInstall],
+  vote: [encodeRequest(voteRequest()), decodeVote],
+  preVote: ['{"from":"n1"}', decodePreVote],
   rows: ['', (query: string) => decodeRows('n1', query)],
   answer: [
-    '{"t":"replicated","incarnation":"i","start":1,"watermark":"1.1","cursor":"1.1","cursorEpoch":1,"kMin":null,"newest":"1.1","changes":1}',
+    '{"t":"replicated","incarnation":"i","start":1,"watermark":"1.1","cursor":"1.1","movedInEpoch":1,"newest":"1.1","changes":1}',
     decodeResponse,
   ],
 } as const;
 
-test.each(['replicate', 'fence'] as const)('a request to %s is refused if a member is missing or of another type', (kind) => {
+test.each(['replicate', 'vote'] as const)('a request to %s is refused if a member is missing or of another type', (kind) => {
   const [text, decode] = BODIES[kind];
-  // An older kvctl does not say when the quorum was set.
-  const { quorumSetAt: _, isBirth: __, ...body } = JSON.parse(text);
+  const { isBootstrap: _, ...body } = JSON.parse(text);
   for (const name of Object.keys(body))
     for (const wrong of [undefined, true, -1, 1.5, 1e300, {}, [[]], [null], [1]])
       expect(() => decode(JSON.stringify({ ...body, [name]: wrong })), `${name}: ${wrong}`).toThrow(/^expected /);
@@ -196,17 +196,14 @@ test('a malformed message is refused, and unknown members are dropped', () => {
   expect(refusalOf(() => decoded('replicate', '{'))).toMatchInlineSnapshot(
     `"bad_request: expected an internal message as JSON, got something else"`,
   );
-  expect(refusalOf(() => decoded('look', '[{}]'))).toMatchInlineSnapshot(
-    `"bad_request: expected an object, got [{}]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => decoded('preVote', '[{}]'))).toMatchInlineSnapshot(
+    `"bad_request: expected an object, got [{}]; /internal is only for the messages between kvctl's own nodes"`,
   );
-  expect(refusalOf(() => decoded('fence', 'null'))).toMatchInlineSnapshot(
-    `"bad_request: expected an object, got null; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => decoded('vote', 'null'))).toMatchInlineSnapshot(
+    `"bad_request: expected an object, got null; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => decoded('replicate', `{"from":${'['.repeat(100000)}${']'.repeat(100000)}}`))).toMatchInlineSnapshot(
-    `"bad_request: expected a string as from, got something that is nested too deeply to be shown; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
-  );
-  expect(refusalOf(() => decoded('replicate', '{"key":"k","value":"v"}'))).toMatchInlineSnapshot(
-    `"bad_request: expected a message of kvctl's own internal protocol (versioned records, with the lineage and the epoch of the leader that sends them), got ["key","value"] as a lab's own program sends it: a lab's own program cannot be mixed with kvctl's nodes in one cluster; run every node of the cluster with kvctl, or none"`,
+    `"bad_request: expected a string as from, got something that is nested too deeply to be shown; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(changeBy('replicate', '"key":"k","hasLeft":true,"successor":"n2","isAlone":true')).toMatchInlineSnapshot(`
     {
@@ -216,75 +213,75 @@ test('a malformed message is refused, and unknown members are dropped', () => {
     }
   `);
   expect(changeBy('replicate', '"hasLeft":1,"isAlone":1')).toMatchInlineSnapshot(`{}`);
-  expect(changeBy('fence', '"refills":true,"isBirth":1')).toMatchInlineSnapshot(`
+  expect(changeBy('vote', '"refills":true,"isBootstrap":1')).toMatchInlineSnapshot(`
     {
       "refills": true,
     }
   `);
-  expect(changeBy('look', '"isSuccessor":true,"isHandover":1')).toMatchInlineSnapshot(`
+  expect(changeBy('preVote', '"isSuccessor":true,"isHandover":1')).toMatchInlineSnapshot(`
     {
       "isSuccessor": true,
     }
   `);
-  expect(refusalOf(() => changeBy('fence', '"members":[{"id":"n1","url":""}]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a name as url, got ""; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => changeBy('vote', '"members":[{"id":"n1","url":""}]'))).toMatchInlineSnapshot(
+    `"bad_request: expected a name as url, got ""; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"head":"01.1"'))).toMatchInlineSnapshot(
-    `"bad_request: expected a version (epoch.seq) as head, got "01.1"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a version (epoch.seq) as head, got "01.1"; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"head":"1.9007199254740992"'))).toMatchInlineSnapshot(
-    `"bad_request: expected a version (epoch.seq) as head, got "1.9007199254740992"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a version (epoch.seq) as head, got "1.9007199254740992"; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"page":{"since":"0.0","covers_to":"1.","head":"1.1"}'))).toMatchInlineSnapshot(
-    `"bad_request: expected a version (epoch.seq) as covers_to, got "1."; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a version (epoch.seq) as covers_to, got "1."; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":["k"]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got "k"; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got "k"; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[[1,"1",1,2,1,3]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got [1,"1",1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got [1,"1",1,2,1,3]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[["k",1,1,2,1,3]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k",1,1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got ["k",1,1,2,1,3]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",-1,2,1,3]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",-1,2,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got ["k","1",-1,2,1,3]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2.5,1,3]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2.5,1,3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got ["k","1",1,2.5,1,3]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2,"1",3]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,"1",3]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got ["k","1",1,2,"1",3]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('replicate', '"records":[["k","1",1,2,1,1e400]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a record as [key, value, epoch, seq, need, timestamp], got ["k","1",1,2,1,null]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a record as [key, value, epoch, seq, quorum, timestamp], got ["k","1",1,2,1,null]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('install', '"history":[[-1,"n1",1,"1.1"]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [-1,"n1",1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [-1,"n1",1,"1.1"]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('install', '"history":[[1,1,1,"1.1"]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,1,1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,1,1,"1.1"]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('install', '"history":[[1,"n1",-1,"1.1"]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",-1,"1.1"]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",-1,"1.1"]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('install', '"history":[[1,"n1",1,1.1]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",1,1.1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected an opening as [epoch, leader, seq, complete to, is forced], got [1,"n1",1,1.1]; /internal is only for the messages between kvctl's own nodes"`,
   );
-  expect(refusalOf(() => changeBy('fence', '"peers":[[1,"i",1,1]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got [1,"i",1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => changeBy('vote', '"peers":[[1,"i",1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got [1,"i",1,1]; /internal is only for the messages between kvctl's own nodes"`,
   );
-  expect(refusalOf(() => changeBy('fence', '"peers":[["n1",1,1,1]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1",1,1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => changeBy('vote', '"peers":[["n1",1,1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1",1,1,1]; /internal is only for the messages between kvctl's own nodes"`,
   );
-  expect(refusalOf(() => changeBy('fence', '"peers":[["n1","i",-1,1]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",-1,1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => changeBy('vote', '"peers":[["n1","i",-1,1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",-1,1]; /internal is only for the messages between kvctl's own nodes"`,
   );
-  expect(refusalOf(() => changeBy('fence', '"peers":[["n1","i",1]]'))).toMatchInlineSnapshot(
-    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+  expect(refusalOf(() => changeBy('vote', '"peers":[["n1","i",1]]'))).toMatchInlineSnapshot(
+    `"bad_request: expected what a node stored as [node, incarnation, start, changes], got ["n1","i",1]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(refusalOf(() => changeBy('install', '"absent":["a",1]'))).toMatchInlineSnapshot(
-    `"bad_request: expected a list of strings as absent, got ["a",1]; /replicate and /internal speak kvctl's own versioned protocol, between its nodes only"`,
+    `"bad_request: expected a list of strings as absent, got ["a",1]; /internal is only for the messages between kvctl's own nodes"`,
   );
   expect(decoded('rows', 'since=1.1&epoch=1&limit=1000&max_bytes=4194304')).toMatchInlineSnapshot(`
     {
@@ -338,16 +335,4 @@ test('an answer counts as an acknowledgement only if it says so outright, and on
   expect(refusalOf(() => decoded('answer', '{"t":"replicate"}'))).toMatchInlineSnapshot(
     `"bad_request: expected an answer of the protocol, got {"t":"replicate"}"`,
   );
-});
-
-test('answers keep the names that other versions of kvctl know', () => {
-  const [known] = BODIES.answer;
-  expect(JSON.parse(encodeResponse(decodeResponse(known) as ReplicateResponse))).toEqual({
-    ...JSON.parse(known),
-    isBlank: false,
-    isCounted: false,
-  });
-  const at = { epoch: 1, seq: 2 };
-  const encoded = JSON.parse(encodeResponse({ t: 'rows', page: { since: at, coversTo: at, head: at }, rows: [] }));
-  expect(encoded).toEqual({ t: 'changes', page: { since: '1.2', covers_to: '1.2', head: '1.2' }, records: [] });
 });

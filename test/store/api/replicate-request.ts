@@ -1,4 +1,4 @@
-import type { FenceRequest, ReplicateRequest } from '../../../src/store/core/message.ts';
+import type { ReplicateRequest, VoteRequest } from '../../../src/store/core/message.ts';
 
 /** Returns a request of n1 without records, with the given fields replaced. */
 export function replicateRequest(more: Partial<ReplicateRequest> = {}): ReplicateRequest {
@@ -20,7 +20,7 @@ export function replicateRequest(more: Partial<ReplicateRequest> = {}): Replicat
 }
 
 /** Returns how n1 asks to be followed in epoch 1, with the given fields replaced. */
-export function fenceRequest(more: Partial<FenceRequest> = {}): FenceRequest {
+export function voteRequest(more: Partial<VoteRequest> = {}): VoteRequest {
   const ids = { from: 'n1', lineage: 'l', epoch: 1, incarnation: null, start: null, members: [] };
-  return { t: 'fence', ...ids, peers: new Map(), isBirth: false, ...more };
+  return { t: 'vote', ...ids, peers: new Map(), isBootstrap: false, ...more };
 }

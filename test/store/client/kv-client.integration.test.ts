@@ -151,7 +151,7 @@ test('a dump header is asked for without rows, and of a dump the digest must fit
   expect((await failureOf(client().dumpHeader(node.url))).code).toBe('unreachable');
 });
 
-const gone = (seq: number) => ({ key: 'k', value: seq, version: `1.${seq}`, timestamp_ms: 5, instead: null });
+const gone = (seq: number) => ({ key: 'k', value: seq, version: `1.${seq}`, timestamp_ms: 5, instead: null, may_lose_acknowledged: null });
 const ndjson = (...lines: readonly object[]) => lines.map((line) => `${JSON.stringify(line)}\n`).join('');
 
 test('what was rolled back comes line by line, with the token, and who has enough of it leaves', async () => {

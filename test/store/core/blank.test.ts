@@ -1,27 +1,31 @@
 import { describe, expect, test } from 'vitest';
-import type { FenceRequest } from '../../../src/store/core/message.ts';
+import type { VoteRequest } from '../../../src/store/core/message.ts';
 import { EMPTY_POSITION } from '../../../src/store/core/record.ts';
-import { heartbeat, MEMBERS, PROMISE, standingOf, startN2, take } from './replicas.ts';
+import { heartbeat, MEMBERS, PROMISE, positionOf, startN2, take } from './replicas.ts';
 
 const { start } = startN2().nodePosition();
-const fence = (incarnation: string | null): FenceRequest => {
-  return { t: 'fence', from: 'n1', lineage: 'ours', epoch: 1, incarnation, start, members: MEMBERS, peers: new Map(), isBirth: true };
+const vote = (incarnation: string | null): VoteRequest => {
+  return { t: 'vote', from: 'n1', lineage: 'ours', epoch: 1, incarnation, start, members: MEMBERS, peers: new Map(), isBootstrap: true };
 };
 const refusal = [{ t: 'respond', message: { t: 'refused', code: 'wrong_incarnation' } }];
-const standing = [{ t: 'respond', message: { t: 'standing', promisedEpoch: 0, isBlank: true } }];
+const position = [{ t: 'respond', message: { t: 'position', promisedEpoch: 0, isBlank: true } }];
 
 test.each([
-  ['makes a member of the node that it means', fence('n2-now'), [{ t: 'saveHard', state: { promisedEpoch: 1, blank: false } }]],
-  ['that comes late, to a disk that came later, is refused', fence('n2-before'), refusal],
+  ['makes a member of the node that it means', vote('n2-now'), [{ t: 'saveHard', state: { promisedEpoch: 1, blank: false } }]],
+  ['that comes late, to a disk that came later, is refused', vote('n2-before'), refusal],
   [
     'that was sent before the node started again is refused, for its disk may be an older copy',
-    { ...fence('n2-now'), start: start - 1 },
+    { ...vote('n2-now'), start: start - 1 },
     refusal,
   ],
-  ['without a name gets no promise', fence(null), standing],
-  ['gets one, but that of a later epoch does not', { ...fence('n2-now'), isBirth: false }, standing],
-  ['nor that of a forced epoch, if it does not name the start', { ...fence(null), start: null, isBirth: false, refills: true }, standing],
-])("a birth's fence %s", (_what, message, effects) => {
+  ['without a name gets no promise', vote(null), position],
+  ['gets one, but that of a later epoch does not', { ...vote('n2-now'), isBootstrap: false }, position],
+  [
+    'nor that of a forced epoch, if it does not name the start',
+    { ...vote(null), start: null, isBootstrap: false, refills: true },
+    position,
+  ],
+])('the vote of a bootstrap %s', (_what, message, effects) => {
   expect(take(startN2(), 1, message)).toMatchObject(effects);
 });
 
@@ -68,11 +72,11 @@ describe('a leader of another lineage', () => {
     take(node, 1, stranger);
     const asked = take(node, 2, heartbeat()).flatMap((effect) => (effect.t === 'send' ? [effect] : []));
     expect(asked).toMatchObject([
-      { to: 'n1', message: { t: 'look' } },
-      { to: 'n3', message: { t: 'look' } },
+      { to: 'n1', message: { t: 'preVote' } },
+      { to: 'n3', message: { t: 'preVote' } },
     ]);
     const effects = asked.flatMap(({ to, request }) =>
-      node.step(0, { t: 'answer', request, message: standingOf(to, { promisedEpoch: 3 }) }),
+      node.step(0, { t: 'answer', request, message: positionOf(to, { promisedEpoch: 3 }) }),
     );
     expect(effects).toMatchObject([{ t: 'saveHard', state: { lineage: 'ours', promisedEpoch: 3, blank: true } }]);
   });

@@ -15,7 +15,7 @@ class Caller {
 }
 
 function sendOf(request: number): Effect {
-  return { t: 'send', to: 'n2', request, message: { t: 'look', from: 'n1', isHandover: false } };
+  return { t: 'send', to: 'n2', request, message: { t: 'preVote', from: 'n1', isHandover: false } };
 }
 
 test('what an effect returns is the next input, and turns are repeated until one returns nothing', () => {

@@ -68,7 +68,7 @@ test('a node that leads twice gives no two requests the same order, by which the
 test('a candidate that became leader ignores its own late request for a handover (failure 85)', () => {
   const cluster = bornCluster(1);
   const [n1, n2] = [cluster.node('n1'), cluster.node('n2')];
-  cluster.deliver(cluster.send(n1, n2, { t: 'look', from: 'n1', isHandover: true }));
+  cluster.deliver(cluster.send(n1, n2, { t: 'preVote', from: 'n1', isHandover: true }));
   cluster.settle();
   expect([n1.replica.phase, n2.replica.phase]).toEqual(['open', 'following']);
 });

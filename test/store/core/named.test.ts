@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import type { Effect, FenceRequest, Input } from '../../../src/store/core/message.ts';
+import type { Effect, Input, VoteRequest } from '../../../src/store/core/message.ts';
 import { heartbeat, MEMBERS, PROMOTION, startN2, take } from './replicas.ts';
 
-const fence: FenceRequest = {
-  ...{ t: 'fence', from: 'n1', lineage: 'ours', epoch: 1, incarnation: 'n2-now', start: 1 },
-  ...{ members: MEMBERS.slice(0, 2), peers: new Map(), isBirth: true },
+const vote: VoteRequest = {
+  ...{ t: 'vote', from: 'n1', lineage: 'ours', epoch: 1, incarnation: 'n2-now', start: 1 },
+  ...{ members: MEMBERS.slice(0, 2), peers: new Map(), isBootstrap: true },
 };
 
 describe('a node that was told no name', () => {
@@ -13,7 +13,7 @@ describe('a node that was told no name', () => {
     expect([node.isUnnamed, node.nodePosition().node]).toEqual([true, 'unnamed']);
     node.step(0, { t: 'named', nodeId: 'n2' });
     expect([node.isUnnamed, node.nodeId, node.nodePosition().node]).toEqual([false, 'n2', 'n2']);
-    expect(take(node, 1, fence)).toMatchObject([{ t: 'saveHard', state: { nodeId: 'n2', promisedTo: 'n1', promisedEpoch: 1 } }]);
+    expect(take(node, 1, vote)).toMatchObject([{ t: 'saveHard', state: { nodeId: 'n2', promisedTo: 'n1', promisedEpoch: 1 } }]);
     expect(() => node.step(2, { t: 'named', nodeId: 'n3' })).toThrow('a node keeps its name: this is n2, and was named n3');
   });
 
@@ -29,14 +29,14 @@ describe('a node that was told no name', () => {
       });
       return [...effects, ...done.flatMap((each) => settle(now, each))];
     };
-    settle(1, { t: 'request', id: 1, message: fence });
+    settle(1, { t: 'request', id: 1, message: vote });
     const head = { epoch: 1, seq: 0 };
     const page = { since: { epoch: 0, seq: 0 }, coversTo: head, head };
     settle(2, { t: 'request', id: 2, message: heartbeat({ incarnation: 'n2-now', start: 1, head, page, history: [] }) });
     expect(node.nodePosition().watermark).toEqual(head);
     const asked = settle(3, { ...PROMOTION, id: 3 });
     expect(asked.flatMap((effect) => (effect.t === 'send' ? [[effect.to, effect.message]] : []))).toEqual([
-      ['n1', { t: 'look', from: 'n2', isHandover: false }],
+      ['n1', { t: 'preVote', from: 'n2', isHandover: false }],
     ]);
   });
 });

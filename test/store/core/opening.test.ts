@@ -7,7 +7,7 @@ import { EMPTY_POSITION, type HardState, type OpenedEpoch, type OpenedEpochs } f
 import { electionOptionsFor } from '../../../src/store/core/responders.ts';
 import { extendHistory, fateOf } from '../../../src/store/core/rollback.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
-import { idleHost, MEMBERS, PROMISE, standingOf } from './replicas.ts';
+import { idleHost, MEMBERS, PROMISE, positionOf } from './replicas.ts';
 
 const HARD: HardState = { ...PROMISE, nodeId: 'n1', incarnation: 'n1-now' };
 
@@ -37,14 +37,18 @@ class Restart {
   /** The node answers its newest request. */
   answers(node: string, promisedEpoch: number, promisedTo: string, request = this.newest(node)): void {
     const watermark = { epoch: 1, seq: 5 };
-    this.opening.onResponse(request, standingOf(node, { promisedEpoch, promisedTo, watermark, kMin: 3 }), this.now);
+    this.opening.onResponse(request, positionOf(node, { promisedEpoch, promisedTo, watermark, kMin: 3 }), this.now);
   }
 
   /** The node has promised the epoch, and answers that it has no newer rows. */
   handsOver(node: string): void {
     const head = { epoch: 1, seq: 5 };
     this.opening.turn(this.now);
-    this.opening.onResponse(this.newest(node), { t: 'rows', page: { since: head, coversTo: head, head }, rows: [] }, this.now);
+    this.opening.onResponse(
+      this.newest(node),
+      { t: 'rows', page: { since: head, coversTo: head, head }, rows: [], start: positionOf(node, {}).start },
+      this.now,
+    );
     this.opening.turn(this.now);
   }
 
@@ -99,7 +103,7 @@ test('a promise for an epoch that was given up does not count for the next one',
   restart.answers('n3', 5, 'n3', restart.newest('n3'));
   restart.now = 1000;
   restart.opening.turn(restart.now);
-  expect(restart.sent.at(-1)).toMatchObject({ to: 'n3', message: { t: 'fence', epoch: 2 } });
+  expect(restart.sent.at(-1)).toMatchObject({ to: 'n3', message: { t: 'vote', epoch: 2 } });
   restart.opening.onResponse(restart.newest('n3'), { t: 'refused', code: 'stale_epoch', epoch: 5, message: '' }, restart.now);
   restart.now = 2000;
   restart.opening.turn(restart.now);
@@ -110,7 +114,7 @@ test('a promise for an epoch that was given up does not count for the next one',
   expect(restart.opening.voteResult()).toMatchObject({ t: 'wait', obstacle: { t: 'minority', assessment: { responders: ['n1'] } } });
   restart.now = 3000;
   restart.opening.turn(restart.now);
-  expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'fence', epoch: 6 } });
+  expect(restart.sent.findLast(({ to }) => to === 'n2')).toMatchObject({ to: 'n2', message: { t: 'vote', epoch: 6 } });
   restart.answers('n2', 6, 'n1');
   restart.handsOver('n2');
   expect(restart.opening.voteResult()).toMatchObject({ t: 'won', won: { kMin: 2 } });
@@ -118,7 +122,7 @@ test('a promise for an epoch that was given up does not count for the next one',
 
 test('a leader that lost its newest epoch to another does not lead again', () => {
   const restart = new Restart();
-  const newer = standingOf('n2', { promisedEpoch: 4, promisedTo: 'n2', ledEpoch: 4, watermark: { epoch: 4, seq: 9 } });
+  const newer = positionOf('n2', { promisedEpoch: 4, promisedTo: 'n2', ledEpoch: 4, watermark: { epoch: 4, seq: 9 } });
   restart.opening.onResponse(restart.newest('n2'), newer, 0);
   restart.answers('n3', 1, 'n1');
   expect(restart.promise()).toBe(null);

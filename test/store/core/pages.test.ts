@@ -19,7 +19,6 @@ const EMPTY: ReplicateResponse = {
   watermark: at(0),
   cursor: at(0),
   movedInEpoch: 1,
-  kMin: 1,
   isBlank: false,
   isCounted: true,
   newest: at(0),

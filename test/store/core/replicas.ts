@@ -62,9 +62,9 @@ export function heartbeat(changes: Partial<ReplicateRequest> = {}): ReplicateReq
 }
 
 /** Returns where a node stands that has promised epoch 1 to n1. */
-export function standingOf(node: string, changes: Partial<NodePosition> = {}): NodePosition {
+export function positionOf(node: string, changes: Partial<NodePosition> = {}): NodePosition {
   return {
-    t: 'standing',
+    t: 'position',
     node,
     incarnation: `${node}-now`,
     start: 1,

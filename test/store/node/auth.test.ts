@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { expect, test } from 'vitest';
 import { withAddress } from '../../../src/store/node/addressed.ts';
 import { authorizer, refuseForeignPost } from '../../../src/store/node/auth.ts';
-import { fenceRequest } from '../api/replicate-request.ts';
+import { voteRequest } from '../api/replicate-request.ts';
 
 test('only the token itself opens, and none is asked for where there is none', () => {
   const ask = (token: string | null, authorization?: string) => () => authorizer(token)({ headers: { authorization } } as IncomingMessage);
@@ -40,5 +40,5 @@ test.each([
 ])('a leader that listens on every interface and says %s from %s is at %s', (url, address, found) => {
   const other = { id: 'n2', url: 'http://0.0.0.0:5001' };
   const request = { socket: { remoteAddress: address } } as IncomingMessage;
-  expect(withAddress(fenceRequest({ members: [other, { id: 'n1', url }] }), request).members).toEqual([other, { id: 'n1', url: found }]);
+  expect(withAddress(voteRequest({ members: [other, { id: 'n1', url }] }), request).members).toEqual([other, { id: 'n1', url: found }]);
 });

@@ -2,7 +2,7 @@
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { encodeRequest, INTERNAL_PATHS } from '../../../src/store/api/internal.ts';
-import type { FenceRequest, InstallRequest } from '../../../src/store/core/message.ts';
+import type { InstallRequest, VoteRequest } from '../../../src/store/core/message.ts';
 import { ZERO } from '../../../src/store/core/version.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
@@ -15,7 +15,7 @@ beforeEach((context) => needs(context, 'shouldUpgradeCallback of Node 24.9'));
 const upgrade = (headers: Readonly<Record<string, string>> = {}) => {
   const all = { host: '127.0.0.1', connection: 'upgrade', upgrade: 'kvctl-replication', 'kvctl-from': 'n1', 'kvctl-to': 'n2', ...headers };
   const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
-  return `GET /replicate HTTP/1.1\r\n${lines.join('')}\r\n`;
+  return `GET /internal/2/replicate HTTP/1.1\r\n${lines.join('')}\r\n`;
 };
 
 const PROBE = { from: 'n1', lineage: 'l', epoch: 1, incarnation: null, start: null, members: [], head: '1.0', committedThrough: '1.0' };
@@ -58,17 +58,17 @@ test('a follower answers a stream line by line, and ends it with its own end', a
 test('a node answers the request behind one for which it had to read its store, though nothing else comes', async () => {
   const node = await startFollower();
   const { incarnation = null } = (await node.status()) ?? {};
-  const requestOf = (message: FenceRequest | InstallRequest) => {
+  const requestOf = (message: VoteRequest | InstallRequest) => {
     const body = encodeRequest(message);
     const headers = { authorization: `Bearer ${TOKEN}`, 'kvctl-from': 'n1', 'kvctl-to': 'n2' };
     return requestText('POST', INTERNAL_PATHS[message.t], body, headers);
   };
   const leader = { from: 'n1', lineage: 'l', members: [], incarnation, start: null };
-  const fence = { t: 'fence', ...leader, peers: new Map() } as const;
-  const connection = connectionTo(node).send(requestOf({ ...fence, epoch: 1, isBirth: true }));
+  const vote = { t: 'vote', ...leader, peers: new Map() } as const;
+  const connection = connectionTo(node).send(requestOf({ ...vote, epoch: 1, isBootstrap: true }));
   const { start } = expectOk<{ start: number }>(await connection.one());
   const install = { t: 'install', ...leader, start, epoch: 1, history: [], after: ZERO, rows: new Map() } as const;
-  connection.send(requestOf(install) + requestOf({ ...fence, epoch: 2, isBirth: false }));
+  connection.send(requestOf(install) + requestOf({ ...vote, epoch: 2, isBootstrap: false }));
   const [, installed, promised] = await connection.first(3);
   expect([installed, promised].map((answer) => JSON.parse(answer?.text ?? ''))).toMatchObject([{ t: 'installed' }, { promisedEpoch: 2 }]);
 });
@@ -84,7 +84,7 @@ test('a leader streams its records, and begins again with requests when a stream
 
   const isStreamed = async (value: string) => {
     await put(cluster.leader.port, '/kv/city', JSON.stringify({ value }));
-    return wire.connections.some(({ text }) => text.includes('GET /replicate') && text.includes(value));
+    return wire.connections.some(({ text }) => text.includes('GET /internal/2/replicate') && text.includes(value));
   };
   await until('a record in a stream', () => isStreamed('Graz'));
   for (const { socket } of wire.connections.splice(0)) socket.destroy();
@@ -103,7 +103,7 @@ async function overhear(to: number) {
     connections.push(heard);
     socket.on('data', (chunk: Buffer) => {
       heard.text += chunk.toString('latin1');
-      if (unanswered > 0 && heard.text.includes('GET /replicate')) {
+      if (unanswered > 0 && heard.text.includes('GET /internal/2/replicate')) {
         unanswered -= 1;
         target.unpipe(socket);
       }

@@ -6,13 +6,13 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { ApiErrorCode } from '../../../src/lib/errors.ts';
 import type { ReadResponse, WriteResponse } from '../../../src/store/api/api.ts';
 import { encodeRequest, INTERNAL_PATHS } from '../../../src/store/api/internal.ts';
-import type { FenceRequest, ReplicateRequest } from '../../../src/store/core/message.ts';
+import type { ReplicateRequest, VoteRequest } from '../../../src/store/core/message.ts';
 import { until } from '../../cluster/sandbox.ts';
 import { expectError, expectOk, expectRefusal } from '../../support/expect-error.ts';
 import { startHere, startNodeHere } from '../../support/nodes-here.ts';
 import { type Answer, call, JSON_BODY, put, RawConnection, requestText } from '../../support/raw-http.ts';
 import { RealCluster, TOKEN } from '../../support/real-node.ts';
-import { fenceRequest, replicateRequest } from '../api/replicate-request.ts';
+import { replicateRequest, voteRequest } from '../api/replicate-request.ts';
 
 const MIB = 1024 * 1024;
 const ADMIN = { ...JSON_BODY, authorization: `Bearer ${TOKEN}` };
@@ -208,7 +208,7 @@ test('at most 5,000 writes wait for a quorum, they block no write with a lower o
 });
 
 describe('a message between nodes', () => {
-  const send = (at: number, message: ReplicateRequest | FenceRequest) =>
+  const send = (at: number, message: ReplicateRequest | VoteRequest) =>
     call(at, { method: 'POST', path: INTERNAL_PATHS[message.t], body: encodeRequest(message), headers: ADMIN });
 
   test('is refused for another lineage, incarnation, leader or epoch, and stores nothing (failure 26)', async () => {
@@ -221,9 +221,9 @@ describe('a message between nodes', () => {
     expectRefusal(await replicate({ incarnation: 'another' }), 'wrong_incarnation');
     expectRefusal(await replicate({ epoch: 0 }), 'stale_epoch');
     expectRefusal(await replicate({ from: 'n3' }), 'stale_epoch');
-    const fence = fenceRequest({ ...from, from: 'n2' });
-    expectRefusal(await send(port, fence), 'stale_epoch');
-    expectRefusal(await send(port, { ...fence, epoch: 99, lineage: 'another' }), 'wrong_lineage');
+    const vote = voteRequest({ ...from, from: 'n2' });
+    expectRefusal(await send(port, vote), 'stale_epoch');
+    expectRefusal(await send(port, { ...vote, epoch: 99, lineage: 'another' }), 'wrong_lineage');
     expectError(await get('/kv/poison', follower), 'key_not_found');
     expect(expectOk(await put(port, '/kv/still', '{"value":"well"}'))).toMatchObject({ follower_acks: 1 });
   });
@@ -236,8 +236,8 @@ describe('a message between nodes', () => {
     expectOk(await call(leader.port, { method: 'POST', path: '/admin/network', body, headers: ADMIN }));
     const waiting = put(leader.port, '/kv/waiting?timeout_ms=60000', '{"value":1}');
     await leader.reaches('has a write waiting', ({ waiting_writes }) => waiting_writes === 1);
-    const promise = await send(leader.port, fenceRequest({ from: 'n2', lineage: lineage ?? '', epoch: 99, members }));
-    expect(expectOk(promise)).toMatchObject({ t: 'standing', promisedEpoch: 99, promisedTo: 'n2' });
+    const promise = await send(leader.port, voteRequest({ from: 'n2', lineage: lineage ?? '', epoch: 99, members }));
+    expect(expectOk(promise)).toMatchObject({ t: 'position', promisedEpoch: 99, promisedTo: 'n2' });
     expect(expectError(await waiting, 'deposed').detail).toMatchObject({ follower_acks: 0, required: 1 });
     const { detail } = expectError(await put(leader.port, '/kv/x', '{"value":1}'), 'not_leader');
     expect(detail).toEqual({ leader: 'n2', leader_url: cluster.follower().url });
@@ -288,7 +288,7 @@ describe('a request that takes too long', () => {
       'request_timeout',
     ],
     ['half of a body that was refused already', `${unfinished}{`, 'bad_request'],
-    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /replicate'), 'unauthorized'],
+    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /internal/2/replicate'), 'unauthorized'],
   ])('with %s gets one answer, and writes nothing (failure 48)', async (_what, bytes, code) => {
     const answers = await answersTo(bytes);
     expect(answers).toHaveLength(1);

@@ -1,7 +1,7 @@
 /** The default runtime of the stand-in for Docker: a container is a process of Node on this machine, which listens on its published port. */
 import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
+import { constants, hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { resolveEntry } from '#entry';
@@ -24,7 +24,14 @@ function allocate(port: number): () => void {
 export const runAsProcess: Runtime = ({ command, environment, ports, mounts }, print) => {
   const [port] = ports;
   const release = port === undefined ? null : allocate(port);
-  const env = { DATA_DIR: mounts.get('/data') ?? '/data', TMPDIR: tmpdir(), ...environment, HOST: '127.0.0.1', PORT: `${port ?? ''}` };
+  const env = {
+    DATA_DIR: mounts.get('/data') ?? '/data',
+    TMPDIR: tmpdir(),
+    HOSTNAME: hostname(),
+    ...environment,
+    HOST: '127.0.0.1',
+    PORT: `${port ?? ''}`,
+  };
   const child = spawn(NODE, command?.slice(1) ?? [resolveEntry('node/main')], { cwd: tmpdir(), env, stdio: ['ignore', 'pipe', 'pipe'] });
   killAtExit(child);
   for (const stream of [child.stdout, child.stderr]) createInterface(stream).on('line', print);

@@ -122,13 +122,7 @@ async function startContainers(options: NodeStartOptions): Promise<readonly Star
 
 /** Starts the containers of PostgreSQL. `primary` is undefined if only standbys are to be started. */
 async function startPrimaryFirst(options: NodeStartOptions, primary: NodePlan | undefined): Promise<readonly StartedNode[]> {
-  const { state, paths, nodes } = options;
-  const standbys = nodes.filter((node) => node !== primary);
-  // A standby may have a copy of its old data in its volume. If an earlier version of kvctl has created its container, that container
-  // would overwrite the copy at its start. So the copies of all standbys whose containers already exist are exported first.
-  const existing = (await observeContainers(state)).filter(({ container }) => container !== null).map(({ node }) => node.id);
-  const reused = standbys.map(({ id }) => id).filter((id) => existing.includes(id));
-  await exportCopies(state, paths, reused);
+  const standbys = options.nodes.filter((node) => node !== primary);
   if (primary === undefined) return composeDriver.start(options);
   // A standby begins with a copy of the primary, which must run.
   const [first] = await composeDriver.start({ ...options, nodes: [primary] });

@@ -185,10 +185,7 @@ export async function startRefilled(
   return [...started, ...(await start({ ...options, nodes: emptied }))];
 }
 
-/**
- * Repeats the work that adds members of etcd again. Members may refuse the change while they elect a leader. Members that an older kvctl
- * has started refuse it until all have been connected for 5 s.
- */
+/** Repeats the work that adds members of etcd again, because members may refuse the change while they elect a leader. */
 async function retryMemberChange(
   { name }: ClusterState,
   ids: readonly string[],

@@ -1,8 +1,8 @@
-/** The calls between nodes except `/replicate`, which node/fast-path.ts handles. */
+/** The calls between nodes except the replication of writes, which node/fast-path.ts handles. */
 import type { ServerResponse } from 'node:http';
 import type Router from '@koa/router';
 import type { Context } from 'koa';
-import { decodeFence, decodeInstall, decodeLook, decodeRows, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
+import { decodeInstall, decodePreVote, decodeRows, decodeVote, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
 import { encodeResponse, rejectionError } from '../../api/internal-responses.ts';
 import type { PeerRequest, PeerResponse } from '../../core/message.ts';
 import { withAddress } from '../addressed.ts';
@@ -39,8 +39,8 @@ export function internalRoutes(router: Router, { runtime, checkReceiver, peerBod
       path,
       handle(async (context) => decode(await peerBodies.text(context.req, maxBytes))),
     );
-  post(INTERNAL_PATHS.look, decodeLook, MAX_QUESTION_BYTES);
-  post(INTERNAL_PATHS.fence, decodeFence, MAX_QUESTION_BYTES);
+  post(INTERNAL_PATHS.preVote, decodePreVote, MAX_QUESTION_BYTES);
+  post(INTERNAL_PATHS.vote, decodeVote, MAX_QUESTION_BYTES);
   post(INTERNAL_PATHS.install, decodeInstall, MAX_ROWS_BYTES);
   router.get(
     INTERNAL_PATHS.rows,

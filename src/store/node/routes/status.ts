@@ -7,6 +7,7 @@ import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, healthResponse, NodeStatus } from '../../api/api.ts';
 import { replicasOf } from '../../api/from-core.ts';
+import { PROTOCOL } from '../../api/protocol.ts';
 import { LEADER_SILENCE_MS } from '../../core/contact-meter.ts';
 import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
 import { formatVersion } from '../../core/version.ts';
@@ -160,6 +161,7 @@ function statusOf({ runtime, config, nodeName, incarnation, notices, memberChang
     keys: store.count(),
     store: config.store,
     dialect: config.dialect?.name ?? 'native',
+    protocol: PROTOCOL,
     data_dir: config.dataDir,
     pid: process.pid,
     uptime_ms: process.uptime() * 1000,
