@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { packageRoot } from '#entry';
 import { usage } from '../cli/options/parsers.ts';
-import { leftoverWarning, parseAction } from '../cluster/model/action-text.ts';
+import { parseAction } from '../cluster/model/action-text.ts';
 import { mistakeIn, parseRun } from '../cluster/simulation/session-text.ts';
 import type { Simulation } from '../cluster/simulation/timed-cluster.ts';
 import { readFileWithin, textOf } from '../io/incoming.ts';
@@ -106,13 +106,6 @@ export function parseLesson(name: string, content: string): Result<Lesson> {
     return tell(path, expectedBy(issue), got);
   });
   return fail(mistakes.join('\n'));
-}
-
-export function lessonWarnings({ steps }: Lesson): string[] {
-  return steps.flatMap(({ do: commands }, at) => {
-    const warnings = commands.flatMap((line) => leftoverWarning(line) ?? []);
-    return warnings.map((warning) => `${formatPath(['steps', at, 'do'])}: ${warning}`);
-  });
 }
 
 /** Returns the lessons that come with kvctl, in the order in which they build on each other. */

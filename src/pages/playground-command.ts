@@ -12,7 +12,7 @@ import type { Context } from '../cli/context.ts';
 import { openPage } from '../cli/open-page.ts';
 import { examples, pagePort, path } from '../cli/options/parsers.ts';
 import { portTaken } from '../cluster/drivers/ports.ts';
-import { lessonWarnings, readLesson, withLesson } from './lesson-files.ts';
+import { readLesson, withLesson } from './lesson-files.ts';
 import { PLAYGROUND_FILE } from './playground-file.ts';
 
 interface PlaygroundOptions {
@@ -39,7 +39,6 @@ export async function run(context: Context, { out: file, port = 0, open = true, 
   if (file !== undefined) requireWritablePageFile('--out', file, PLAYGROUND_FILE);
   const page = readFileSync(PLAYGROUND_FILE, 'utf8');
   const chosen = lesson === undefined ? null : await readLesson(lesson, signal);
-  if (chosen !== null) for (const warning of lessonWarnings(chosen)) out.warn(warning);
   const html = chosen === null ? page : withLesson(page, chosen);
   if (file !== undefined) {
     await writePage('--out', file, html, signal);

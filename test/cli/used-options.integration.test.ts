@@ -49,7 +49,6 @@ const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
   '--engine': ['postgres', 'etcd', 'kvctl,redis'],
   '--database': ['redis://h'],
   '--separate-loads': [''],
-  '--change-settings': [''],
   '--port': ['23000'],
   '--target': ['compose'],
   '--seed': ['99'],

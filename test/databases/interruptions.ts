@@ -49,7 +49,7 @@ export async function interrupt({ server, startOther, urlOf, env, setWaiting, st
   const link = new ProxyLink(await freePorts(1), () => port);
   await link.open();
   try {
-    const args = ['bench', '--database', urlOf(link.port), '--writes', '15', ...(hasOwnWrites ? ['--change-settings'] : [])];
+    const args = ['bench', '--database', urlOf(link.port), '--writes', '15', ...(hasOwnWrites ? ['--separate-loads'] : [])];
     let before = await state(port, false);
     const child = home.start(args, { env });
     const ended = finished(child);

@@ -34,7 +34,7 @@ test('a node drops no part of a request, on its fast path or in Koa', async () =
   await expectReadsToReport(send);
 });
 
-test('an unused body is refused for a condition, and never for its size or encoding', async () => {
+test('an unused body is refused for a condition, and for its size, but not for its encoding', async () => {
   await using cluster = await startHere({ followers: 1, quorum: 1, environment: { MAX_VALUE_BYTES: '1', REQUEST_TIMEOUT: '60' } });
   const send = senderFor(cluster, TOKEN);
   const outcomeOf = async (body: string | Buffer, headers: object): Promise<string> => {
@@ -49,12 +49,8 @@ test('an unused body is refused for a condition, and never for its size or encod
   const padding = ' '.repeat(2 ** 22);
   expect(await outcomeOf(Buffer.from([0x1f, 0x9d]), { 'content-encoding': 'compress' })).toBe('ignored body');
   expect(await outcomeOf(gzipSync(padding), { 'content-encoding': 'gzip' })).toBe('ignored body');
-  for (const headers of [{}, { 'transfer-encoding': 'chunked' }]) {
-    expect(await outcomeOf(padding, headers)).toBe('ignored body');
-    expect(await outcomeOf(condition + padding, headers)).toMatch(/^the condition if_version/);
-    expect(await outcomeOf(padding + condition, headers)).toMatch(/^the condition if_version/);
-  }
-  expect(JSON.parse((await send('GET', '/health', padding + condition)).text).ignored).toEqual(['body']);
+  for (const headers of [{}, { 'transfer-encoding': 'chunked' }])
+    expect(await outcomeOf(' '.repeat(70_000), headers)).toBe('expected a body of at most 65544 bytes, got more');
 });
 
 test('the limits of a node apply to a value, and not to its spelling', async () => {

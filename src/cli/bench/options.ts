@@ -13,7 +13,7 @@ import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
 import { collectPeers } from '../options/external-servers.ts';
 import { expectOption, parseRowLimit, type RowLimit } from '../options/fail-on.ts';
-import { duration, formerName, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
+import { duration, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
 import { initialWarmUpOption } from '../options/warm-up.ts';
 
 export interface BenchOptions {
@@ -100,7 +100,6 @@ export const DURABILITY_DELAY = '0-500';
 const MAX_WRITES = 10_000_000;
 
 export function addBenchOptions(command: Command): void {
-  const separateLoads = new Option('--separate-loads', 'write separately for each quorum of an SQL database');
   command
     .optionsGroup('Every benchmark:')
     .option(
@@ -175,8 +174,7 @@ export function addBenchOptions(command: Command): void {
       '--database <url>',
       'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)',
     )
-    .addOption(separateLoads)
-    .addOption(formerName('--change-settings', separateLoads));
+    .option('--separate-loads', 'write separately for each quorum of an SQL database');
   command
     .optionsGroup('Your own program, as a directory or with --leader URL:')
     .option('--follower <url>', 'followers of running servers, for example URL,name=URL', collectPeers)

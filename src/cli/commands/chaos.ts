@@ -15,7 +15,7 @@ import { exitCodes } from '../exit-codes.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
-import { choice, duration, durationOption, examples, formerName, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';
+import { choice, duration, durationOption, examples, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';
 
 interface ChaosCommandOptions {
   /** Duration of the faults, in ms. */
@@ -73,7 +73,6 @@ export function describe(command: Command): void {
     .addOption(new Option('--target <kind>', 'where the cluster runs (default: local)').choices(TARGETS))
     .option('--dry-run', 'print the schedule and do nothing')
     .addOption(CHECK_TIMEOUT)
-    .addOption(formerName('--judge-timeout <duration>', CHECK_TIMEOUT))
     .option(
       '--wait-timeout <duration>',
       'timeout for the nodes to become ready (default: 30s); above 3s, also for promotions of PostgreSQL, MariaDB and Redis',

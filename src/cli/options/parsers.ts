@@ -47,14 +47,6 @@ export function repeatable<T>(flags: string, description: string, parse: Parser<
   return new Option(flags, description).argParser((text: string, before: readonly T[]) => [...before, parse(text)]).default([], 'none');
 }
 
-/** Returns the earlier name of an option. It keeps working, and help does not list it. */
-export function formerName(flags: string, option: Option): Option {
-  const former = new Option(flags).hideHelp();
-  if (option.parseArg !== undefined) former.argParser(option.parseArg);
-  former.attributeName = () => option.attributeName();
-  return former;
-}
-
 /** Parses the path of a file or directory. A shell leaves the `~` in `--out=~/x` as it is, which would name a directory `~`. */
 export const path: Parser<string> = (text) => (/^~(?:[/\\]|$)/.test(text) ? `${homedir()}${text.slice(1)}` : text);
 

@@ -50,18 +50,6 @@ function wordsOf(text: string): string[] {
     .split(/ +/);
 }
 
-/** `parseAction` ignores further words after these forms, because released versions did: `put a 1` is read as `put`. */
-const FORMS_IGNORING_MORE_WORDS = ['put', 'network --delay DELAY --node NODE'];
-
-/** Returns a warning if the last words of a valid action have no effect; otherwise null. */
-export function leftoverWarning(text: string): string | null {
-  const words = wordsOf(text);
-  const form = FORMS_IGNORING_MORE_WORDS.map(wordsOf).find(([kind]) => kind === words[0]);
-  if (form === undefined || words.length <= form.length) return null;
-  const leftover = JSON.stringify(words.slice(form.length).join(' '));
-  return `${leftover} is ignored, because this action takes nothing after \`${words.slice(0, form.length).join(' ')}\``;
-}
-
 /** Reads what `formatAction` writes, with or without `kvctl` before it. */
 export function parseAction(text: string): Result<PageAction> {
   const [kind = '', first = '', ...more] = wordsOf(text);
@@ -69,7 +57,9 @@ export function parseAction(text: string): Result<PageAction> {
   const wrong = fail(`${EXAMPLE}, got ${JSON.stringify(text.slice(0, 100))}`);
   switch (kind) {
     case 'put':
-      return ok({ kind: 'write' });
+      return first === ''
+        ? ok({ kind: 'write' })
+        : fail(`expected \`put\` without a key and a value, which kvctl chooses, got ${JSON.stringify(text.slice(0, 100))}`);
     case 'get':
       if (first === '--node' && more.length === 1) return ok({ kind: 'read', nodes: more.join('') });
       return fail(`expected a node and no key, like \`get --node n2\`, got ${JSON.stringify(text.slice(0, 100))}`);
@@ -83,7 +73,7 @@ export function parseAction(text: string): Result<PageAction> {
       const [delay, option, node] = more;
       if (first !== '--delay' || delay === undefined) return wrong;
       if (option === undefined) return delayAction(delay, 'followers');
-      return option === '--node' && node !== undefined ? delayAction(delay, node) : wrong;
+      return option === '--node' && node !== undefined && more.length === 3 ? delayAction(delay, node) : wrong;
     }
     case 'promote': {
       if (hasOneArgument) return ok({ kind, nodes: first });

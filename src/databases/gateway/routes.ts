@@ -18,7 +18,7 @@ import { createApiServer, waitForSlowReader } from '../../store/node/api-server.
 import { authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
-import type { Handlers, Input, RequestRules } from '../../store/node/operation-routes.ts';
+import type { Handlers, Input } from '../../store/node/operation-routes.ts';
 import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/routes/write.ts';
 import { isInPage } from '../../store/node/store/key-order.ts';
 import { formatSeq, seqOf } from '../engine.ts';
@@ -35,9 +35,6 @@ const MAX_DUMPS = 16;
 const REQUEST_TIMEOUT_MS = 1_000 * NUMBER_SETTINGS.REQUEST_TIMEOUT.default;
 const STAMPS_TIMEOUT_MS = 20_000;
 const HOST = '127.0.0.1';
-
-/** A node refuses invalid values of these parameters, but released gateways accepted them. */
-const TOLERATED = { dump: ['tombstones', 'rows'], getTrace: ['limit'] } satisfies RequestRules['tolerated'];
 
 interface GatewayServerOptions {
   readonly token: string;
@@ -70,7 +67,6 @@ export function createServers(gateway: Gateway, { token, log, cluster = null, ro
       errorFor: (thrown) => logAndTranslate(thrown, gateway, node, log),
       bodies: new Bodies(MAX_BODIES_BYTES),
       maxValueBytes: MAX_VALUE_BYTES,
-      tolerated: TOLERATED,
     }).callback();
     // The option `mayOverlap` is left out on purpose, so the server handles the pipelined requests of a connection one at a time. If they
     // overlapped, they would use different database connections, and could be reordered there.

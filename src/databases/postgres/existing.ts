@@ -27,7 +27,6 @@ import {
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { SingleFlight } from '../single-flight.ts';
 import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect, reconnectIfBroken } from './client.ts';
-import { describeLeftovers, LEFTOVER_COLUMN, type LeftoverColumns } from './leftover.ts';
 import { MANAGER_COLUMN } from './manager.ts';
 import { outageOf, presentQuorum, waitsFor } from './outage.ts';
 import { type Configuration, hidesLevel, MANAGED_ROLES, postgresTopology, type Receiver } from './topology.ts';
@@ -45,7 +44,7 @@ const STAGES: Readonly<Record<string, Stage>> = { remote_write: 'write', remote_
 const REPLAY_POLL_MS = 20;
 
 /** The settings and state of the server, read once by `open`. */
-interface ServerSnapshot extends LeftoverColumns, Configuration {
+interface ServerSnapshot extends Configuration {
   readonly version: string;
   readonly isStandby: boolean;
   /** The backend of this connection. It differs from the pid that the client was given if a pooler is in between. */
@@ -79,8 +78,7 @@ select current_setting('server_version') as version, pg_is_in_recovery() as "isS
   array(select concat_ws(' in ', 'user ' || r.rolname, 'database ' || d.datname)
     from pg_db_role_setting s left join pg_roles r on r.oid = s.setrole left join pg_database d on d.oid = s.setdatabase
     where exists (select from unnest(s.setconfig) entry where entry ~* '^synchronous_commit=(off|local|false|no|0)$') order by 1) as "asyncOverrides",
-  ${MANAGER_COLUMN},
-  ${LEFTOVER_COLUMN}`;
+  ${MANAGER_COLUMN}`;
 
 /** A row of `pg_stat_replication`. */
 interface WalSender {
@@ -169,7 +167,7 @@ export class PostgresDatabase implements ExternalDatabase {
       topology: postgresTopology(snapshot, topologyReplicas(senders)),
       hidesReplicas: !snapshot.maySeeStandbys,
       settings: { synchronous_standby_names: `'${snapshot.names}'`, synchronous_commit: snapshot.level },
-      limits: [...describeServerCaveats(snapshot, isBehindPooler), ...describeSenderCaveats(senders), ...describeLeftovers(snapshot)],
+      limits: [...describeServerCaveats(snapshot, isBehindPooler), ...describeSenderCaveats(senders)],
       ...diagnoseBlockedCommits(snapshot, senders),
       waitsFor: hidesLevel(snapshot) && snapshot.names !== '' ? null : presentQuorum(snapshot, this.#standbys),
       ...(snapshot.untimed === undefined ? {} : { untimed: snapshot.untimed }),

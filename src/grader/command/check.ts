@@ -9,7 +9,7 @@ import { packageRoot } from '#entry';
 import type { Context } from '../../cli/context.ts';
 import { exitCodes } from '../../cli/exit-codes.ts';
 import { collectPeers, parseNodeName, refuseServerOptions, runningServers, type ServerFlags } from '../../cli/options/external-servers.ts';
-import { durationOption, examples, formerName, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
+import { durationOption, examples, integer, parsedBy, path, someOf, usage } from '../../cli/options/parsers.ts';
 import type { ProgressOutput, ProgressText } from '../../io/progress.ts';
 import { blameOf, gradingErrorOf } from '../../labs/grading-error.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
@@ -61,7 +61,6 @@ export function describe(command: Command): void {
     .option('--follower <url>', 'with --leader URL: followers, for example URL,name=URL', collectPeers)
     .option('--quorum <k>', 'with --leader URL: the write quorum that the servers were started with', integer(0))
     .addOption(OTHER_FOLLOWERS)
-    .addOption(formerName('--unwatched <n>', OTHER_FOLLOWERS))
     .option('--stop-cmd <command>', 'with --leader URL: shell command that stops a node, for example "docker stop {node}"')
     .option('--start-cmd <command>', 'shell command that starts it again, for example "docker start {node}"')
     .option('--leader-name <name>', "what stands for the leader's {node} (default: host:port)", parsedBy(parseNodeName))

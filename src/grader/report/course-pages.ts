@@ -87,7 +87,7 @@ export class Pages {
         continue;
       }
       if (lstatSync(file, { throwIfNoEntry: false }) !== undefined && !isOwn(file)) {
-        taken ??= `${file} was changed after kvctl wrote it, or comes from another program or an older kvctl, so it is not overwritten`;
+        taken ??= `${file} was changed after kvctl wrote it, or comes from another program, so it is not overwritten`;
         continue;
       }
       try {

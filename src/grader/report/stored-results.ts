@@ -162,14 +162,11 @@ function decidedIn({ checks }: GradeReport): Decided {
 
 /** Returns null if there is no file, or none that this version understands. */
 function storedIn(file: string): StoredFile | null {
-  const found = parseJson(readText(file)) as (Partial<StoredFile> & Omit<Basis, 'graded_at'>) | null | undefined;
-  const { graded_at: gradedAt, decided, decided_by: by, format = 0, directory = '', results = [], files, options } = found ?? {};
+  const found = parseJson(readText(file)) as Partial<StoredFile> | null | undefined;
+  const { graded_at: gradedAt, decided, decided_by: by = {}, format = 0, directory = '', results = [] } = found ?? {};
   if (typeof gradedAt !== 'string' || typeof decided !== 'object' || decided === null) return null;
   const isWhole = found?.digest === digest(JSON.stringify(results));
-  // Earlier versions stored one basis for all verdicts.
-  const shared = { graded_at: gradedAt, ...(typeof files === 'string' && { files }), ...(typeof options === 'string' && { options }) };
-  const bases = by ?? Object.fromEntries(Object.keys(decided).map((id) => [id, shared]));
-  return { graded_at: gradedAt, decided, decided_by: bases, format, directory, results: isWhole ? results : [] };
+  return { graded_at: gradedAt, decided, decided_by: by, format, directory, results: isWhole ? results : [] };
 }
 
 function optionsDigest({ checks, mapping, delay, durable, timeout, trust }: GradeOptions): string {

@@ -10,7 +10,7 @@ import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { restart } from '../../cluster/lifecycle/restart.ts';
 import { namedNodes, nodesOf, type PageAction } from '../../cluster/model/action.ts';
-import { delayAction, formatAction, leftoverWarning, parseAction } from '../../cluster/model/action-text.ts';
+import { formatAction, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { linkChanges } from '../../cluster/spec/runtime-settings.ts';
@@ -41,28 +41,7 @@ export const WHY_NO_READS = 'Only the playground shows reads, because it can pau
 const PROMOTE_MS: Ms = 30_000;
 const GRACE_MS: Ms = 2_000;
 
-/** Earlier pages sent `{"do": "kill", "node": "n6"}` instead of `{"command": "kill n6"}`. */
-const older = z
-  .strictObject({
-    do: z.enum(['quorum', 'kill', 'pause', 'resume', 'restart', 'partition', 'heal', 'promote', 'delay', 'rate', 'write']),
-    node: z.string().optional(),
-    quorum: z.number().optional(),
-    force: z.boolean().default(false),
-    delay: z.string().optional(),
-    rate: z.number().optional(),
-  })
-  .transform(({ do: kind, node, quorum, force, delay, rate }) => {
-    if (kind === 'delay') return delayAction(`${delay}`, node ?? 'followers');
-    const words = {
-      rate: `dashboard --rate ${rate}`,
-      write: 'put',
-      quorum: `quorum ${quorum}`,
-      promote: `promote ${node}${force ? ' --force' : ''}`,
-    };
-    return parseAction(kind in words ? words[kind as keyof typeof words] : `${kind} ${node ?? ''}`);
-  });
-const typed = z.strictObject({ command: z.string() });
-const request = z.union([typed.transform(({ command }) => parseAction(command)), older]);
+const request = z.strictObject({ command: z.string() }).transform(({ command }) => parseAction(command));
 
 /** Does what `body` asks for. Never throws what a person can do something about. */
 export async function perform(body: unknown, options: ActionsOptions): Promise<ActionResponse> {
@@ -70,8 +49,6 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
   const asked = parsed.success ? parsed.data : fail(`expected {"command": "kill n6"}, got ${jsonStart(body, 200)}`);
   if (!asked.ok) return { ok: false, command: null, error: 'bad_request', message: asked.message };
   const action = asked.value;
-  const warning = leftoverWarning(typed.safeParse(body).data?.command ?? '');
-  if (warning !== null) options.warn(warning);
   if (action.kind === 'read') return { ok: false, command: null, error: 'bad_request', message: WHY_NO_READS };
   if (action.kind === 'write') return writeOnce(options);
   const command = commandOf(action, options);

@@ -138,14 +138,13 @@ async function startRecording(
 }
 
 /** Throws `usage` for a lesson with mistakes. */
-async function prepareLesson(nameOrFile: string, { out, signal }: Context): Promise<PreparedLesson> {
-  const { clusterOf, isRead, lessonWarnings, readLesson } = await import('../lesson-files.ts');
+async function prepareLesson(nameOrFile: string, { signal }: Context): Promise<PreparedLesson> {
+  const { clusterOf, isRead, readLesson } = await import('../lesson-files.ts');
   const lesson = await readLesson(nameOrFile, signal);
   if (lesson.steps.some((step) => step.do.some(isRead)))
     throw usage(
       `--lesson: this lesson reads at a follower. ${WHY_NO_READS}: run ${suggest(`playground --lesson ${host.quoteForShell(nameOrFile)}`, '')}`,
     );
-  for (const warning of lessonWarnings(lesson)) out.warn(warning);
   const { followers, quorum, delays, seed, failoverMs, rate } = clusterOf(lesson);
   return { lesson, spec: { followers, quorum, delay: formatDelays(delays), seed }, failoverMs, rate };
 }

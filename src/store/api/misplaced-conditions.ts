@@ -85,7 +85,7 @@ export function refuseConditionMembers(json: string, members: IteratorObject<Mem
 export function refuseConditionsInBody(text: string): void {
   const isObject = text.trimStart().startsWith('{') && parseJson(text) !== undefined;
   if (isObject) return refuseConditionMembers(text, membersOutsideValue(text));
-  const word = new ConditionSearch().end(text);
+  const word = findCondition(text);
   if (word !== null) throw misplacedError(word, 'body');
 }
 
@@ -98,39 +98,12 @@ export function* membersOutsideValue(json: string): Generator<Member, undefined>
   }
 }
 
-/** Searches a text of unknown format for a condition in the position of a name. The result does not depend on how the text is divided. */
-export class ConditionSearch {
-  #found: string | null = null;
-  /** `CONTEXT` characters that have been searched, and then those that have not. */
-  #window = '\n'.padStart(CONTEXT, '.');
-  #unfinishedEscape = '';
-
-  add(piece: string): void {
-    if (this.#found !== null) return;
-    const text = this.#unfinishedEscape + piece;
-    this.#unfinishedEscape = /[%\\]\w{0,4}$/.exec(text.slice(-5))?.[0] ?? '';
-    const finished = text.slice(0, text.length - this.#unfinishedEscape.length);
-    const window = collapseSpace(this.#window + decodeEscapes(finished));
-    // A word after this index may lack its end, or its context.
-    const searchEnd = Math.max(CONTEXT, window.length - 2 * CONTEXT);
-    this.#found = findCondition(window, searchEnd);
-    this.#window = window.slice(searchEnd - CONTEXT);
-  }
-
-  /** Returns the first condition, or null. */
-  end(lastPiece: string): string | null {
-    this.add(lastPiece + '\n'.padEnd(2 * CONTEXT, '.'));
-    return this.#found;
-  }
-}
-
-function findCondition(window: string, searchEnd: number): string | null {
-  const words = new RegExp(WORD, 'gi');
-  words.lastIndex = CONTEXT;
-  for (const { 0: name, 1: word = '', index } of window.matchAll(words)) {
-    if (index >= searchEnd) break;
-    const preceding = window.slice(index - CONTEXT, index);
-    const following = window.slice(index + name.length, index + name.length + CONTEXT).replace(/^(\]?)\[0?\]/, '$1');
+/** Returns the first condition in the position of a name, in a text of unknown format; null if there is none. */
+function findCondition(text: string): string | null {
+  const lines = collapseSpace(`\n${decodeEscapes(text)}\n`);
+  for (const { 0: name, 1: word = '', index } of lines.matchAll(new RegExp(WORD, 'gi'))) {
+    const preceding = lines.slice(Math.max(0, index - CONTEXT), index);
+    const following = lines.slice(index + name.length, index + name.length + CONTEXT).replace(/^(\]?)\[0?\]/, '$1');
     const position = NAME_POSITIONS.find(([before, after]) => after.test(following) && before.test(preceding));
     if (position !== undefined && !isTurnedOff(word, following.replace(position[1], ''))) return word;
   }

@@ -44,25 +44,15 @@ function shortenName(name: string): string {
   return [...name.slice(0, MAX_NAME_LENGTH), '…'].join('').toWellFormed();
 }
 
-/** @param tolerated the parameters whose invalid values are ignored instead of refused */
-export function checkQuery<Declared extends Operation>(
-  operation: Declared,
-  text: string,
-  tolerated: readonly string[] = [],
-): Checked<QueryOf<Declared>> {
+export function checkQuery<Declared extends Operation>(operation: Declared, text: string): Checked<QueryOf<Declared>> {
   const { query = {}, isStrict } = operation;
   const given = isStrict ? Object.entries(parseQuery(text, Object.keys(query))) : new URLSearchParams(text);
   const values: Record<string, unknown> = {};
   const ignored: [string, string][] = [];
   for (const [name, value = ''] of given) {
     const isExpected = Object.hasOwn(query, name) && !Object.hasOwn(values, name);
-    try {
-      if (isExpected) values[name] = query[name]?.parse(value, name);
-      else ignored.push([name, value]);
-    } catch (error) {
-      if (!tolerated.includes(name)) throw error;
-      ignored.push([name, value]);
-    }
+    if (isExpected) values[name] = query[name]?.parse(value, name);
+    else ignored.push([name, value]);
   }
   if (operation.method !== 'GET') refuseConditions(ignored, 'query');
   for (const [name, { absent }] of Object.entries(query)) values[name] ??= absent;

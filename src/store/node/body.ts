@@ -9,7 +9,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { decodeUnused, Excerpt } from './unused-body.ts';
+import { decodeUnused } from './unused-body.ts';
 
 const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
@@ -31,7 +31,7 @@ export class Bodies {
     });
   }
 
-  /** Like `text`, for a body that its operation does not use, or none. Of one that is over a limit, only an excerpt is kept. */
+  /** Like `text`, for a body that its operation does not use, or none. */
   unusedText(request: IncomingMessage, maxBytes: number): Promise<string> {
     const { 'content-length': length = '0', 'transfer-encoding': transfer } = request.headers;
     if (length === '0' && transfer === undefined) return Promise.resolve('');
@@ -40,10 +40,8 @@ export class Bodies {
     const coding = isRead ? undefined : request.headers['content-encoding'];
     return new Promise((resolve, reject) => {
       this.#collect(request, maxBytes, (chunks, refusal) => {
-        if (refusal === null) return resolve(decodeUnused(Buffer.concat(chunks), coding, maxBytes));
-        // An excerpt is not decompressed. Whether a condition is found must not depend on the load.
-        if (coding !== undefined && refusal.code === 'overloaded') return reject(refusal);
-        resolve(readExcerpt(chunks, request));
+        if (refusal === null) resolve(decodeUnused(Buffer.concat(chunks), coding, maxBytes));
+        else reject(refusal);
       });
     });
   }
@@ -60,7 +58,7 @@ export class Bodies {
     });
   }
 
-  /** Calls back with the whole body, or with its beginning and the reason why the rest was not read. */
+  /** Calls back with the whole body, or with the reason why it was not read to its end. */
   #collect(request: IncomingMessage, maxBytes: number, done: (chunks: readonly Buffer[], refusal: KvctlError | null) => void): void {
     const announced = Number(request.headers['content-length'] ?? 0);
     const refusal = this.#refusal(announced, maxBytes, this.#bytes + announced);
@@ -145,18 +143,6 @@ export class Bodies {
     if (bytes <= this.#maxBytes - allBytes) return null;
     return new KvctlError('overloaded', 'expected fewer large bodies at once: send this one again when others have arrived');
   }
-}
-
-function readExcerpt(beginning: readonly Buffer[], rest: IncomingMessage): Promise<string> {
-  const excerpt = new Excerpt();
-  for (const chunk of beginning) excerpt.add(chunk);
-  const add = (chunk: Buffer): void => excerpt.add(chunk);
-  return new Promise((resolve) => {
-    rest.on('data', add).once('end', () => {
-      rest.off('data', add);
-      resolve(excerpt.end());
-    });
-  });
 }
 
 /** Returns null for bytes that are not valid text. */

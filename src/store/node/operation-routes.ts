@@ -71,8 +71,6 @@ export type Handlers = {
 export interface RequestRules {
   readonly bodies: Bodies;
   readonly maxValueBytes: number;
-  /** The query parameters whose invalid values are ignored instead of refused. */
-  readonly tolerated?: { readonly [Name in OperationName]?: readonly string[] };
 }
 
 export function addOperations(router: Router, handlers: Handlers, rules: RequestRules): void {
@@ -83,7 +81,7 @@ export function addOperations(router: Router, handlers: Handlers, rules: Request
     const verb = operation.method.toLowerCase() as Lowercase<Operation['method']>;
     router[verb](hasKey ? ANY_KEY : operation.path, async (context) => {
       const key = hasKey ? keyInUrl(context.req.url) : '';
-      const query = checkQuery(operation, context.querystring, rules.tolerated?.[name]);
+      const query = checkQuery(operation, context.querystring);
       const headers = checkHeaders(operation, context.headers);
       const body = await readBody(operation, context, rules);
       const output = await handle({ key, preconditions: headers.value, query: query.value, body: body.value }, context);

@@ -1,8 +1,5 @@
 import { homedir } from 'node:os';
-import { Command } from 'commander';
 import { expect, test } from 'vitest';
-import * as bench from '../../../src/cli/commands/bench.ts';
-import * as chaos from '../../../src/cli/commands/chaos.ts';
 import { pagePort, path, share } from '../../../src/cli/options/parsers.ts';
 
 test.each([
@@ -16,22 +13,6 @@ test.each([
 
 test.each(['', '%', '1.1', '101%', '0,5', '-1'])('%j is not a fraction', (text) => {
   expect(() => share(text)).toThrow('expected a fraction from 0 to 1');
-});
-
-test.each([
-  [bench, '--change-settings', '--separate-loads'],
-  [chaos, '--judge-timeout 7s', '--check-timeout 7s'],
-])('earlier names of options keep working: %s %s', (verb, former, present) => {
-  const valuesOf = (words: string) => {
-    const command = new Command().exitOverride();
-    verb.describe(command);
-    return command
-      .action(() => {})
-      .parse(words.split(' ').filter(Boolean), { from: 'user' })
-      .opts();
-  };
-  expect(valuesOf(former)).toEqual(valuesOf(present));
-  expect(valuesOf(former)).not.toEqual(valuesOf(''));
 });
 
 test('a path may begin with ~, which a shell leaves as it is behind an equals sign', () => {

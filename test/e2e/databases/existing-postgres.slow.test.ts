@@ -112,10 +112,10 @@ test('a subscription to a publication for all tables goes on, and its connection
   }
 });
 
-test('--change-settings measures each quorum with writes of its own, changes no setting, and keeps no password', async () => {
+test('--separate-loads measures each quorum with writes of its own, changes no setting, and keeps no password', async () => {
   const before = await stateOfServer();
   const url = urlOf().replace('@', `:${encodeURIComponent(PASSWORD)}@`);
-  const ran = await bench(url, '--change-settings', '--writes', '20', '--concurrency', '4', '--read-share', '0.2');
+  const ran = await bench(url, '--separate-loads', '--writes', '20', '--concurrency', '4', '--read-share', '0.2');
   expectNoSecret(ran, 's3cret');
   expect(MEASURED, ran.stderr).toContain(ran.exitCode);
   expect(ran.stderr).toMatch(/changes +no setting/);
@@ -263,7 +263,7 @@ test('a connection that the server has ended between two loads is replaced', asy
 
 test('a load continues after the server has ended all its connections', async () => {
   // With --rate, a slow machine opens more and more connections, until the server refuses them.
-  const load = ['--change-settings', '--quorums', '1', '--concurrency', '4', '--duration', '4s'];
+  const load = ['--separate-loads', '--quorums', '1', '--concurrency', '4', '--duration', '4s'];
   const child = home.start(['bench', '--database', urlOf(), ...load], { env: { PGPASSWORD: PASSWORD } });
   let progress = '';
   child.stderr?.on('data', (text) => {

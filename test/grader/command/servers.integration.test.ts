@@ -1,9 +1,7 @@
 /** The options of `kvctl check` that describe running servers. */
 
-import { Command } from 'commander';
 import { expect, test } from 'vitest';
 import { parsePeers, runningServers } from '../../../src/cli/options/external-servers.ts';
-import { describe } from '../../../src/grader/command/check.ts';
 import { cliFixture } from '../../cli/fixture.ts';
 import { placesOfStores } from '../../labs/small-store.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -37,10 +35,4 @@ test('whether the leader has other followers is not known unless it is said', ()
     runningServers({ follower }, LEADER).otherFollowerCount,
     runningServers({ follower, otherFollowers: 0 }, LEADER).otherFollowerCount,
   ]).toEqual([null, 0]);
-});
-
-test('--unwatched, the earlier name of --other-followers, keeps working', () => {
-  const command = new Command();
-  describe(command);
-  expect(command.parse(['--unwatched', '3'], { from: 'user' }).opts()).toMatchObject({ otherFollowers: 3 });
 });

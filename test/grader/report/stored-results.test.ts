@@ -58,10 +58,6 @@ test('a check is fixed if it failed when it was last decided, also in a file of 
   expect(add({ a: 'pass', b: 'fail', c: 'fail' })).toEqual([['a'], ['b']]);
   writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), format: 1, results: [null] }));
   expect(new StoredResults(root, OPTIONS, home).same).toBeNull();
-  // The version before had one digest of files and options for all verdicts.
-  const { decided_by: by, ...older } = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(file, JSON.stringify({ ...older, ...by.a }));
-  expect(add({ a: 'fail', b: 'fail', c: 'pass' })).toEqual([['c'], ['b']]);
   writeFileSync(file, '{');
   expect(add({ a: 'pass' })).toEqual([undefined, undefined]);
 });

@@ -7,7 +7,7 @@ import { type Call, call, JSON_BODY } from '../../support/raw-http.ts';
 
 const TOKEN = 'a'.repeat(48);
 const BEARER = { authorization: `Bearer ${TOKEN}` };
-const KILL = '{"do":"kill","node":"n6"}';
+const KILL = '{"command":"kill n6"}';
 const LINE: DashboardLine = { kind: 'time', atMs: 1 };
 
 describe('the dashboard', () => {

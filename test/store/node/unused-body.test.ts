@@ -4,7 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { refuseConditionsInBody } from '../../../src/store/api/misplaced-conditions.ts';
 import { Bodies } from '../../../src/store/node/body.ts';
-import { decodeUnused, Excerpt } from '../../../src/store/node/unused-body.ts';
+import { decodeUnused } from '../../../src/store/node/unused-body.ts';
 
 const multipart = (name: string, value: string): string => `--b\r\nContent-Disposition: form-data; name="${name}"\r\n\r\n${value}\r\n--b--`;
 
@@ -43,27 +43,12 @@ const WITHOUT_CONDITION = [
   multipart('dry_run', 'false'),
 ];
 
-test.each([...WITH_CONDITION, ...WITHOUT_CONDITION])('only a condition is refused in %j, whatever its size and encoding', (text) => {
+test.each([...WITH_CONDITION, ...WITHOUT_CONDITION])('only a condition is refused in %j, whatever its encoding', (text) => {
   const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
   for (const bytes of [Buffer.from(text), utf16, Buffer.from(utf16).swap16()]) {
-    const excerpts = [1, 2, 3, 7, 1_000].map((size) => {
-      const excerpt = new Excerpt();
-      for (let at = 0; at < bytes.length; at += size) excerpt.add(bytes.subarray(at, at + size));
-      return excerpt.end();
-    });
-    for (const body of [decodeUnused(bytes, undefined, 1_000), ...excerpts]) {
-      if (WITH_CONDITION.includes(text)) expect(() => refuseConditionsInBody(body)).toThrow(/^the condition/);
-      else expect(() => refuseConditionsInBody(body)).not.toThrow();
-    }
-  }
-});
-
-test('a word is judged with its context, wherever a chunk ends', () => {
-  for (let length = 0; length < 150; length++) {
-    const excerpt = new Excerpt();
-    const padding = 'p'.repeat(length);
-    for (const character of `${padding}&last-dry-run=1&dry_run=false&${padding}&if_match=1&${padding}`) excerpt.add(Buffer.from(character));
-    expect(excerpt.end()).toBe('if_match');
+    const body = decodeUnused(bytes, undefined, 1_000);
+    if (WITH_CONDITION.includes(text)) expect(() => refuseConditionsInBody(body)).toThrow(/^the condition/);
+    else expect(() => refuseConditionsInBody(body)).not.toThrow();
   }
 });
 
