@@ -34,10 +34,10 @@ export interface Judgement {
   readonly undecided: readonly { readonly judge: JudgeName; readonly key: string; readonly why: string }[];
   /** The unit of every time in the document: `ns`, or `position` if the history has no times. */
   readonly time_unit: 'ns' | 'position';
-  /** What the reader assumed, and the fields that no check uses. Runs of earlier versions lack both. */
+  /** What the reader assumed, and the fields that no check uses. Absent if a run has not recorded them. */
   readonly assumptions?: readonly string[];
   readonly ignored_fields?: readonly string[];
-  /** The number of writes, deletes and compare-and-sets that succeeded. Runs of earlier versions lack it. */
+  /** The number of writes, deletes and compare-and-sets that succeeded. Absent if a run has not recorded it. */
   readonly acknowledged_writes?: number;
 }
 
@@ -67,7 +67,7 @@ export interface ShownViolation extends ShownOperations {
   readonly is_smallest: boolean;
   /** Advice on recording, if a common mistake of recorders would explain the violation; else null. */
   readonly hint: string | null;
-  /** The last event of the nemesis before the violation. Runs of earlier versions lack it. */
+  /** The last event of the nemesis before the violation. Absent if a run has not recorded it. */
   readonly fault_before?: { readonly time: number; readonly line: number; readonly text: string } | null;
 }
 

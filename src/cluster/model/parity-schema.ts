@@ -58,7 +58,7 @@ export const parityRowSchema = z.object({
    * - null: the node could not be asked
    */
   compared_by: z.enum(['digest', 'rows', 'trace', 'position', 'acks']).nullable(),
-  /** Number of keys at the leader that were compared, without the unverified ones; absent if it is unknown, and in runs of older versions. */
+  /** Number of keys at the leader that were compared, without the unverified ones; absent if it is unknown. */
   compared_keys: count.optional(),
   /** Number of keys whose difference a concurrent write may explain (key-verdict.ts); absent if there are none. */
   unverified_keys: count.optional(),

@@ -18,9 +18,9 @@ export const settingsInForceSchema = z.object({
   is_held: z.boolean(),
   /** The nodes that are stopped, paused or failed, or that nobody reaches. */
   down: z.array(z.string()),
-  /** Those of them that are known not to run. Absent if there are none, and in runs of older versions. */
+  /** Those of them that are known not to run. Absent if there are none, or if they were not recorded. */
   stopped: z.optional(z.array(z.string())),
-  /** Those of them that are paused. Absent if there are none, and in runs of older versions. */
+  /** Those of them that are paused. Absent if there are none, or if they were not recorded. */
   paused: z.optional(z.array(z.string())),
   /** The variables of `--set`, or a database's settings, that differ from their defaults. If nodes disagree, the leader's value. */
   changed: z.record(z.string(), z.string()),

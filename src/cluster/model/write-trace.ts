@@ -11,7 +11,7 @@ import type { TraceItem } from '../../store/api/api.ts';
 export interface WriteTrace {
   /** Version of the write, `epoch.seq`. */
   readonly version: string;
-  /** When the leader admitted the write, on its clock. This and the next one are absent for databases and in runs of older versions. */
+  /** When the leader admitted the write, on its clock. This and the next one are absent for databases, and if they were not recorded. */
   readonly admittedAtMs?: number;
   /** When the leader acknowledged the write to the client; null if it did not. */
   readonly acknowledgedMs?: number | null;

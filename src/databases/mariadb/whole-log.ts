@@ -5,7 +5,7 @@ import { DATABASE } from './schema.ts';
 const FIRST_FILE = 'binlog.000001';
 /** The first transaction of a cluster, which changes nothing. `RESET MASTER` begins with the first file again, but not with this. */
 export const FIRST_STATEMENT = `create database if not exists ${DATABASE}`;
-/** That of a cluster which an earlier version has created, as the log shows it. */
+/** The other statement with which the stored log of a cluster can begin. A binary log cannot be rewritten, so it has no migration. */
 const OLDER_FIRST_STATEMENT = `use \`${DATABASE}\`; alter sequence kv_seq restart with 0`;
 /** More than the events that precede the first statement of a file. */
 const HEADER_EVENTS = 20;

@@ -9,7 +9,7 @@ const DIGESTS = 'kvctl:digests';
 const REFUSAL = 'KVCTLFOREIGN';
 
 /**
- * Returns Lua functions for the beginning of a script. A key with a version but without a digest was written by an older kvctl.
+ * Returns Lua functions for the beginning of a script. A key with a version but without a digest counts as kvctl's.
  * `valueOf` treats a key of another type, such as a list, as deleted.
  * @param versions the hash that has a field for each key that kvctl has written
  * @param isOwnOnly see `EngineWrite`

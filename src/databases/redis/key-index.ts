@@ -1,7 +1,7 @@
 /**
  * Keeps the keys that kvctl has written in order, in a sorted set, so that a page of a list costs only as much as its keys.
  *
- * Earlier versions wrote no such set, and an application can delete it. It is therefore used only if it has as many keys as the hash of
+ * The set can be missing, because an application can delete it. It is therefore used only if it has as many keys as the hash of
  * the versions. Otherwise, the primary fills it from that hash.
  */
 import { compareKeys } from '../../store/node/store/key-order.ts';

@@ -25,7 +25,7 @@ export interface Operation {
   /** The servers that have the operation, unless all do. */
   readonly only?: string;
   readonly query?: Readonly<Record<string, Parameter>>;
-  /** True to refuse unknown and repeated query parameters. The other operations report them, because releases accepted them. */
+  /** True to refuse unknown and repeated query parameters. The other operations report them, as docs/http.md says. */
   readonly isStrict?: true;
   /** `value` is the body of a write (value.ts). `empty` is a JSON body in which no member has a meaning. */
   readonly body?: JsonBody | 'value' | 'empty';
