@@ -5,6 +5,7 @@ const { closeSync, existsSync, fstatSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { isatty } = require('node:tty');
 const { inheritedStdio } = require('./descriptors.cjs');
+const fail = require('./fail.cjs');
 const { isNewEnough, newerNode, tooOldMessage } = require('./find-node.cjs');
 const { system } = require('./system.cjs');
 
@@ -55,7 +56,7 @@ function isUnbuilt() {
 /** @param {string} message */
 function refuse(message) {
   process.stderr.write(`kvctl: ${message}\n`);
-  process.exitCode = 1;
+  fail();
 }
 
 /** Node before 24.15 warns that its SQLite is experimental, which does not concern users of kvctl. */
