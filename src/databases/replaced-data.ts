@@ -11,6 +11,7 @@ import { basename, dirname, join } from 'node:path';
 import { host } from '../io/host/host.ts';
 import { makePrivateDirectory, removePath } from '../io/private-files.ts';
 import type { EngineOptions } from './engine.ts';
+import { withCopyNumber } from './migration.ts';
 
 /** Returns the directories of a node's copies, the oldest first. */
 export function listCopies(dataDir: string): string[] {
@@ -18,13 +19,14 @@ export function listCopies(dataDir: string): string[] {
   return existsSync(root) ? selectCopies(basename(dataDir), readdirSync(root)).map((name) => join(root, name)) : [];
 }
 
-/** Returns the names of a node's copies, the oldest first. Earlier versions made a single one, without a number. */
+/** Returns the names of a node's copies, the oldest first. */
 export function selectCopies(id: string, names: readonly string[]): string[] {
-  return names.filter((name) => name.replace(/\.\d{1,15}$/, '') === `${id}.replaced`).sort((a, b) => copyNumber(a) - copyNumber(b));
+  const isCopy = (name: string): boolean => /^(.*)\.replaced\.\d{1,15}$/.exec(withCopyNumber(name))?.[1] === id;
+  return names.filter(isCopy).sort((a, b) => copyNumber(a) - copyNumber(b));
 }
 
-function copyNumber(path = ''): number {
-  return Number(path.split('.').at(-1)) || 0;
+function copyNumber(path: string | undefined): number {
+  return path === undefined ? 0 : Number(withCopyNumber(path).split('.').at(-1));
 }
 
 /** Makes a directory the next copy of a node. */

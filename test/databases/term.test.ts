@@ -2,14 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { markTerm, persistTerm, readTerm } from '../../src/databases/gateway/term.ts';
+import { persistTerm, readTerm } from '../../src/databases/gateway/term.ts';
 
 const NODES = 3;
 const newFile = (): string => join(mkdtempSync(join(tmpdir(), 'term-')), 'term.json');
 
 test('n1 is the primary until a promotion is recorded', () => {
   const file = newFile();
-  markTerm(file, readTerm(file, NODES));
   expect(readTerm(file, NODES)).toEqual({ primary: 0, epoch: 1 });
   persistTerm(file, { primary: 2, epoch: 3 });
   expect(readTerm(file, NODES)).toEqual({ primary: 2, epoch: 3 });
@@ -39,12 +38,4 @@ test('a file that is lost after a promotion does not make n1 the primary', () =>
   persistTerm(file, { primary: 1, epoch: 2 });
   rmSync(file);
   expect(() => readTerm(file, NODES)).toThrow('the file is missing, although a promotion has written it');
-});
-
-test('the loss of a file of an earlier version is detected once a gateway has marked it', () => {
-  const file = newFile();
-  writeFileSync(file, '{"primary":1,"epoch":2}');
-  markTerm(file, readTerm(file, NODES));
-  rmSync(file);
-  expect(() => readTerm(file, NODES)).toThrow('the file is missing');
 });

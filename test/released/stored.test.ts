@@ -1,56 +1,74 @@
-/** The files that released commits stored, other than runs and data directories, keep their meaning. test/e2e/processes/released.test.ts starts a stored cluster. */
+/** The state files and the smaller files that released commits stored keep their meaning. */
 
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readBackup } from '../../src/cluster/admin/backup-store.ts';
 import type { Cluster } from '../../src/cluster/inspect/cluster-ref.ts';
-import { Leadership } from '../../src/databases/gateway/leadership.ts';
-import { openRecords } from '../../src/databases/gateway/records.ts';
-import { readTerm } from '../../src/databases/gateway/term.ts';
-import { Gaps } from '../../src/databases/mariadb/gaps.ts';
-import { readAppendOnlyFile } from '../../src/databases/redis/append-only-file.ts';
-import { Logs } from '../../src/databases/redis/logs.ts';
-import { listCopies } from '../../src/databases/replaced-data.ts';
+import { tableOf } from '../../src/cluster/spec/network-table.ts';
+import { encodeLinks } from '../../src/cluster/spec/runtime-settings.ts';
+import type { NodeState } from '../../src/cluster/state/cluster-state.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
+import { loadState } from '../../src/cluster/state/state-file.ts';
+import type { GradeReport } from '../../src/grader/report/document.ts';
+import { StoredResults } from '../../src/grader/report/stored-results.ts';
+import { chosenChecks } from '../../src/grader/run-checks.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { readMapping } from '../../src/labs/api/mapping-file.ts';
 import { Home } from '../cli/kvctl.ts';
+import { directoryWith } from '../labs/directory.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 
-test('the records that a gateway of de57c11 wrote keep their meaning', () => {
-  const dataRoot = join(testdata, 'gateway');
-  expect(openRecords(join(dataRoot, 'term.json'), 2, 0).diverged.value).toEqual([1]);
-  const gaps = new Gaps(dataRoot);
-  expect([2, 3, 1_000_001, 1_000_002].map((position) => gaps.has(position))).toEqual([false, true, true, false]);
-  const logs = new Logs(dataRoot);
-  const ids: { id: string }[] = JSON.parse(readFileSync(join(dataRoot, 'logs.json'), 'utf8'));
-  expect(ids.map(({ id }) => logs.positionOf(id, 7))).toEqual([1, 1, 2, 2, 3].map((log) => log * 2 ** 40 + 7));
+test.each([
+  { sample: 'b4417dc', overrides: { links: {} }, behind: { n1: { links: {} }, n2: { links: {} }, n3: { links: {} } } },
+  { sample: 'b76411a', overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } }, behind: {} },
+  { sample: 'format-2', overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } }, behind: {} },
+])(
+  "the state file that a killed benchmark of $sample left has the user's settings, and is not changed by reading",
+  ({ sample, ...expected }) => {
+    using home = new Home();
+    const paths = clusterPaths('default', home.path);
+    const text = readFileSync(join(testdata, 'state', `${sample}.json`), 'utf8');
+    const { token, run, nodes, asked, created_at } = JSON.parse(text);
+    mkdirSync(paths.directory, { recursive: true });
+    writeFileSync(paths.stateFile, text);
+    const state = loadState('default', home.path);
+    expect(state).toMatchObject({ schema_version: 2, token, asked, created_at, spec: { followers: 2, quorum: 1, seed: 1 } });
+    expect(encodeLinks(tableOf(state).links)).toEqual({
+      n1: { delay: '1', loss: 0 },
+      n2: { delay: '1', loss: 0 },
+      n3: { delay: '7', loss: 0 },
+    });
+    expect(state.nodes).toMatchObject(nodes.map(({ id, url, pid, start_time }: NodeState) => ({ id, url, pid, start_time })));
+    expect([state.run, state.behind]).toEqual([{ ...run, overrides: expected.overrides }, expected.behind]);
+    expect(readFileSync(paths.stateFile, 'utf8')).toBe(text);
+  },
+);
+
+test('the verdicts that `check` of b4417dc stored are kept beside a new one', () => {
+  const [home, root] = [directoryWith({}), directoryWith({ 'server.js': '' })];
+  const add = (): unknown => {
+    const report = { checks: [{ id: 'parity', verdict: 'fail' }] } as unknown as GradeReport;
+    return new StoredResults(root, { checks: chosenChecks(null), timeout: 1_000 }, home).add({ report });
+  };
+  // The name of the file depends on the directory of the submission.
+  add();
+  const [file = ''] = globSync(join(home, 'checks', '*.json'));
+  cpSync(join(testdata, 'checks', 'b4417dc.json'), file);
+  const sample = JSON.parse(readFileSync(file, 'utf8'));
+  add();
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({
+    decided: { 'leader-only': 'pass', 'round-trip': 'pass', parity: 'fail' },
+    decided_by: sample.decided_by,
+    results: [{}, ...sample.results],
+  });
 });
 
-test('the term and the copy that a gateway of 7dde95c wrote keep their meaning', async () => {
-  const dataRoot = join(testdata, 'promoted');
-  const { term } = openRecords(join(dataRoot, 'term.json'), 2, 1);
-  const { roles, quorum } = new Leadership(term, 1, () => undefined);
-  expect([roles, quorum]).toEqual([{ primary: 1, source: 1, epoch: 2 }, 1]);
-  expect(readTerm(join(dataRoot, 'term-before-opening.json'), 2)).toEqual({ primary: 1, epoch: 2, promotedAtPosition: 42 });
-  const copy = join(dataRoot, 'n1.replaced');
-  expect(listCopies(join(dataRoot, 'n1'))).toEqual([copy]);
-  expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
-});
-
-test('the quorum and the numbered copy that a gateway of 43dcb5b wrote keep their meaning', async () => {
-  const dataRoot = join(testdata, 'numbered');
-  expect(readTerm(join(dataRoot, 'term.json'), 2)).toEqual({ primary: 1, epoch: 2, quorum: 0 });
-  const copy = join(dataRoot, 'n1.replaced.1');
-  expect(listCopies(join(dataRoot, 'n1'))).toEqual([copy]);
-  expect((await readAppendOnlyFile(copy, new Set(['incr'])))?.sections.at(-1)).toMatchObject({ epoch: 1, writes: 1 });
-});
-
-test('the backup of a remote cluster that a benchmark of 508242e wrote is found, and has its settings', () => {
+test.each(['508242e', 'format-2'])('the backup of a remote cluster that a benchmark of %s wrote is found, and has its settings', (name) => {
   const file = 'c41f1b928c5d90ec.json';
-  const sample = JSON.parse(readFileSync(join(testdata, 'backups', file), 'utf8'));
+  const sample = JSON.parse(readFileSync(join(testdata, 'backups', `${name}.json`), 'utf8'));
   using home = new Home();
   // A backup counts only while its benchmark runs, so this process takes its place.
   mkdirSync(join(home.path, 'backups'));
@@ -58,7 +76,13 @@ test('the backup of a remote cluster that a benchmark of 508242e wrote is found,
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = { target: 'remote', name: 'remote', lineage: 'f0cb05bda4b88179', nodes: [] } as unknown as Cluster;
-  expect(readBackup(cluster)).toMatchObject({ leader: 'n1', quorum: 2, seed: 1, links: sample.links });
+  expect(readBackup(cluster)).toMatchObject({
+    leader: 'n1',
+    quorum: 2,
+    seed: 1,
+    links: sample.links,
+    overrides: sample.overrides ?? { links: {} },
+  });
 });
 
 test('the mapping that 508242e wrote keeps its meaning', async () => {

@@ -1,9 +1,9 @@
-/** The files in which the gateway keeps what must outlive it. */
+/** The files in which the gateway keeps what must outlive it. ../migration.ts has the format number of their directory. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import * as z from 'zod/mini';
 import { RecordFile, type Stored } from '../record-file.ts';
-import { markTerm, persistTerm, readTerm, type Term } from './term.ts';
+import { persistTerm, readTerm, type Term } from './term.ts';
 
 /**
  * The quorums with which writes may have been acknowledged. A promotion needs them, because a write from before a raise from 1 to 3 may
@@ -11,11 +11,8 @@ import { markTerm, persistTerm, readTerm, type Term } from './term.ts';
  * log position that used it.
  */
 const quorumsSchema = z.object({ recent: z.int(), earlier: z.array(z.object({ quorum: z.int(), through: z.number() })) });
-/**
- * A replica that has restarted may lack writes. It is complete again when this start of it (`incarnation`) has reached the position `goal`.
- * Earlier versions wrote a goal of null until they had observed the primary.
- */
-const refillsSchema = z.array(z.object({ node: z.int(), incarnation: z.string(), goal: z.nullable(z.number()), isComplete: z.boolean() }));
+/** A replica that has restarted may lack writes. It is complete again when this start of it (`incarnation`) has reached the position `goal`. */
+const refillsSchema = z.array(z.object({ node: z.int(), incarnation: z.string(), goal: z.number(), isComplete: z.boolean() }));
 
 export interface Records {
   /** The primary, its epoch and the quorum. The driver that starts the nodes reads it, too, because it copies the data of the primary. */
@@ -32,11 +29,8 @@ export interface Records {
 export function openRecords(termFile: string, nodes: number, quorum: number): Records {
   const directory = dirname(termFile);
   const term = readTerm(termFile, nodes);
-  // Without the term's file, n1 is the primary. After a promotion that would be wrong, so a marker file beside it shows that the file must
-  // exist. Earlier versions of kvctl wrote no marker, so it is added here.
-  markTerm(termFile, term);
   // This quorum is assumed if quorums.json cannot be read. If that file exists, it is damaged, and any quorum may have been in force, even
-  // 0. A new cluster and one of an earlier version have no such file, and get their present quorum.
+  // 0. Without the file, no other quorum is known than the present one.
   const assumedQuorum = existsSync(join(directory, 'quorums.json')) ? 0 : (term.quorum ?? quorum);
   const holdFile = join(directory, 'hold');
   return {

@@ -16,7 +16,7 @@ export interface Term {
   readonly primary: number;
   /** 1 for the first primary, and one more after each promotion. */
   readonly epoch: number;
-  /** Absent until it was changed, and in the files of earlier versions. The quorum of the cluster's state file counts then. */
+  /** Absent until it was changed. The quorum of the cluster's state file counts then. */
   readonly quorum?: number;
   /** The position with which the primary was promoted. It is present only until the primary opens. The file calls it `inherited`. */
   readonly promotedAtPosition?: number;
@@ -30,7 +30,7 @@ export function persistTerm(file: string, { promotedAtPosition: inherited, ...te
   markTerm(file, term);
 }
 
-/** Creates the marker after a promotion. Earlier versions of kvctl wrote the file without one. */
+/** Creates the marker after a promotion. */
 export function markTerm(file: string, { epoch }: Term): void {
   if (epoch > 1 && !existsSync(markerOf(file))) replaceDurably(markerOf(file), '');
 }

@@ -3,6 +3,7 @@
  * database's servers (src/databases/gateway).
  */
 import { resolveEntry } from '#entry';
+import { migrateDirectory } from '../../../databases/migration.ts';
 import { isListening } from '../../../io/listening.ts';
 import { sameProcess } from '../../../io/process.ts';
 import { until } from '../../../io/wait.ts';
@@ -32,8 +33,9 @@ export async function startGateway(
 ): Promise<StartedNode | null> {
   const { spec, token, created_at, gateway, nodes, loss = {}, cut = [] } = state;
   // The term is the gateway's record of which node is the primary.
-  requireTerm(state, paths);
+  const term = requireTerm(state, paths);
   if (gateway !== undefined && sameProcess(gateway) !== null) return null;
+  migrateDirectory(termFileOf(paths), term);
   const { stateFile, directory, logRoot } = paths;
   const portsOf = (name: string) => allNodes.map(({ environment }) => environment[name]).join(',');
   // Applications connect to the two role ports, of which one leads to the primary and the other to a replica.

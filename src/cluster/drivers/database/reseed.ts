@@ -14,6 +14,7 @@ import type { EngineOptions } from '../../../databases/engine.ts';
 import type { EtcdEngine } from '../../../databases/etcd/engine.ts';
 import { ownersIn } from '../../../databases/gateway/owners.ts';
 import { readTerm, type Term } from '../../../databases/gateway/term.ts';
+import { requireKnownFormat } from '../../../databases/migration.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { retryUntilSuccess, tryWithin, until } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -42,8 +43,9 @@ export function termFileOf({ dataRoot }: ClusterPaths): string {
   return join(dataRoot, 'term.json');
 }
 
-/** Returns the gateway's record of the primary. Throws `io` if the record is lost, and a promotion has happened. */
+/** Returns the gateway's record of the primary. Throws `io` if the record has a higher format, or is lost after a promotion. */
 export function requireTerm(state: ClusterState, paths: ClusterPaths): Term {
+  requireKnownFormat(paths.dataRoot);
   return readTerm(termFileOf(paths), state.nodes.length, () => findPromotion(state));
 }
 
