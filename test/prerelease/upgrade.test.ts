@@ -1,47 +1,63 @@
-/** test/e2e/databases/upgrade.slow.test.ts tries more cases, with one released commit. */
-
+/**
+ * What a release has stored is whole after today's `down` and `up`. Each commit is the first with its shape.
+ * test/e2e/databases/upgrade.slow.test.ts has the databases of the latest release.
+ */
+import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../cluster/sandbox.ts';
-import { RELEASED, releasedSince } from '../released/commits.ts';
-import { Installation } from '../support/installation.ts';
-import { hasCommit, pack, packOfToday } from '../support/packed.ts';
-import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { Home } from '../cli/kvctl.ts';
+import { HISTORY } from '../released/data-samples.ts';
+import { answerOf, expectDatabaseUpgrade, expectEverywhere, requireRelease, upgradeAfter } from '../released/upgrade.ts';
+import { copyClone, copySources } from '../support/compose-clone.ts';
+import { composeCommand, docker } from '../support/docker.ts';
+import { requireDocker } from '../support/require.ts';
 
-/** The first commit that kept copies did not number them. */
-const [UNNUMBERED, ...NUMBERED] = releasedSince('7dde95c');
-/** By commit: the name of the first copy of n1. */
-const COPIES = { [`${UNNUMBERED}`]: /n1\.replaced$/, ...Object.fromEntries(NUMBERED.map((commit) => [commit, /n1\.replaced\.1$/])) };
-
-test.for(RELEASED)('a running cluster of %s survives the upgrade, and its data a restart of all nodes', async (commit, ctx) => {
-  requireOrSkip(ctx, 'history', hasCommit(commit), `this clone lacks the commit ${commit}`);
-  const installation = new Installation();
-  onTestFinished(() => installation[Symbol.dispose]());
-  const today = await packOfToday();
-  const home = await installation.startCluster(pack(installation.directory, commit));
-  await installation.upgradeUnder(home, today);
-  await installation.kvctl(home, 'restart all');
-  expect((await installation.kvctl(home, 'get a')).answer).toMatchObject({ value: 1 });
+test.for(['9ffc147', '86ef929', 'b4417dc', '108c129', '5cd5ba0', 'b76411a'])('the data directories of %s', async (commit, ctx) => {
+  const home = await upgradeAfter(await requireRelease(ctx, commit), [], HISTORY);
+  expect(await answerOf(home, 'status')).toMatchObject({ leader: 'n2', write_quorum: 2 });
+  expect(await answerOf(home, 'list', '--rolled-back', '--node', 'n1')).toMatchObject({
+    items: [{ key: 'lost', value: 9, version: '1.5' }],
+  });
+  expect(await answerOf(home, 'get', 'a')).toMatchObject({ version: '2.6' });
+  await expectEverywhere(home, { a: 2, b: { x: [1, 2] }, text: 'ș ü' });
 });
 
-test.for(
-  (['postgres', 'mariadb', 'redis'] as const).flatMap((engine) => Object.entries(COPIES).map((entry) => [engine, ...entry] as const)),
-)('%s of %s keeps its primary, its quorum and its copy, running and stopped', async ([engine, commit, copy], ctx) => {
-  requireOrSkip(ctx, 'history', hasCommit(commit), `this clone lacks the commit ${commit}`);
-  requireEngine(ctx, engine);
-  const installation = new Installation();
-  onTestFinished(() => installation[Symbol.dispose]());
-  const patient = '--wait-timeout 100s';
-  const options = `--engine ${engine} --followers 1 --quorum 1 --port ${await freePorts(8)} ${patient}`;
-  const home = await installation.startCluster(pack(installation.directory, commit), options);
-  const run = async (line: string) => (await installation.kvctl(home, line)).answer;
-  for (const line of ['put a 1', 'quorum 0', 'partition n2', 'put a 2', 'kill n1', 'heal', 'promote n2 --force', `restart n1 ${patient}`])
-    await run(line);
-  installation.upgrade(await packOfToday());
-  for (const lines of [[`restart n1 ${patient}`], ['down', `up ${patient}`]]) {
-    for (const line of lines) await run(line);
-    const { copies, ...status } = await run('status');
-    expect(status).toMatchObject({ leader: 'n2', epoch: 2, write_quorum: 0, trouble: null });
-    expect(copies[0]).toEqual({ node: 'n1', directory: expect.stringMatching(copy), bytes: expect.any(Number) });
-    expect(await run('get a --node n1')).toMatchObject({ value: 1 });
-  }
+test.for([
+  { engine: 'redis', commit: '108c129', shape: 'has no digests' },
+  { engine: 'redis', commit: 'de57c11', shape: 'has no index of keys' },
+  { engine: 'mariadb', commit: '43dcb5b', shape: 'begins its log with another statement' },
+] as const)('$engine of $commit, which $shape', ({ engine, commit }, ctx) => expectDatabaseUpgrade(ctx, engine, commit));
+
+test('the containers that `up --target compose` of b76411a has started', async (ctx) => {
+  requireDocker(ctx);
+  const commands = HISTORY.slice(0, 4);
+  const home = await upgradeAfter(await requireRelease(ctx, 'b76411a'), ['--target', 'compose'], commands);
+  onTestFinished(async () => void (await answerOf(home, 'down', '--purge')));
+  await expectEverywhere(home, { a: 1, text: 'ș ü' });
+});
+
+test('the volumes of the Compose file of b76411a', async (ctx) => {
+  requireDocker(ctx);
+  const release = await requireRelease(ctx, 'b76411a');
+  // Its directory is also that of the Compose file.
+  const home = new Home();
+  const project = `kvctl-upgrade-${process.pid}`;
+  const [program = '', ...prefix] = composeCommand() ?? [];
+  const compose = (...words: string[]) => execa(program, [...prefix, ...words], { cwd: home.path });
+  await copyClone(home.path, project, ['DELAY=0'], release.root);
+  onTestFinished(async () => {
+    await compose('down', '--volumes', '--timeout', '1');
+    docker('rmi', '--no-prune', project);
+    home[Symbol.dispose]();
+  });
+  await compose('up', '--build', '--detach');
+  for (const words of [...HISTORY.slice(0, 4), ['quorum', '2']]) expect(await release.kvctl(home, words)).toMatchObject({ exitCode: 0 });
+
+  await compose('down');
+  copySources(home.path);
+  await compose('up', '--build', '--detach');
+  await expectEverywhere(home, { a: 1, text: 'ș ü' });
+  expect(await answerOf(home, 'status')).toMatchObject({ write_quorum: 2 });
+  // Only a node of today's image has migrated its volume.
+  const { stdout } = await compose('exec', '-T', 'n6', 'cat', '/data/hard-state.json');
+  expect(JSON.parse(stdout)).toMatchObject({ format: 3 });
 });

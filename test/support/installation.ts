@@ -1,10 +1,9 @@
 /** An installed kvctl outside of the checkout, which can be upgraded while its cluster runs. */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
-import { packageRoot } from '#entry';
 import type { ClusterStatus } from '../../src/cluster/inspect/status.ts';
 import { finished, Home, NODE } from '../cli/kvctl.ts';
 import { unpack } from './packed.ts';
@@ -39,28 +38,20 @@ export class Installation implements Disposable {
   }
 
   /** Installs this package, and starts a cluster, which is removed at the end of the test. */
-  async startCluster(packed: string, options = '--followers 2 --quorum 1'): Promise<Home> {
+  async startCluster(packed: string, port: number): Promise<Home> {
     const home = new Home();
     unpack(packed, this.root);
-    // The first release did not bundle its packages. The upgrade removes them, as npm does.
-    const { dependencies } = JSON.parse(readFileSync(join(this.root, 'package.json'), 'utf8')) as { dependencies: object };
-    if ('koa' in dependencies) symlinkSync(join(packageRoot, 'node_modules'), join(this.root, 'node_modules'));
     onTestFinished(async () => {
       await this.kvctl(home, 'down --purge');
       home[Symbol.dispose]();
     });
-    await this.kvctl(home, `up ${options} --delay 0`);
+    await this.kvctl(home, `up --followers 2 --quorum 1 --delay 0 --port ${port}`);
     return home;
   }
 
-  /** Upgrades under a cluster of three nodes, and tries what administrators do. Returns the stderr of all commands. */
-  async upgradeUnder(home: Home, packed: string): Promise<string> {
-    let said = '';
-    const run = async (line: string) => {
-      const { answer, stderr } = await this.kvctl(home, line);
-      said += stderr;
-      return answer;
-    };
+  /** Upgrades under a cluster of three nodes, and tries what administrators do. */
+  async upgradeUnder(home: Home, packed: string): Promise<void> {
+    const run = async (line: string) => (await this.kvctl(home, line)).answer;
     await run('put a 1');
     this.upgrade(packed);
     expect(await run('get a')).toMatchObject({ value: 1 });
@@ -76,7 +67,6 @@ export class Installation implements Disposable {
     expect((await run('list')).items).toMatchObject([{ value: 1 }, { value: 2 }, { value: 3 }]);
     const status: ClusterStatus = await run('status');
     expect(status.nodes.map(({ node, state }) => [node, state])).toEqual(['n1', 'n2', 'n3'].map((id) => [id, 'running']));
-    return said;
   }
 
   [Symbol.dispose](): void {

@@ -1,6 +1,6 @@
 /** Makes npm packages of kvctl, and puts them where npm would. */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { packageRoot } from '#entry';
@@ -28,26 +28,11 @@ export function packOfToday(): Promise<string> {
   });
 }
 
-/** Packs the checkout, or what it was at a commit, into the directory. Returns the path of the package. */
-export function pack(directory: string, commit: string | null = null): string {
-  const source = commit === null ? packageRoot : sourcesOf(commit);
-  try {
-    run('npm', ['pack', '--pack-destination', directory], source);
-  } finally {
-    if (commit !== null) rmSync(source, { recursive: true, force: true });
-  }
+/** Packs the checkout into the directory. Returns the path of the package. */
+function pack(directory: string): string {
+  run('npm', ['pack', '--pack-destination', directory], packageRoot);
   const [file] = readdirSync(directory).filter((name) => name.endsWith('.tgz'));
   return join(directory, file as string);
-}
-
-function sourcesOf(commit: string): string {
-  const source = mkdtempSync(join(tmpdir(), 'kvctl-sources-'));
-  const archive = join(source, 'sources.tar');
-  run('git', ['archive', '--output', archive, commit], packageRoot);
-  run('tar', ['-xf', archive], source);
-  rmSync(archive);
-  symlinkSync(join(packageRoot, 'node_modules'), join(source, 'node_modules'));
-  return source;
 }
 
 /** Replaces what is in the directory by the package, as npm does. */

@@ -1,18 +1,17 @@
-/** An upgrade of kvctl while a cluster runs: its nodes go on, and can be changed as before. */
+/** An upgrade of kvctl while a cluster runs: its nodes go on, and its data stay. */
 
 import { spawn } from 'node:child_process';
-import { mkdirSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { portCount } from '../../../src/cluster/spec/spec.ts';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ENGINES } from '../../../src/store/api/store.ts';
 import { finished, Home, NODE } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { INSTALLING_MS } from '../../released/release.ts';
+import { expectDatabaseUpgrade } from '../../released/upgrade.ts';
 import { Installation } from '../../support/installation.ts';
-import { hasCommit, PACKING_MS, pack, packOfToday, unpack } from '../../support/packed.ts';
-import { requireEngine, requireOrSkip } from '../../support/require.ts';
+import { PACKING_MS, packOfToday, unpack } from '../../support/packed.ts';
 
-/** The last release whose nodes loaded parts of their program late. */
-const OLDER = '73e7965';
 const INCONCLUSIVE = 5;
 
 const installation = new Installation();
@@ -23,14 +22,10 @@ beforeAll(async () => {
 }, PACKING_MS);
 afterAll(() => installation[Symbol.dispose]());
 
-/** Claims the ports, because `up` in another test would take a default port while its node is down. A database needs the most. */
-async function startCluster(packed: string, options = '--followers 2 --quorum 1'): Promise<Home> {
-  const port = await freePorts(portCount({ followers: 2, store: 'redis' }));
-  return installation.startCluster(packed, `${options} --port ${port}`);
-}
-
 test('over a cluster of this kvctl: no node has to be started again (failure 170)', async () => {
-  expect(await installation.upgradeUnder(await startCluster(today), today)).not.toContain('older kvctl');
+  // The ports are claimed, because `up` in another test would take a default port while its node is down.
+  const home = await installation.startCluster(today, await freePorts(3));
+  await installation.upgradeUnder(home, today);
 });
 
 test('under a command that runs for long: it loads what it needs late, and starts nodes of the new version', async () => {
@@ -53,61 +48,6 @@ test('under a command that runs for long: it loads what it needs late, and start
   expect(stderr).not.toMatch(/cannot find|could not paint/i);
 });
 
-describe('over a cluster of an older kvctl', () => {
-  beforeEach((ctx) => requireOrSkip(ctx, 'history', hasCommit(OLDER), `this clone lacks the commit ${OLDER}`));
-
-  let older = '';
-
-  test(
-    'its nodes are started again when they need files that are gone',
-    async () => {
-      mkdirSync(join(installation.directory, 'older'));
-      older = pack(join(installation.directory, 'older'), OLDER);
-      expect(await installation.upgradeUnder(await startCluster(older), today)).toContain('n2, n3, n1 ran an older kvctl');
-    },
-    PACKING_MS,
-  );
-
-  test('a benchmark uses the database behind a gateway that cannot prove that it knows the token', async (ctx) => {
-    requireEngine(ctx, 'redis');
-    const home = await startCluster(older, '--engine redis --followers 1');
-    installation.upgrade(today);
-    const { exitCode, stderr } = await home.kvctl(['bench', '--writes', '20']);
-    expect([0, INCONCLUSIVE], stderr).toContain(exitCode);
-  });
-
-  test('a leader that cannot compare versions writes nothing when it is asked to (failure 176)', async () => {
-    const home = await startCluster(older);
-    const { version } = (await installation.kvctl(home, 'put a 1')).answer;
-    installation.upgrade(today);
-    for (const words of [`put a 2 --if-version ${version}`, `del a --if-version ${version}`, 'put b 2 --if-version none']) {
-      const { exitCode, stderr } = await home.kvctl(words.split(' '));
-      expect({ exitCode, stderr }).toEqual({
-        exitCode: 1,
-        stderr: expect.stringContaining('it runs an older kvctl, which has written nothing'),
-      });
-    }
-    expect((await installation.kvctl(home, 'list')).answer.items).toMatchObject([{ key: 'a', value: 1, version }]);
-    await installation.kvctl(home, 'restart all');
-    await installation.kvctl(home, `put a 2 --if-version ${version}`);
-  });
-
-  test.each(['n3 n2 n1', 'n1 n2 n3'])('it takes writes while %s are started again one after the other', async (order) => {
-    const home = await startCluster(older);
-    installation.upgrade(today);
-    for (const id of order.split(' ')) {
-      await installation.kvctl(home, `restart ${id}`);
-      // Both followers are needed.
-      expect((await installation.kvctl(home, `put a ${id} --quorum 2`)).answer).toMatchObject({ follower_acks: 2 });
-    }
-  });
-
-  test('a dead leader is replaced anyway', async () => {
-    const home = await startCluster(older);
-    await installation.kvctl(home, 'put a 1');
-    installation.upgrade(today);
-    await installation.kvctl(home, 'kill leader');
-    expect((await installation.kvctl(home, 'promote n2')).stderr).toContain('n2, n3 ran an older kvctl');
-    expect((await installation.kvctl(home, 'get a')).answer).toMatchObject({ value: 1 });
-  });
-});
+test.for(ENGINES)('%s of the latest release is whole after `down` and `up`', { timeout: INSTALLING_MS }, (engine, ctx) =>
+  expectDatabaseUpgrade(ctx, engine, 'b76411a'),
+);
