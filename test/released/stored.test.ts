@@ -22,12 +22,22 @@ import { directoryWith } from '../labs/directory.ts';
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 
 test.each([
-  { sample: 'b4417dc', overrides: { links: {} }, behind: { n1: { links: {} }, n2: { links: {} }, n3: { links: {} } } },
-  { sample: 'b76411a', overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } }, behind: {} },
-  { sample: 'format-2', overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } }, behind: {} },
+  { sample: 'b4417dc', protocol: 1, overrides: { links: {} }, behind: { n1: { links: {} }, n2: { links: {} }, n3: { links: {} } } },
+  {
+    sample: 'b76411a',
+    protocol: 1,
+    overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } },
+    behind: {},
+  },
+  {
+    sample: 'format-2',
+    protocol: 2,
+    overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } },
+    behind: {},
+  },
 ])(
   "the state file that a killed benchmark of $sample left has the user's settings, and is not changed by reading",
-  ({ sample, ...expected }) => {
+  ({ sample, protocol, ...expected }) => {
     using home = new Home();
     const paths = clusterPaths('default', home.path);
     const text = readFileSync(join(testdata, 'state', `${sample}.json`), 'utf8');
@@ -35,7 +45,7 @@ test.each([
     mkdirSync(paths.directory, { recursive: true });
     writeFileSync(paths.stateFile, text);
     const state = loadState('default', home.path);
-    expect(state).toMatchObject({ schema_version: 2, token, asked, created_at, spec: { followers: 2, quorum: 1, seed: 1 } });
+    expect(state).toMatchObject({ schema_version: 2, protocol, token, asked, created_at, spec: { followers: 2, quorum: 1, seed: 1 } });
     expect(encodeLinks(tableOf(state).links)).toEqual({
       n1: { delay: '1', loss: 0 },
       n2: { delay: '1', loss: 0 },
