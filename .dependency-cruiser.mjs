@@ -133,6 +133,7 @@ const INTERFACES = {
     'external-replicas.ts',
     'full.ts',
     'programs.ts',
+    'migration.ts',
     'replaced-data.ts',
     'server.ts',
     'traits.ts',

@@ -75,7 +75,7 @@ describe.each(['9ffc147', 'b76411a', 'format-5'])('after the first start on the 
     return dataDir;
   }
 
-  test('a change of any column is refused', async () => {
+  test('a change of any column is refused (failure 210)', async () => {
     const dataDir = await started();
     const [, columns] = schemaOf(dataDir) as [unknown, { owner: string; name: string; type: string }[]];
     expect(columns.map((column) => column.name)).toEqual(expect.arrayContaining(['certain_for_quorum', 'watermark_seq']));

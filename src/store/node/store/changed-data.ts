@@ -1,6 +1,7 @@
 /** Finds and accepts data that were changed on disk, for `kvctl restart --force`. The node must not run. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
 import { acceptRows, checkFile } from './check.ts';
 import { Damage, storageError } from './file-errors.ts';
 import { previewMigration } from './migration/data-file.ts';
@@ -27,13 +28,16 @@ export async function acceptChanges(dataDir: string): Promise<readonly string[]>
   const file = join(dataDir, DATA_FILE);
   if (!existsSync(file)) return [];
   await migrateDirectory(dataDir, { keepsDamage: true });
+  let database: DatabaseSync | undefined;
   try {
-    using database = openWriter(file);
+    database = openWriter(file);
     database.exec('BEGIN IMMEDIATE');
     const changed = acceptRows(database);
     database.exec('COMMIT');
     return changed;
   } catch (error) {
     throw storageError('read', file, error);
+  } finally {
+    database?.close();
   }
 }

@@ -34,9 +34,13 @@ const WRONG_SUM = -1;
 
 /** Calls `read` with the file as it is after the migration, and leaves the file unchanged. */
 export function previewMigration(file: string, read: (database: DatabaseSync) => void): void {
-  using database = openWriter(file, OLDEST_FORMAT);
-  if (readFormat(database) !== FORMAT) beginConversion(database);
-  read(database);
+  const database = openWriter(file, OLDEST_FORMAT);
+  try {
+    if (readFormat(database) !== FORMAT) beginConversion(database);
+    read(database);
+  } finally {
+    database.close();
+  }
 }
 
 /** Converts the file in a transaction, which it leaves open. The caller commits it, or closes the connection to undo it. */

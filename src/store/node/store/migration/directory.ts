@@ -7,6 +7,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import type { DatabaseSync } from 'node:sqlite';
 import { checkFile } from '../check.ts';
 import { replaceFile } from '../directory.ts';
 import { storageError } from '../file-errors.ts';
@@ -26,8 +27,9 @@ export async function migrateDirectory(dataDir: string, { onStep = () => {}, kee
   const file = join(dataDir, DATA_FILE);
   // The rows that were rolled back may have outlived their data file.
   if (!existsSync(file)) return migrateRollbacks(dataDir, onStep);
+  let database: DatabaseSync | undefined;
   try {
-    using database = openWriter(file, OLDEST_FORMAT);
+    database = openWriter(file, OLDEST_FORMAT);
     if (readFormat(database) === FORMAT) return;
     const hardStateFile = new HardStateFile(dataDir);
     const hardState = await hardStateFile.load();
@@ -43,6 +45,8 @@ export async function migrateDirectory(dataDir: string, { onStep = () => {}, kee
     database.exec('PRAGMA wal_checkpoint(TRUNCATE)');
   } catch (error) {
     throw storageError('open', file, error);
+  } finally {
+    database?.close();
   }
 }
 
