@@ -91,7 +91,7 @@ export interface NodeRow
   readonly is_behind?: true;
   /** Present if a session blocks the replay of a database's replica. `waiting_for` names it. */
   readonly is_blocked?: true;
-  /** Present if a database's replica will never catch up by itself. */
+  /** Present if a follower will never catch up by itself. */
   readonly stuck?: NonNullable<NodeStatus['stuck']>;
   /** Present if the node runs, and its link is down although no partition separates it from the leader. */
   readonly is_connecting?: true;

@@ -31,7 +31,7 @@ import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
  * `cut off`: a partition separates the node from the leader, in one direction or both.
  * `connecting`: it responds, but its link to the leader is down, and no partition explains that.
  * `catching up`: it was away, or is new, and gets what it missed.
- * `stuck`: a database's replica that will never catch up by itself.
+ * `stuck`: it will never catch up by itself, like a follower that refuses the leader's token.
  * `unreachable`: its process runs, or runs elsewhere, and does not respond.
  */
 export type NodeCondition = 'running' | 'connecting' | 'catching up' | 'stuck' | 'cut off' | 'paused' | 'stopped' | 'unreachable';

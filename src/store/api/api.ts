@@ -106,7 +106,7 @@ const encodedStep = z.object({
   request: z.exactOptional(z.object({ method: z.string(), path: z.string(), body: z.exactOptional(z.record(z.string(), z.unknown())) })),
 });
 
-/** Why a database's replica will never catch up by itself, and what repairs it. */
+/** Why a follower will never catch up by itself, and what repairs it. */
 const stuckReport = z.object({ finding: z.string(), next: z.array(z.array(encodedStep)) });
 
 /** The leader's replication state for a follower; see core/link.ts. */

@@ -293,7 +293,7 @@ export class Leader implements LinkOwner {
     } else {
       this.#markLinkDown(link, request, now);
       if (message.t === 'refused')
-        this.#logLinkProblem(node, message.code, 'follower refuses', { code: message.code, message: message.message });
+        this.#logLinkProblem('warn', node, message.code, 'follower refuses', { code: message.code, message: message.message });
     }
     return null;
   }
@@ -301,7 +301,9 @@ export class Leader implements LinkOwner {
   /** No response to the request will come. */
   onFailure(node: NodeId, request: number, reason: string, now: Ms): void {
     const link = this.#linkTo(node);
-    if (link.isUp) this.#logLinkProblem(node, 'down', 'link down', { reason });
+    // The first failure of a new leader's link is usual, because the follower may still be starting.
+    const level = link.isUp || this.#linkProblems.has(node) ? 'warn' : 'info';
+    this.#logLinkProblem(level, node, reason, 'link down', { reason });
     this.#markLinkDown(link, request, now);
   }
 
@@ -523,10 +525,10 @@ export class Leader implements LinkOwner {
   /**
    * Logs a problem only when it begins or changes, because a failed request is repeated many times a second.
    */
-  #logLinkProblem(follower: NodeId, problem: string, event: string, data: Readonly<Record<string, unknown>>): void {
+  #logLinkProblem(level: 'info' | 'warn', follower: NodeId, problem: string, event: string, data: Readonly<Record<string, unknown>>): void {
     if (this.#linkProblems.get(follower) === problem) return;
     this.#linkProblems.set(follower, problem);
-    this.#log('warn', event, { follower, ...data });
+    this.#log(level, event, { follower, ...data });
   }
 
   #log(level: 'info' | 'warn', event: string, data: Readonly<Record<string, unknown>>): void {

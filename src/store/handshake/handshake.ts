@@ -11,7 +11,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
-import { checkProof, newChallenge, PROOF_PATH, saysNoToken } from './proof.ts';
+import { checkProof, isAnswerOfNode, newChallenge, PROOF_PATH, saysNoToken } from './proof.ts';
 
 export interface ExpectedNode {
   readonly token: string;
@@ -29,6 +29,9 @@ export interface ExpectedNode {
 
 /** The program did not show that it knows the token, so nothing secret was sent to it. */
 export class UnverifiedPeerError extends Error {}
+
+/** The program responds like a node, but with another token or without one. */
+export class OtherTokenError extends UnverifiedPeerError {}
 
 /** Longest answer in bytes, many times that of a proof. */
 const MAX_BYTES = 64 * 1024;
@@ -49,7 +52,8 @@ export async function handshake(socket: Socket, expected: ExpectedNode): Promise
     if (authorization !== null) return authorization;
     // Then the token came from the user, too.
     if (expected.mayLackToken) throw new KvctlError('unauthorized', `expected the token of the cluster at ${url}, got another token`);
-    throw new UnverifiedPeerError(`expected ${name} at ${url}, got a program that does not know the cluster's token`);
+    const message = `expected ${name} at ${url}, got a program that does not know the cluster's token`;
+    throw isAnswerOfNode(body, node) ? new OtherTokenError(message) : new UnverifiedPeerError(message);
   }
   const { error, message } = (parseJson(body) ?? {}) as Readonly<Record<'error' | 'message', unknown>>;
   const isRefusalOfNode = typeof error === 'string' && error !== 'not_found' && typeof message === 'string';

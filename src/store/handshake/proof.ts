@@ -20,6 +20,11 @@ export function saysNoToken(answer: string): boolean {
   return (parseJson(answer) as { readonly proof?: unknown } | null | undefined)?.proof === null;
 }
 
+/** Returns true if the answer claims to come from this node, or from a node without a token, which does not give its name. */
+export function isAnswerOfNode(answer: string, node: string | null): boolean {
+  return saysNoToken(answer) || (parseJson(answer) as { readonly node?: unknown } | null | undefined)?.node === node;
+}
+
 /** The side of the node. */
 export class Prover {
   readonly #token: string;

@@ -13,6 +13,7 @@ import { describeOtherProtocol } from '../api/protocol.ts';
 import type { NodeId, PeerRequest, PeerResponse } from '../core/message.ts';
 import type { Member } from '../core/record.ts';
 import { NewProcessError, VerifiedConnections } from '../handshake/connections.ts';
+import { OtherTokenError } from '../handshake/handshake.ts';
 import { ReplicationStream } from './replication-stream.ts';
 
 export interface PeersOptions {
@@ -60,6 +61,8 @@ export class Peers {
   readonly #peers = new Map<NodeId, Peer>();
   /** The nodes whose last response showed another protocol. The log has a line about each. */
   readonly #refusing = new Set<NodeId>();
+  /** The nodes whose last response showed that they have another token. */
+  readonly #withOtherToken = new Set<NodeId>();
 
   constructor(options: PeersOptions) {
     this.#options = options;
@@ -80,6 +83,12 @@ export class Peers {
       this.#peers.delete(id);
       if (peer !== undefined) void closePeer(peer);
     }
+  }
+
+  /** Returns why the node refuses all requests, if the token is the reason; otherwise null. */
+  tokenRefusalOf(id: NodeId): string | null {
+    if (!this.#withOtherToken.has(id)) return null;
+    return `${id} refuses the token of ${this.#options.nodeId()}: start all nodes with the same CLUSTER_TOKEN`;
   }
 
   /** Sends a request, and calls `done` exactly once: with the response, or with null and the reason for the failure. */
@@ -123,7 +132,10 @@ export class Peers {
       { ...request, headers: headersOf(peer), headersTimeout: timeout, bodyTimeout: timeout },
       {
         onRequestStart: () => clearTimeout(timer),
-        onResponseStart: (_controller, status) => this.#checkProtocol(peer, status),
+        onResponseStart: (_controller, status) => {
+          this.#checkProtocol(peer, status);
+          this.#recordToken(peer, status === 401);
+        },
         onResponseData(controller, chunk) {
           bytes += chunk.length;
           if (bytes > maxBytes) controller.abort(new Error(`expected an answer of at most ${maxBytes} bytes`));
@@ -131,14 +143,18 @@ export class Peers {
         },
         onResponseEnd: () => {
           if (isForStream && performance.now() >= peer.nextUpgradeAtMs) this.#openStream(peer);
-          if (!hasTimedOut) decodeAndDeliver(Buffer.concat(chunks).toString(), done);
+          if (hasTimedOut) return;
+          const refusal = this.tokenRefusalOf(peer.id);
+          if (refusal === null) decodeAndDeliver(Buffer.concat(chunks).toString(), done);
+          else done(null, refusal);
         },
         onResponseError: (_controller, error) => {
           clearTimeout(timer);
+          this.#recordToken(peer, error instanceof OtherTokenError);
           if (hasTimedOut) return;
           // The peer has restarted, and the request was not written. Send it again once the pool has dropped the failed connection.
           if (error instanceof NewProcessError) queueMicrotask(() => this.#sendOverHttp(peer, message, isForStream, done));
-          else done(null, error.message);
+          else done(null, this.tokenRefusalOf(peer.id) ?? error.message);
         },
       },
     );
@@ -218,6 +234,11 @@ export class Peers {
     };
     this.#peers.set(to, peer);
     return peer;
+  }
+
+  #recordToken({ id }: Peer, isRefused: boolean): void {
+    if (isRefused) this.#withOtherToken.add(id);
+    else this.#withOtherToken.delete(id);
   }
 
   /** Warns once if the response shows that the node has no route for this protocol. */

@@ -14,7 +14,9 @@ import type { Log } from '../../io/log.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { Numbered } from '../../lib/numbered.ts';
+import type { ReplicaStatus } from '../api/api.ts';
 import type { DamageReport } from '../api/damage.ts';
+import { replicasOf } from '../api/from-core.ts';
 import { type MemberChange, withMemberChange } from '../api/members.ts';
 import { Drive } from '../core/drive.ts';
 import type {
@@ -30,6 +32,7 @@ import type {
 } from '../core/message.ts';
 import type { KvRecord } from '../core/record.ts';
 import type { Replica } from '../core/replica.ts';
+import type { Status } from '../core/status.ts';
 import type { Version } from '../core/version.ts';
 import type { Failpoints } from './failpoints.ts';
 import type { Metrics } from './metrics.ts';
@@ -348,6 +351,14 @@ export class Runtime {
       },
       (error: unknown) => this.#storeFailed(error),
     );
+  }
+
+  /** Returns the leader's view of its followers. The core does not know why a link is down, so a refused token is added here. */
+  replicasOf(status: Status): ReplicaStatus[] {
+    return replicasOf(status).map((replica) => {
+      const finding = this.#parts.peers.tokenRefusalOf(replica.node);
+      return finding === null ? replica : { ...replica, stuck: { finding, next: [] } };
+    });
   }
 
   /** Sends a request to another node. Returns the input `failed` if a simulated partition blocks it, and otherwise null. */

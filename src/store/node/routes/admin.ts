@@ -3,7 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { FaultsRequest, FaultsResponse } from '../../api/api.ts';
-import { replicasOf, toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
+import { toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
 import type { Status } from '../../core/status.ts';
 import { formatVersion, ZERO } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
@@ -37,7 +37,7 @@ export function adminHandlers({ runtime, nodeName }: NodeContext): Handlers {
     getReplicaStatus: () => {
       const status = replica.status(performance.now());
       mustLead(runtime);
-      return { node: nodeName(), epoch: status.epoch, head: formatVersion(status.head), replicas: replicasOf(status) };
+      return { node: nodeName(), epoch: status.epoch, head: formatVersion(status.head), replicas: runtime.replicasOf(status) };
     },
 
     getTrace: ({ query: { since, limit, stride } }) => {

@@ -6,7 +6,6 @@ import { totalSpunMs } from '../../../io/clock.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { DumpHeader, healthResponse, NodeStatus } from '../../api/api.ts';
-import { replicasOf } from '../../api/from-core.ts';
 import { PROTOCOL } from '../../api/protocol.ts';
 import { LEADER_SILENCE_MS } from '../../core/contact-meter.ts';
 import { DEFAULT_WRITE_QUORUM } from '../../core/quorum.ts';
@@ -173,6 +172,6 @@ function statusOf({ runtime, config, nodeName, incarnation, notices, memberChang
       rss_bytes: process.memoryUsage.rss(),
     },
     notices: [...notices],
-    replicas: replicasOf(status),
+    replicas: runtime.replicasOf(status),
   };
 }
