@@ -3,6 +3,7 @@
 # `kvctl up --target compose` starts the same, for any number of followers, and looks after it: it writes a file like this one.
 #
 # Every ${…} below can be set by the environment, or in a file .env beside this one: WRITE_QUORUM=1 DELAY=0-200 docker compose up --build
+# Some names begin with KVCTL_, because other programs set the plain ones: GNU Screen sets WINDOW.
 # A changed WRITE_QUORUM takes effect at the next `up`. An unchanged one does not undo `kvctl quorum`.
 # The ports are 8000 to 8005; PORT_PREFIX=900 makes them 9000 to 9005. An empty value means the default.
 # Without CLUSTER_TOKEN, every program that can reach 127.0.0.1 can administer the nodes.
@@ -17,8 +18,8 @@ x-environment: &environment
   MAX_DELAY_MS: "${MAX_DELAY_MS:-}"
   MIN_DELAY: "${MIN_DELAY:-}"
   MAX_DELAY: "${MAX_DELAY:-}"
-  SEED: "${SEED:-1}"
-  STORE: "${STORE:-sqlite}"
+  SEED: "${KVCTL_SEED:-1}"
+  STORE: "${KVCTL_STORE:-sqlite}"
   CLUSTER_TOKEN: "${CLUSTER_TOKEN:-}"
   REQUEST_TIMEOUT: "${REQUEST_TIMEOUT:-}"
   QUORUM_TIMEOUT_MS: "${QUORUM_TIMEOUT_MS:-}"
@@ -28,9 +29,9 @@ x-environment: &environment
   # With `debug`, `kvctl logs` shows the steps of each write.
   LOG_LEVEL: "${LOG_LEVEL:-}"
   BATCH_MAX: "${BATCH_MAX:-}"
-  WINDOW: "${WINDOW:-}"
+  WINDOW: "${KVCTL_WINDOW:-}"
   MAX_VALUE_BYTES: "${MAX_VALUE_BYTES:-}"
-  ALLOWED_HOSTS: "${ALLOWED_HOSTS:-}"
+  ALLOWED_HOSTS: "${KVCTL_ALLOWED_HOSTS:-}"
   DIALECT: "${DIALECT:-}"
   PORT: "8000"
   # The first start fixes the members, and an added follower gets no data. Before you edit them or the services below, read

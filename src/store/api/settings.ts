@@ -56,6 +56,14 @@ export const NUMBER_SETTINGS = {
   },
 } as const satisfies Record<string, NodeSetting>;
 
+/** The range of MIN_DELAY_MS and MAX_DELAY_MS. */
+export const DELAY_BOUND = { kind: 'number', min: 0, max: 3_600_000 } as const;
+
+/** Returns the value of MAX_DELAY_MS if only MIN_DELAY_MS is set. */
+export function defaultMaxDelayMs(minMs: number): number {
+  return Math.max(1000, minMs);
+}
+
 export const LOG_LEVELS = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const;
 
 const DIALECT_NAMES = [NATIVE, ...DIALECTS.keys()];
@@ -65,7 +73,7 @@ const TEXT_DEFAULTS = { LOG_LEVEL: 'info', ALLOWED_HOSTS: '', DIALECT: NATIVE, F
 /** Returns the simple settings that differ from their defaults. An empty variable counts as unset. */
 export function changedSettings(environment: Readonly<Record<string, string | undefined>>): Record<string, string> {
   const numbers = Object.entries(NUMBER_SETTINGS).filter(([name, setting]) => Number(environment[name]) !== setting.default);
-  const texts = Object.entries(TEXT_DEFAULTS).filter(([name, fallback]) => environment[name] !== fallback);
+  const texts = Object.entries(TEXT_DEFAULTS).filter(([name, fallback]) => environment[name]?.toLowerCase() !== fallback);
   return Object.fromEntries([...numbers, ...texts].flatMap(([name]) => (environment[name] ? [[name, environment[name]]] : [])));
 }
 
@@ -90,7 +98,7 @@ export function describeNumberSetting({ kind, min, max, hasOff }: NumberSetting)
 export function expectedOfSetting(name: string, text: string): string | null {
   if (text === '') return null;
   if (name === 'FAULT_INJECTION') return text === 'on' || text === 'off' ? null : 'on or off';
-  if (name === 'LOG_LEVEL') return LOG_LEVELS.some((level) => level === text) ? null : `one of ${LOG_LEVELS.join(', ')}`;
+  if (name === 'LOG_LEVEL') return LOG_LEVELS.some((level) => level === text.toLowerCase()) ? null : `one of ${LOG_LEVELS.join(', ')}`;
   if (name === 'DIALECT') return DIALECT_NAMES.includes(text) ? null : `one of ${DIALECT_NAMES.join(', ')}`;
   if (name === 'ALLOWED_HOSTS') return HOSTS.test(text) ? null : 'names of hosts like kv.example,kv2.example, without ports';
   const range = Object.hasOwn(NUMBER_SETTINGS, name) ? NUMBER_SETTINGS[name as keyof typeof NUMBER_SETTINGS] : null;

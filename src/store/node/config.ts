@@ -17,9 +17,10 @@ import { translateEnvironment } from '../api/labs/environment.ts';
 import type { Environment } from '../api/labs/recognise.ts';
 import {
   changedSettings,
+  DELAY_BOUND,
+  defaultMaxDelayMs,
   describeNumberSetting,
   expectedOfSetting,
-  LOG_LEVELS,
   NUMBER_SETTINGS,
   type NumberSetting,
   parseNumberSetting,
@@ -150,7 +151,7 @@ export function parseEnvironment(given: Environment, storedFollowers = 0): Parse
     store: store === 'memory' ? 'memory' : 'sqlite',
     dataDir,
     token: reader.token(),
-    logLevel: reader.oneOf('LOG_LEVEL', LOG_LEVELS, 'info') ?? 'info',
+    logLevel: reader.logLevel(),
     ...reader.failpoint(store),
     skipsFsync: reader.oneOf('UNSAFE_NO_FSYNC', ['on', 'off'], 'off') === 'on',
     hasFaultInjection: reader.faultInjection(),
@@ -240,6 +241,13 @@ class EnvironmentReader {
     const value = this.#env[name] || fallback;
     if (value === null || !allowed.includes(value)) this.addError(name, `one of ${allowed.join(', ')}`, this.#env[name]);
     return value;
+  }
+
+  logLevel(): string {
+    const text = this.#env['LOG_LEVEL'] || 'info';
+    const expected = expectedOfSetting('LOG_LEVEL', text);
+    if (expected !== null) this.addError('LOG_LEVEL', expected, text);
+    return text.toLowerCase();
   }
 
   /** The name becomes part of commands that users paste into a shell. */
@@ -349,8 +357,8 @@ class EnvironmentReader {
 
   /** Reads the delays from DELAY, or from MIN_DELAY_MS and MAX_DELAY_MS, and the losses and cuts from their variables. */
   network(members: readonly Member[], selfId: string): Pick<NodeConfig, 'network' | 'defaultLink' | 'hasUnusedBounds'> {
-    const min = this.number('MIN_DELAY_MS', 0, 0, 3_600_000);
-    const max = this.number('MAX_DELAY_MS', Math.max(1000, min), 0, 3_600_000);
+    const min = this.number('MIN_DELAY_MS', 0, DELAY_BOUND.min, DELAY_BOUND.max);
+    const max = this.number('MAX_DELAY_MS', defaultMaxDelayMs(min), DELAY_BOUND.min, DELAY_BOUND.max);
     if (min > max) this.addError('MIN_DELAY_MS', `at most MAX_DELAY_MS, ${max}`, `${min}`);
     const uniform: Distribution = min === max ? { kind: 'constant', value: min } : { kind: 'uniform', min, max };
     const others = members.filter((member) => member.id !== selfId).map(({ id }) => id);

@@ -65,8 +65,6 @@ test('docker-compose.yml takes every variable of a node, its limits, and other p
   const given = {
     WRITE_QUORUM: '1',
     DELAY: '0-200',
-    SEED: '7',
-    STORE: 'memory',
     CLUSTER_TOKEN: TOKEN,
     BATCH_MAX: '1',
     LOG_LEVEL: 'debug',
@@ -86,6 +84,18 @@ test('docker-compose.yml takes every variable of a node, its limits, and other p
   expect(services['n6']?.ports).toEqual([`127.0.0.1:${PORT_PREFIX}5:8000`]);
   expect(services['n6']?.environment['PUBLIC_URLS']).toMatch(/^n1=http:\/\/127[.]0[.]0[.]1:9100,.*,n6=http:\/\/127[.]0[.]0[.]1:9105$/);
   expect(services['n6']?.environment['NODES']).toMatch(/^n1=http:\/\/n1:8000,.*,n6=http:\/\/n6:8000$/);
+});
+
+test('docker-compose.yml takes the names that other programs set only with the prefix KVCTL_', () => {
+  const settings = { WINDOW: '4', STORE: 'memory', SEED: '7', ALLOWED_HOSTS: 'kv.example' };
+  expect(read(PACKAGE_FILE, settings)).toEqual(read(PACKAGE_FILE));
+  const prefixed = Object.fromEntries(Object.entries(settings).map(([name, value]) => [`KVCTL_${name}`, value]));
+  for (const { environment } of Object.values(read(PACKAGE_FILE, prefixed).services)) expect(environment).toMatchObject(settings);
+});
+
+test.each(['INFO', 'Debug'])('a node of docker-compose.yml accepts LOG_LEVEL=%s', (level) => {
+  const environment = read(PACKAGE_FILE, { LOG_LEVEL: level }).services['n1']?.environment as Record<string, string>;
+  expect(parseEnvironment(environment)).toMatchObject({ config: { logLevel: level.toLowerCase() } });
 });
 
 test.each([
