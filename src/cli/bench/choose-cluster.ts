@@ -20,6 +20,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
 import { warnOfFailedContainers, warnOfMissedContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
+import { specWithVariables } from '../options/lab-variables.ts';
 import { selectCluster } from '../select-cluster.ts';
 import { interactiveQuery, openRunning, warnOfMemberChange } from '../target.ts';
 
@@ -103,7 +104,7 @@ function temporaryCluster(context: Context, options: ClusterChoiceOptions): Chos
   if (/^\d+$/.test(name) && readState(clusterPaths(name)) === null)
     context.out.warn(`-n ${name} is the name of a cluster; the option for the number of writes is --writes ${name}`);
   if (name !== DEFAULT_NAME) context.out.note(`no cluster "${name}" runs: one is made for this run`);
-  const spec = parseTemporarySpec({ ...options, name: temporaryName('bench') });
+  const spec = specWithVariables(context.out, { ...options, name: temporaryName('bench') }, ['delay'], parseTemporarySpec);
   return { cluster: { kind: 'temporary', spec }, seed: spec.seed, delay: null };
 }
 

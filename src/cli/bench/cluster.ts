@@ -26,7 +26,7 @@ import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { storesOf } from '../options/engine.ts';
 import { withLimits } from '../options/fail-on.ts';
-import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
+import { delayOfVariables, specWithVariables, variablesFor } from '../options/lab-variables.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withInitialWarmUp } from '../options/warm-up.ts';
 import { type PlacedNode, withZones } from '../options/zones.ts';
@@ -62,12 +62,14 @@ async function prepare(context: Context, given: BenchOptions): Promise<ClusterRe
   let plan = withInitialWarmUp(planned.plan, options.initialWarmup);
   plan = withLimits(plan, options.failOn);
   plan = withZones(plan, options.zones, nodesOf(plan.testbed));
-  return { ...planned, plan, description: describePlan(plan, runs), waitTimeout, out, openReport, runs, isForecast };
+  // The command that repeats the run has to work in a shell without the variables.
+  const hasDelayOfVariables = plan.testbed.kind === 'temporary' && variablesFor(options, ['delay']).length > 0;
+  const args = [...process.argv.slice(2), ...(hasDelayOfVariables ? ['--delay', delayOfVariables()] : [])];
+  return { ...planned, plan, args, description: describePlan(plan, runs), waitTimeout, out, openReport, runs, isForecast };
 }
 
 async function run(context: Context, { runs, isForecast, ...experiment }: ClusterRequest): Promise<number> {
   const { plan } = experiment;
-  if (plan.testbed.kind === 'temporary') warnOfIgnoredVariables(context.out, 'bench');
   if (willBeRefused(plan)) {
     // The run itself refuses, so that its directory and its JSON record the error.
     const refused = { ...experiment, description: [], isRefused: true };
@@ -142,7 +144,7 @@ function quorumsFor(cluster: ClusterChoice, { quorums, zones, engine }: BenchOpt
 }
 
 /** Plans one temporary cluster of etcd for each number of followers. */
-function planSizeComparison({ isLeaderTyped }: Context, options: BenchOptions): ClusterExperiment {
+function planSizeComparison({ isLeaderTyped, out }: Context, options: BenchOptions): ClusterExperiment {
   const { followers: sizes = [], quorums, engine: engines = [] } = options;
   const [store = 'sqlite'] = storesOf(engines);
   const { title, onlyQuorum } = traitsOf(store);
@@ -153,12 +155,12 @@ function planSizeComparison({ isLeaderTyped }: Context, options: BenchOptions): 
   if (isLeaderTyped) throw usage('--leader cannot be used with several numbers of --followers, which need temporary clusters');
   if (quorums !== undefined)
     throw usage(`--quorums cannot be used with several numbers of --followers, because ${title} always waits for a majority`);
-  const spec = parseSpec({ ...firstCluster(options), name: temporaryName('bench') });
+  const spec = specWithVariables(out, { ...firstCluster(options), name: temporaryName('bench') }, ['delay'], parseSpec);
   return orUsage(planSizes(spec, sizes, loadOf(options)));
 }
 
 /** Plans one temporary cluster for each engine, even if a cluster is running. */
-function planEngineComparison({ isLeaderTyped }: Context, options: BenchOptions): ClusterExperiment {
+function planEngineComparison({ isLeaderTyped, out }: Context, options: BenchOptions): ClusterExperiment {
   const { engine: engines = [], followers: sizes = [], quorums = null, store, ...others } = options;
   if (isLeaderTyped) throw usage('--leader cannot be used with several engines, which need temporary clusters');
   const stores = storesOf(engines, store);
@@ -166,7 +168,8 @@ function planEngineComparison({ isLeaderTyped }: Context, options: BenchOptions)
   if (withFixedQuorum !== undefined)
     throw usage(`--engine: ${withFixedQuorum} cannot be compared with other engines, because its quorum is fixed`);
   if (sizes.length > 1) throw usage(`--followers: expected one number with several engines, got ${sizes}`);
-  const spec = parseSpec({ ...firstCluster({ ...others, followers: sizes }), store: stores[0], name: temporaryName('bench') });
+  const typed = { ...firstCluster({ ...others, followers: sizes }), store: stores[0], name: temporaryName('bench') };
+  const spec = specWithVariables(out, typed, ['delay'], parseSpec);
   const cluster: ClusterChoice = { kind: 'temporary', spec };
   return orUsage(planExperiment({ cluster, stores, seed: spec.seed, delay: null, quorums, load: loadOf(options) }));
 }

@@ -5,7 +5,6 @@ import { parseTemporarySpec } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { Context } from '../context.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
-import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { firstCluster, withImpliedOptions } from './cluster-options.ts';
 import type { BenchMode } from './mode.ts';
@@ -31,6 +30,5 @@ async function prepare(context: Context, given: BenchOptions): Promise<Experimen
   if (spec.target !== 'local')
     throw usage(`--target ${spec.target} cannot be used with --durability, because kvctl can crash only a local process during a write`);
   const plan = orUsage(planDurability({ spec, quorums, trials }));
-  warnOfIgnoredVariables(context.out, 'bench');
   return { plan, description: describeDurability(plan), waitTimeout: options.waitTimeout, out: options.out, openReport: options.open };
 }

@@ -17,7 +17,14 @@ import { canRestoreQuorum } from '../../cluster/model/quorum-limit.ts';
 import { delayInForce, describeDeviations, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { maskToken, renderPlan } from '../../cluster/spec/node-plan.ts';
-import { type ClusterSpec, DEFAULT_BASE_PORT, DEFAULT_DELAY, DEFAULT_FOLLOWERS, specFailoverMs } from '../../cluster/spec/spec.ts';
+import {
+  type ClusterSpec,
+  DEFAULT_BASE_PORT,
+  DEFAULT_DELAY,
+  DEFAULT_FOLLOWERS,
+  parseSpec,
+  specFailoverMs,
+} from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
 import { quorumCaveat, quorumLimit, traitsOf } from '../../databases/traits.ts';
@@ -25,12 +32,12 @@ import type { ProgressText } from '../../io/progress.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandsOf } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { longDelayIn, longDelayWarning } from '../long-delays.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
-import { warnOfIgnoredVariables } from '../options/ignored-variables.ts';
+import { specWithVariables, variablesFor } from '../options/lab-variables.ts';
 import { examples } from '../options/parsers.ts';
 import { noteContainersBesideDefault } from '../other-clusters.ts';
 import { describeTemporary } from '../views/temporary.ts';
@@ -55,16 +62,15 @@ export function describe(command: Command): void {
         'kvctl up --failover 1s',
         'kvctl up --target compose',
         'kvctl up --dry-run',
-      )}\n\nA stopped cluster restarts with its data and its previous options. New options override them.`,
+      )}\n\nA stopped cluster restarts with its data and its previous options. New options override them.\nFor a new cluster, WRITE_QUORUM is the default of --quorum, and MIN_DELAY_MS and MAX_DELAY_MS are that of --delay.`,
     );
 }
 
 export async function run(context: Context, options: UpOptions): Promise<void> {
   if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal });
   else if (!options.dryRun) await restore(context);
-  const spec = resolveSpec({ ...specInputOf(options), name: context.clusterName });
+  const spec = specOf(context, options);
   for (const warning of overriddenSettingWarnings(options)) context.out.warn(warning);
-  warnOfIgnoredVariables(context.out, 'up');
   const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
   if (failoverProblem !== null) context.out.warn(failoverProblem);
   if (options.dryRun) {
@@ -109,6 +115,14 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   if (temporary !== null) context.out.warn(temporary);
   await noteContainersBesideDefault(context, `commands now use cluster "${state.name}", and not`);
   for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
+}
+
+function specOf({ clusterName: name, out }: Context, options: UpOptions): ClusterSpec {
+  const typed = { ...specInputOf(options), name };
+  if (readState(clusterPaths(name)) === null) return specWithVariables(out, typed, ['quorum', 'delay'], parseSpec);
+  const unused = variablesFor(typed, ['quorum', 'delay']);
+  if (unused.length > 0) out.note(`not using ${list(unused)}, because cluster "${name}" exists and keeps its settings`);
+  return resolveSpec(typed);
 }
 
 /** Writes a damaged state file again. */
