@@ -144,7 +144,7 @@ describe.each(Object.entries(KINDS))('the folder of %s', (_, { create, hasRun, h
 
     const filesBefore = filesOf(dir);
     const report = await runHere(home, ['report', dir, '--json']);
-    const compare = await runHere(home, ['compare', dir, dir, '--fail-on', 'mean>10%', '--json']);
+    const compare = await runHere(home, ['compare', dir, dir, '--fail-on', 'failed>10%', '--json']);
     if (lacksRuns) {
       for (const ran of [report, compare])
         expect(ran).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('is the folder of a series, but its runs are missing') });

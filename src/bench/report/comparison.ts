@@ -133,9 +133,10 @@ function worsePercentiles(changes: readonly MetricComparison[], means: readonly 
 }
 
 /** Returns the line for a limit that is broken or undecided. */
-export function limitWarning({ limit, change, verdict }: LimitResult): string {
+export function limitWarning({ limit, change, verdict, fails }: LimitResult): string {
   const start = `limit ${verdict}: ${limit} in ${change.row}`;
   if (verdict !== 'undecided') return start;
+  if (!fails) return `${start} passes, because the measured change is within it, although ${whyNotJudged(change) ?? whyTooWide(change)}`;
   return `${start} could not be checked, because ${whyNotJudged(change) ?? whyTooWide(change)}`;
 }
 

@@ -1,8 +1,9 @@
 // A gate must never become greener when its subject gets worse.
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { judgeLimit, parseLimit } from '../../../src/bench/analysis/compare/limits.ts';
+import { exitCodeOfLimits, judgeLimit, parseLimit } from '../../../src/bench/analysis/compare/limits.ts';
 import { type ComparedRowData, compareRuns, type MetricComparison, rowsOfSamples } from '../../../src/bench/analysis/compare/runs.ts';
+import { lowerEndOfSeries } from '../../../src/bench/analysis/compare/timeouts.ts';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { type Caveat, reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import { judgeRow } from '../../../src/bench/analysis/rows/row-reliability.ts';
@@ -74,7 +75,10 @@ test('longer delays, and timeouts in place of the slowest writes, never turn a b
       if (unit !== 'ms' || atLeast === null || atLeast < 1) continue;
       // The highest limit that is broken, apart from rounding.
       const limit = `${figure} > ${(0.99 * atLeast).toFixed(2)}ms`;
-      expect([verdictOf(limit, before), verdictOf(limit, after)], limit).toEqual(['failed', 'failed']);
+      expect(verdictOf(limit, before), limit).toBe('failed');
+      // Timeouts cost unpaired series some degrees of freedom, so the limit can become undecided. It still fails the command.
+      const expected = runs > 1 && !isSameSeed ? { fails: true } : { fails: true, verdict: 'failed' };
+      expect(judgeLimit(orUsage(parseLimit(limit)), after)[0], limit).toMatchObject(expected);
       broken += 1;
     }
   });
@@ -146,4 +150,23 @@ test.each<[string, number]>([
 ])('after a change of the nodes, the limit %s gives %i; a disturbance is accepted', (limit, code) => {
   for (const changed of OTHER_NODES) expect(exitCodeWith([...DISTURBANCES, changed], [limit])).toBe(code);
   expect(exitCodeWith(DISTURBANCES, [limit])).toBe(0);
+});
+
+test('a timeout that hardly changes a run does not narrow the interval of two series of different lengths', () => {
+  const means = Array.from({ length: 10 }, (_, run) => 150 + run / 10);
+  const lowerEnd = (addedMs: number): number => {
+    const ranges = means.map((mean, run) => ({ ofSuccesses: mean, withTimeouts: mean + (run === 0 ? addedMs : 0) }));
+    return lowerEndOfSeries([80, 120], ranges, false);
+  };
+  expect(lowerEnd(0)).toBeCloseTo(-204, 0);
+  expect(lowerEnd(0.01)).toBeLessThan(lowerEnd(0) + 0.01);
+});
+
+test('an undecided limit of --fail-on does not pass if only the writes that timed out exceed it', () => {
+  const lab = { delay: '100', writes: 100 };
+  const changes = compareRuns([runOf(lab)], [runOf(lab, { timeouts: 1, extraWaitMs: 5_000 })], 0.01);
+  const results = judgeLimit(orUsage(parseLimit('mean>10%')), changes);
+  expect(results).toMatchObject([{ verdict: 'undecided', fails: true }]);
+  expect(results[0]?.change.change).toBeCloseTo(0, 0);
+  expect(exitCodeOfLimits(results, true)).toBe(5);
 });

@@ -60,6 +60,8 @@ export interface MetricDifference extends Uncertainty {
   readonly a: number | null;
   readonly b: number | null;
   readonly isPaired: boolean;
+  /** b minus a, if each timeout counts with the time that it waited. Absent without timeouts. */
+  readonly changeWithTimeouts?: number;
 }
 
 /** What varies by chance: the writes within two single runs, or the runs of two series. */
@@ -79,12 +81,20 @@ export function compareLatencies(runsA: readonly TimedRow[], runsB: readonly Tim
   const differences = compareSuccesses(runsA.map(withoutTimeouts), runsB.map(withoutTimeouts), unit);
   if (![...runsA, ...runsB].some(hasTimeouts)) return differences;
   const ends = endsWithTimeouts(runsA, runsB, unit);
+  const [waitedA, waitedB] = [collectLatencies(runsA), collectLatencies(runsB)];
   return differences.map((difference, i) => {
     const [low, high] = ends[i] ?? [-Infinity, -Infinity];
     const { a, b, bounds, atMost } = difference;
     // A side without a successful write has no latency whose change could be judged.
     if (a === null || b === null) return difference;
-    return { ...difference, bounds: [Math.max(bounds[0], low), Math.max(bounds[1], high)], atMost: Math.max(atMost, high) };
+    const { statistic } = COMPARED_LATENCIES[i] as (typeof COMPARED_LATENCIES)[number];
+    const changeWithTimeouts = (averageOf(waitedB, statistic) ?? b) - (averageOf(waitedA, statistic) ?? a);
+    return {
+      ...difference,
+      changeWithTimeouts,
+      bounds: [Math.max(bounds[0], low), Math.max(bounds[1], high)],
+      atMost: Math.max(atMost, high),
+    };
   });
 }
 

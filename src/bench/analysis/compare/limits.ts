@@ -43,8 +43,9 @@ export interface LimitResult {
   readonly change: MetricComparison;
   /** `failed` if the value certainly grew by more than the limit, or b has no value; `ok` if it grew by at most the limit. */
   readonly verdict: 'ok' | 'failed' | 'undecided';
-  /** True if the limit fails the command. An `undecided` limit does so with --expect, but not with --fail-on. */
+  /** True if the limit fails the command. An `undecided` limit passes only with --fail-on, and only if `isMeasuredWithin`. */
   readonly fails: boolean;
+  readonly option: Limit['option'];
 }
 
 export function judgeLimit({ option, text, figure, row, size, unit }: Limit, changes: readonly MetricComparison[]): LimitResult[] {
@@ -53,8 +54,8 @@ export function judgeLimit({ option, text, figure, row, size, unit }: Limit, cha
   return matching.map((change) => {
     const maxChange = unit === 'ms' ? size : absoluteChange(size / 100, change);
     const verdict = judgeChange(change, maxChange);
-    const fails = option === '--expect' ? verdict !== 'ok' : verdict === 'failed';
-    return { limit: text, change, verdict, fails };
+    const isExcused = verdict === 'undecided' && option === '--fail-on' && isMeasuredWithin(change, maxChange);
+    return { limit: text, change, verdict, fails: verdict !== 'ok' && !isExcused, option };
   });
 }
 
@@ -66,9 +67,16 @@ function judgeChange({ a, b, at_least: atLeast, at_most: atMost }: MetricCompari
   return atMost !== null && atMost <= maxChange ? 'ok' : 'undecided';
 }
 
+/** Returns true if the measured change meets the limit, and rests on enough writes or runs for an interval. */
+function isMeasuredWithin({ ci95_low: low, change_with_timeouts: change }: MetricComparison, maxChange: number): boolean {
+  return low !== null && change !== null && change <= maxChange;
+}
+
 /** `areComplete` is false if one of the runs ended early. Such a run can break a limit, but cannot meet it. */
 export function exitCodeOfLimits(results: readonly LimitResult[], areComplete: boolean): number {
   if (results.some(({ verdict }) => verdict === 'failed')) return EXIT.threshold;
   if (results.length > 0 && !areComplete) return EXIT.inconclusive;
-  return results.some(({ fails }) => fails) ? EXIT.threshold : EXIT.ok;
+  const undecided = results.filter(({ fails }) => fails);
+  if (undecided.some(({ option }) => option === '--expect')) return EXIT.threshold;
+  return undecided.length > 0 ? EXIT.inconclusive : EXIT.ok;
 }

@@ -53,6 +53,8 @@ export interface MetricComparison {
   /** The least and the greatest change that the measurements allow, for judging limits. Null if the runs set no such bound. */
   readonly at_least: number | null;
   readonly at_most: number | null;
+  /** Like `change`, but a write that timed out counts with the time that it waited. */
+  readonly change_with_timeouts: number | null;
 }
 
 export interface ComparedRowData extends TimedRow {
@@ -140,6 +142,7 @@ function toChange(
 ): MetricComparison {
   const { row, unit, doubted_run } = subject;
   const { figure, a, b, isPaired, ci95, bounds, atMost } = difference;
+  const change = a === null || b === null ? null : b - a;
   return {
     row,
     figure,
@@ -147,7 +150,7 @@ function toChange(
     a,
     b,
     is_paired: isPaired,
-    change: a === null || b === null ? null : b - a,
+    change,
     ci95_low: ci95?.[0] ?? null,
     ci95_high: ci95?.[1] ?? null,
     verdict: judgeInterval(figure, bounds, absoluteChange(minChange, { unit, a })),
@@ -155,6 +158,7 @@ function toChange(
     doubted_run,
     at_least: Number.isFinite(bounds[0]) ? bounds[0] : null,
     at_most: Number.isFinite(atMost) ? atMost : null,
+    change_with_timeouts: difference.changeWithTimeouts ?? change,
   };
 }
 

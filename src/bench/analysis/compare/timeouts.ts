@@ -2,7 +2,8 @@
  * Bounds the change of a latency if writes timed out. Such a write has no latency, but took at least the time that it waited.
  *
  * Invariant: turning the slowest writes of side b into timeouts never lowers the lower end of the change. A usual interval does not
- * guarantee that, because a few long waits widen it by more than they raise its centre.
+ * guarantee that, because a few long waits widen it by more than they raise its centre. The exception is the degrees of freedom of
+ * unpaired series, which timeouts leave open. The fewest possible ones are used, so that a timeout never narrows an interval.
  */
 import { type Interval, pairedInterval, welch } from '../../stats/confidence-intervals.ts';
 
@@ -28,8 +29,8 @@ export function lowerEndOfSeries(a: readonly number[], b: readonly StatisticRang
   if (!a.every(Number.isFinite)) return -Infinity;
   // Paired runs are judged by their differences, so their level is a distance from the run of a.
   const originOf = (run: number): number => (isPaired ? (a[run] as number) : 0);
-  // Welch's degrees of freedom depend on the values, which timeouts leave open. Student's test for two samples has fixed ones.
-  const freedom = b.some(({ ofSuccesses, withTimeouts }) => withTimeouts > ofSuccesses) ? a.length + b.length - 2 : undefined;
+  // Welch's degrees of freedom are never fewer than those of the shorter series.
+  const freedom = b.some(({ ofSuccesses, withTimeouts }) => withTimeouts > ofSuccesses) ? Math.min(a.length, b.length) - 1 : undefined;
   const lowerEndAt = (level: number): number => {
     const values = b.map(({ ofSuccesses, withTimeouts }, run) => Math.min(withTimeouts, Math.max(ofSuccesses, originOf(run) + level)));
     const interval: Interval | null = isPaired ? pairedInterval(a, values) : welch(a, values, freedom);
