@@ -83,7 +83,6 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   requireHostSupport(plan);
   warnOfLeftOverClusters(out);
   const folder = await openFolder(plan, experiment, context.command);
-  if (folder.run.renamedLatest !== null) out.note(`runs/latest was not a link, and is now ${folder.run.renamedLatest}`);
   if (experiment.description.length > 0) out.note(experiment.description.join('\n'));
 
   const raw: RawData = { samples: new Map(), lag: new Map() };

@@ -1,7 +1,7 @@
-/** Finds the folder of a run, and reads and checks its files. Throws `io` for a file that is missing or damaged. */
+/** Reads and checks the files of a run. Throws `io` for a file that is missing or damaged. */
 import { constants } from 'node:fs';
-import { open, readdir, readlink, realpath, stat } from 'node:fs/promises';
-import { basename, join, resolve } from 'node:path';
+import { open } from 'node:fs/promises';
+import { join } from 'node:path';
 import { z } from 'zod';
 import { fileError } from '../../io/file-error.ts';
 import { readFileWithin } from '../../io/incoming.ts';
@@ -9,7 +9,6 @@ import { decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import { newerFormatError } from '../../lib/stored-format.ts';
-import { suggest } from '../../lib/suggested-command.ts';
 import { parseJson } from '../../lib/text.ts';
 import { sampleSchema } from '../../store/client/sample.ts';
 import { type DurabilityTrial, trialSchema } from '../analysis/durability.ts';
@@ -43,62 +42,10 @@ export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' 
 
 /** Where runs are kept, below the current directory. */
 export const RUNS = 'runs';
-const LATEST = join(RUNS, 'latest');
 const MAX_DOCUMENT_BYTES = 256 * 2 ** 20;
 /** About four million requests. Many more do not fit into the memory of Node.js. */
 const MAX_RECORDS_BYTES = 2 ** 30;
 const MAX_LINE_BYTES = 2 ** 20;
-
-/**
- * Returns the absolute path of the run that the user means: `text` is a directory, or a name below `runs/`; undefined means the last run.
- */
-export async function findRun(text: string | undefined): Promise<string> {
-  const candidates = text === undefined ? [LATEST] : [text, join(RUNS, text)];
-  for (const candidate of candidates) {
-    const found = await stat(candidate).catch(() => null);
-    if (found?.isDirectory()) return realpath(candidate);
-    if (found !== null)
-      throw unreadableRunError(candidate, `expected the directory of a run, got the file ${candidate}: name its directory`);
-  }
-  const newest = (await meansLatest(text)) ? await newestRun() : null;
-  if (newest !== null) return realpath(newest);
-  if (text === undefined) {
-    throw unreadableRunError(
-      LATEST,
-      `expected the last run at ${LATEST}, got none: ${suggest('bench')} and ${suggest('run')} keep theirs there, or name a folder`,
-    );
-  }
-  throw unreadableRunError(
-    text,
-    `expected the directory of a run, or a name below ${RUNS}/, got ${JSON.stringify(text)}: ${suggest('report --list')} lists them`,
-  );
-}
-
-/** Returns true if `findRun` takes this name for `runs/latest`. A directory `latest` beside `runs/` goes first. */
-export async function meansLatest(text: string | undefined): Promise<boolean> {
-  if (text === undefined || resolve(text) === resolve(LATEST)) return true;
-  return resolve(RUNS, text) === resolve(LATEST) && (await stat(text).catch(() => null)) === null;
-}
-
-/**
- * Finds the last run if `runs/latest` does not lead to a directory. If the link is broken, it looks for the name of its target in `runs/`.
- * On a file system without links, it takes the run that ended last with a result. Returns null if there is no such run.
- */
-async function newestRun(): Promise<string | null> {
-  const names = await readdir(RUNS).catch((): string[] => []);
-  if (names.includes('latest')) {
-    // A junction of Windows is absolute, so it breaks when the directory is moved.
-    const name = basename(await readlink(LATEST).catch(() => ''));
-    return name !== 'latest' && names.includes(name) ? join(RUNS, name) : null;
-  }
-  const ended: { readonly dir: string; readonly at: string }[] = [];
-  for (const dir of names.map((name) => join(RUNS, name))) {
-    const outcome = await readJson(dir, RUN_FILES.outcome).catch(() => null);
-    if (outcome !== null && 'ended_at' in outcome) ended.push({ dir, at: `${outcome.ended_at}` });
-  }
-  for (const { dir } of ended.sort((a, b) => b.at.localeCompare(a.at))) if (await hasMeasured(dir)) return dir;
-  return null;
-}
 
 /** Returns true if the folder has a readable summary with measurements. */
 export async function hasMeasured(dir: string): Promise<boolean> {

@@ -5,14 +5,13 @@
  */
 
 import { existsSync, statSync } from 'node:fs';
-import { basename, join, resolve } from 'node:path';
+import { basename, join } from 'node:path';
 import { list } from '../../lib/text.ts';
 import { differencesWithin } from '../analysis/compare/conditions.ts';
 import { contentsOf, currentSeries, type FoundRun, type FoundSeries, seriesFolderOf } from './contents.ts';
 import { RUN_FILES } from './layout.ts';
-import { listResults } from './listing.ts';
 import { hasSeriesReport } from './overwrite-guard.ts';
-import { findRun, hasMeasured, meansLatest, RUNS, readRun, type SavedRun, unreadableRunError } from './reader.ts';
+import { readRun, type SavedRun, unreadableRunError } from './reader.ts';
 
 export interface SavedResult {
   readonly dir: string;
@@ -54,19 +53,6 @@ export async function readLastMeasured(dir: string): Promise<SavedResult> {
   }
   if (series.runs.values().some(hasRequests)) return readResult(dir);
   return withRemark(await readSingleRun(dir), `the series in ${dir} has no results, so this is the earlier run`);
-}
-
-/** Reads the folder that the user has named (`findRun`). `latest` skips runs that have measured nothing, so a remark names such a run. */
-export async function readNamed(name: string | undefined, read: (dir: string) => Promise<SavedResult>): Promise<SavedResult> {
-  const result = await read(await findRun(name));
-  if (!(await meansLatest(name))) return result;
-  const [{ startedAt }] = result.runs;
-  const { runs } = await listResults(resolve(RUNS));
-  for (const { run } of runs.filter(({ started_at: at }) => at !== null && at > startedAt)) {
-    if (!(await hasMeasured(join(RUNS, run))))
-      return withRemark(result, `the newer run ${run} has measured nothing, so \`latest\` is the earlier run ${basename(result.dir)}`);
-  }
-  return result;
 }
 
 function withRemark(result: SavedResult, remark: string): SavedResult {

@@ -12,8 +12,10 @@ import { hasMeasurements } from '../analysis/verdict/run-verdict.ts';
 import type { StepData } from '../execute/execute-plan.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 import type { ReportInput } from '../report/input.ts';
+import { removeLatest } from './latest.ts';
 import { openRun, RUN_FILES, RUN_FORMAT, type RunDirectory } from './layout.ts';
 import { requireNoUserFilesReplaced } from './overwrite-guard.ts';
+import { RUNS } from './reader.ts';
 
 export interface RunFolder extends Pick<ReportInput, 'startedAt' | 'environment' | 'command'> {
   readonly run: RunDirectory;
@@ -41,7 +43,9 @@ export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: Fo
   const now = new Date();
   const startedAt = now.toISOString();
   if (out !== undefined) requireNoUserFilesReplaced(out);
-  const run = await openRun({ root: 'runs', out: out ?? null, name: plan.name, now });
+  // An earlier run of the same command may have set the link.
+  else await removeLatest(RUNS);
+  const run = await openRun({ root: RUNS, out: out ?? null, name: plan.name, now });
   const environment = environmentOf();
   const writeOutcome = (ending: RunEnding, more: object = {}) =>
     run.writeJson(RUN_FILES.outcome, {

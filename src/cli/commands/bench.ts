@@ -10,6 +10,7 @@ import { chooseMode } from '../bench/modes.ts';
 import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { asNewRun } from '../experiment/new-run.ts';
 import { limitWarnings } from '../options/fail-on.ts';
 import { examples } from '../options/parsers.ts';
 
@@ -42,5 +43,5 @@ export async function run(context: Context, typed: RawBenchOptions, directory?: 
   const mode = chooseMode(context, options, directory);
   if (mode.feature !== undefined) requireFeature(mode.feature, `bench with ${mode.selectedBy}`);
   for (const warning of limitWarnings(options.failOn)) context.out.warn(warning);
-  return mode.run(context, await mode.prepare(context, options, directory));
+  return asNewRun(context, options, async () => mode.run(context, await mode.prepare(context, options, directory)));
 }

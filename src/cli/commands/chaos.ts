@@ -12,6 +12,7 @@ import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { asNewRun } from '../experiment/new-run.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
@@ -105,7 +106,7 @@ export async function run(context: Context, options: ChaosCommandOptions): Promi
     return EXIT.ok;
   }
   const { waitTimeout, out: folder } = options;
-  return runAndPrint(context, { plan, description: [table()], waitTimeout, out: folder });
+  return asNewRun(context, options, () => runAndPrint(context, { plan, description: [table()], waitTimeout, out: folder }));
 }
 
 /** Throws `usage`. */

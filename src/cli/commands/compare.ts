@@ -32,9 +32,10 @@ import {
 } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
 import { programsText } from '../../bench/report/program/program.ts';
+import { findRun } from '../../bench/run-folder/find-run.ts';
 import { staleMethodWarnings } from '../../bench/run-folder/migration/stale-method.ts';
 import type { SavedRun } from '../../bench/run-folder/reader.ts';
-import { isComplete, readNamed, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
+import { isComplete, readResult, type SavedResult } from '../../bench/run-folder/result.ts';
 import { driveCacheCaveat } from '../../databases/traits.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -55,7 +56,7 @@ interface Options {
 export function describe(command: Command): void {
   command
     .argument('<a>', 'the run to compare with: a directory, or the name of one below runs/; or a program, see below')
-    .argument('<b>', 'the run to judge; `latest` is the newest with results')
+    .argument('<b>', 'the run to judge; `latest` is the last run')
     .addOption(new Option('--min-change <percent>', 'smallest relevant change').argParser(parsedBy(parsePercent)).default(0.01, '1%'))
     .addOption(
       repeatable('--fail-on <limit>', 'exit with 99 if a value grew by more, for example "p(95) > 10%" (repeatable)', parsedBy(parseLimit)),
@@ -76,15 +77,15 @@ Metrics: ${list(COMPARED_LATENCIES.map(({ figure }) => figure))} of the write la
 ${list(ROW_FRACTIONS.map(({ noun }) => noun))}; of two runs of \`bench --durability\`, the \
 percentages of acknowledged writes that were lost (lost_unsafely, lost_safely). A change is significant if its whole 95 % interval is beyond --min-change.
 The followers that were in sync with the leader after each load are compared, too. Differences in lost writes, failed reads, stale reads and replication lag are named without a verdict.
-${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early', 99: 'it is broken, or one of --expect is undecided' })}`,
+${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limit ended early, or a limit of --fail-on is undecided and the measured change exceeds it', 99: 'it is broken, or one of --expect is undecided' })}`,
     );
 }
 
 export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
   const { out } = context;
   const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const seriesA = withoutFragments(await readNamed(runA, readResult));
-  const seriesB = withoutFragments(await readNamed(runB, readResult));
+  const seriesA = withoutFragments(await readResult(await findRun(runA)));
+  const seriesB = withoutFragments(await readResult(await findRun(runB)));
   requireSameUnit(seriesA, seriesB);
   // The runs of a series share their kind, and the command of the first one begins the series.
   const [a] = seriesA.runs;
@@ -141,7 +142,10 @@ export async function run(context: Context, { minChange, failOn }: Options, name
     rows: changes,
     md: () => [...tables.map((table) => markdownTable(table, out.isWide)), ...[conclusion, ...explanations].map(markdownText)].join('\n\n'),
   });
-  for (const result of limits) if (result.verdict !== 'ok') out.warn(limitWarning(result));
+  for (const result of limits) {
+    if (result.fails) out.warn(limitWarning(result));
+    else if (result.verdict === 'undecided') out.note(limitWarning(result));
+  }
   return exitCodeOfLimits(limits, isComplete(seriesA) && isComplete(seriesB));
 }
 

@@ -6,11 +6,12 @@ import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
+import { findRun } from '../../bench/run-folder/find-run.ts';
 import { openRun, RunDirectory } from '../../bench/run-folder/layout.ts';
 import { listResults } from '../../bench/run-folder/listing.ts';
 import { requireNoUserFilesReplaced } from '../../bench/run-folder/overwrite-guard.ts';
 import { RUNS, type SavedRun } from '../../bench/run-folder/reader.ts';
-import { readLastMeasured, readNamed, type SavedResult } from '../../bench/run-folder/result.ts';
+import { readLastMeasured, type SavedResult } from '../../bench/run-folder/result.ts';
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
@@ -50,7 +51,7 @@ export async function run(context: Context, options: ReportOptions, named: strin
   if (options.list) return printRuns(context, options, named);
   warnOfEmptyOut(out, options.out);
   if (options.out !== undefined) requireNoUserFilesReplaced(options.out);
-  const kept = await readNamed(named, readLastMeasured);
+  const kept = await readLastMeasured(await findRun(named));
   const target =
     options.out === undefined
       ? new RunDirectory(kept.dir, null)

@@ -11,6 +11,7 @@ import { parseSpec } from '../../cluster/spec/spec.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
+import { asNewRun } from '../experiment/new-run.ts';
 import { runAndPrint } from '../experiment/run-and-print.ts';
 import { duration, examples, integer, path, repeatable } from '../options/parsers.ts';
 import { initialWarmUpOption, withInitialWarmUp } from '../options/warm-up.ts';
@@ -69,7 +70,11 @@ ${exitCodes({ 3: 'data are wrong or lost', 4: null, 5: 'unexpected failures, or 
     );
 }
 
-export async function run(context: Context, options: RunOptions, nameOrPath: string): Promise<number> {
+export function run(context: Context, options: RunOptions, nameOrPath: string): Promise<number> {
+  return asNewRun(context, options, () => runScenario(context, options, nameOrPath));
+}
+
+async function runScenario(context: Context, options: RunOptions, nameOrPath: string): Promise<number> {
   const { out } = context;
   const file = await readScenario(nameOrPath, options.set, context.signal);
   const plan = withInitialWarmUp(markChanged(planOf(file, options), options.set), options.initialWarmup);

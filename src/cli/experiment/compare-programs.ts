@@ -7,7 +7,7 @@ import { describePlan, planExperiment } from '../../bench/plan/command-plans.ts'
 import { LAB_LOAD } from '../../bench/plan/load.ts';
 import { runExperiment } from '../../bench/run-experiment.ts';
 import { isRun } from '../../bench/run-folder/contents.ts';
-import { findRun } from '../../bench/run-folder/reader.ts';
+import { findRun } from '../../bench/run-folder/find-run.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -16,6 +16,7 @@ import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { opening, planProgram } from './bench-program.ts';
+import { asNewRun } from './new-run.ts';
 import type { ExperimentOptions } from './run-and-print.ts';
 import { createRunContext } from './run-context.ts';
 
@@ -31,6 +32,10 @@ export async function runsOf(context: Context, names: readonly [string, string])
     throw usage(`expected a program beside ${names[programs.indexOf(true)]}, a directory with a Compose file or kvctl, got ${other}`);
   if (names.every((name) => name === KVCTL)) throw usage('expected a directory with a Compose file beside kvctl, got kvctl twice');
   requireFeature('programs', 'compare of programs');
+  return asNewRun(context, {}, () => measurePrograms(context, names));
+}
+
+async function measurePrograms(context: Context, names: readonly [string, string]): Promise<readonly [string, string]> {
   const planned = await Promise.all(names.map((name) => (name === KVCTL ? null : planOf(context, name))));
   const followers = Math.min(...planned.flatMap((each) => (each === null ? [] : [each.followers])));
   const runs: string[] = [];

@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
+import { removeLatest } from '../../../src/bench/run-folder/latest.ts';
 import { openRun, type RunDirectory } from '../../../src/bench/run-folder/layout.ts';
 import { listResults } from '../../../src/bench/run-folder/listing.ts';
 import { makeHome } from '../../cluster/sandbox.ts';
@@ -107,6 +108,7 @@ test('a `latest` that is a directory of the user is renamed to a free name, and 
   await mkdir(join(root, 'latest'));
   await writeFile(join(root, 'latest', 'thesis.txt'), 'mine');
   await writeFile(join(root, 'latest-old'), 'older');
+  expect(await removeLatest(root)).toEqual({ kind: 'renamed', path: join(root, 'latest-old-2') });
   const run = await open();
   await run.write('new.txt', 'new');
   await run.finish();

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { withHeadline } from '../../../src/bench/report/report.ts';
+import { findRun } from '../../../src/bench/run-folder/find-run.ts';
 import { RunDirectory } from '../../../src/bench/run-folder/layout.ts';
 import { listResults } from '../../../src/bench/run-folder/listing.ts';
-import { findRun, readRun } from '../../../src/bench/run-folder/reader.ts';
-import { readNamed, readResult } from '../../../src/bench/run-folder/result.ts';
+import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import { command, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
 import { failureOf } from '../../support/failure-of.ts';
@@ -144,31 +144,29 @@ describe('a run is found', () => {
     expect(await Promise.all(['runs/one', dir, 'one', 'latest', undefined].map(findRun))).toEqual(Array(5).fill(await findRun(dir)));
   });
 
-  test('as `latest` with a remark, if a newer run has measured nothing', async () => {
+  test('not as `latest` without the link, and the error names the newest run that has results', async () => {
     await writeRunFolder(dir, bench());
-    await new RunDirectory(dir, join(root, 'runs')).finish();
-    const remarksOn = async (name: string | undefined) => (await readNamed(name, readResult)).remarks;
     const newer = join(root, 'runs', 'two');
     await writeRunFolder(newer, { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z', ending: 'failed' } });
-    expect(await remarksOn('latest')).toEqual([]);
+    expect((await failureOf(findRun('latest'))).message).toMatch(/the newest run with results is two$/);
     await rm(join(newer, 'summary.json'));
     for (const name of [undefined, 'latest', 'runs/latest'])
-      expect(await remarksOn(name)).toEqual(['the newer run two has measured nothing, so `latest` is the earlier run one']);
-    expect(await remarksOn('one')).toEqual([]);
+      expect((await failureOf(findRun(name))).message).toMatch(/the newest run with results is one$/);
   });
 
-  test('as the last one that ended, if `latest` could not be made', async () => {
-    const endings = {
-      a: { ended_at: '2026-01-01T00:00:00Z' },
-      one: { ended_at: '2026-01-03T00:00:00Z' },
-      z: { ending: 'running', ended_at: undefined },
-    };
-    for (const [name, outcome] of Object.entries(endings)) await writeRunFolder(join(root, 'runs', name), { ...bench(), outcome });
-    await new RunDirectory(dir, join(root, 'not-writable')).finish();
-    expect(await Promise.all([undefined, 'latest', 'runs/latest'].map(findRun))).toEqual(Array(3).fill(await findRun(dir)));
+  test('as the newest folder if no link can be made, unless that has no results', async () => {
+    // A directory in the place of the probe makes every link fail, even for root.
+    await mkdir(join(root, 'runs', `.link-${process.pid}`, 'taken'), { recursive: true });
+    await writeRunFolder(dir, bench());
+    expect(await findRun('latest')).toBe(await findRun(dir));
+    const newer = join(root, 'runs', 'two');
+    await writeRunFolder(newer, { ...bench(), outcome: { started_at: '2026-01-01T00:00:00Z', ending: 'failed' } });
+    await rm(join(newer, 'summary.json'));
+    expect((await failureOf(findRun('latest'))).message).toMatch(/the newest run with results is one$/);
   });
 
   test('by the name in an absolute link, after the directory was moved', async () => {
+    await writeRunFolder(dir, bench());
     await symlink(join(root, 'before', 'runs', 'one'), join(root, 'runs', 'latest'));
     expect(await findRun(undefined)).toBe(await findRun(dir));
   });
