@@ -52,7 +52,7 @@ function isSuccessfulRead({ f, outcome }: Operation): boolean {
   return f === 'read' && outcome === 'ok';
 }
 
-function isAcknowledgedWrite(operation: Operation): boolean {
+export function isAcknowledgedWrite(operation: Operation): boolean {
   return operation.outcome === 'ok' && isProducer(operation);
 }
 

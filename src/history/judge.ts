@@ -18,7 +18,14 @@ import { assert } from '../lib/assert.ts';
 import { list } from '../lib/text.ts';
 import { type EarliestViolation, earliestViolation } from './earliest.ts';
 import { explainUnlinearizable, faultBefore } from './explain.ts';
-import { judgeAcknowledgedWrites, judgeDefiniteErrors, judgeMonotonicReads, judgeReadYourWrites, type Regression } from './guarantees.ts';
+import {
+  isAcknowledgedWrite,
+  judgeAcknowledgedWrites,
+  judgeDefiniteErrors,
+  judgeMonotonicReads,
+  judgeReadYourWrites,
+  type Regression,
+} from './guarantees.ts';
 import type { History, Operation, Values } from './history.ts';
 import {
   type HistoryVerdict,
@@ -118,7 +125,7 @@ export function judgeHistory(history: History, { only = JUDGES, shouldStop = () 
     time_unit: history.hasTimes ? 'ns' : 'position',
     assumptions: history.assumptions,
     ignored_fields: history.ignoredFields,
-    acknowledged_writes: operations.filter(({ f, outcome }) => f !== 'read' && outcome === 'ok').length,
+    acknowledged_writes: operations.filter(isAcknowledgedWrite).length,
   };
 }
 
@@ -320,6 +327,7 @@ function conclude(
   if (!hasObservation) {
     return { verdict: 'unknown', why: 'the history has no read to check' };
   }
+  if (!operations.some(isAcknowledgedWrite)) return { verdict: 'unknown', why: 'the history has no acknowledged write to check' };
   if (rows.every(({ verdict }) => verdict === 'not_applicable'))
     return { verdict: 'unknown', why: rows[0]?.why ?? 'no check was selected' };
   return { verdict: 'ok', why: ofLinearizability.length > 0 ? 'every key is linearizable' : 'no violation was found' };

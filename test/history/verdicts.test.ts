@@ -152,7 +152,8 @@ test.each<{ steps: readonly Step[]; only?: readonly JudgeName[]; found: Found }>
 ])('sequential history %# has the violations $found', ({ steps, only, found }) => {
   const judgement = check(steps, only);
   expect(foundIn(judgement)).toEqual(found);
-  expect(judgement.verdict).toBe(Object.keys(found).length === 0 ? 'ok' : 'violation');
+  const withoutViolation = judgement.acknowledged_writes === 0 ? 'unknown' : 'ok';
+  expect(judgement.verdict).toBe(Object.keys(found).length === 0 ? withoutViolation : 'violation');
 });
 
 test.each<[JudgeName, string, readonly Step[]]>([

@@ -153,8 +153,10 @@ async function runForProgram(context: Context, { wait, full, ...options }: Parit
     rows,
   });
   const checked = rows.filter(({ why }) => why !== whyNotChecked);
-  if (checked.length < rows.length) out.warn(`parity was not checked: ${whyNotChecked}`);
-  return exitCodeOf(checked, true);
+  const exitCode = exitCodeOf(checked, true);
+  if (checked.length === rows.length) return exitCode;
+  out.warn(`parity was not checked: ${whyNotChecked}`);
+  return exitCode === EXIT.ok ? EXIT.inconclusive : exitCode;
 }
 
 async function findCauses(target: TargetNode, rows: readonly ParityRow[], cutOff: readonly string[]): Promise<Map<string, Cause>> {

@@ -55,7 +55,7 @@ export function describe(command: Command): void {
     .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
     .option('--print-mapping', 'print a draft of the mapping file')
     .option('--delay <delays>', 'the configured delays of the servers in ms, for example 0-100', parsedBy(parseDistribution))
-    .option('--strict', 'exit with 5 for undecided required checks or incomplete Compose files')
+    .option('--strict', 'also exit with 5 if the Compose file lacks a required part')
     .option('--durable', 'also check that data survive a restart of all nodes')
     .addOption(durationOption('--timeout <duration>', 'timeout of a request', DEFAULT_TIMEOUT_MS))
     .option('--follower <url>', 'with --leader URL: followers, for example URL,name=URL', collectPeers)
@@ -69,11 +69,13 @@ export function describe(command: Command): void {
       examples(
         'kvctl check',
         'kvctl check */',
-        'kvctl check --leader http://127.0.0.1:8000 \\\n    --follower http://127.0.0.1:8001,http://127.0.0.1:8002',
+        'kvctl check --leader http://127.0.0.1:8000 \\\n    --follower n2=http://127.0.0.1:8001,n3=http://127.0.0.1:8002 \\\n' +
+          '    --quorum 1 --delay 0-1000 \\\n' +
+          '    --stop-cmd "docker stop {node}" --start-cmd "docker start {node}"',
       ) +
         `\n\n${checksHelp()}\n` +
         '\nOn servers that were already running, a few hundred keys with the prefix check remain.' +
-        `\n${exitCodes({ 0: 'no required check failed', 1: 'something could not be graded', 3: 'only required checks count', 5: 'with --strict, a required check is undecided, or the Compose file lacks a required part' })}`,
+        `\n${exitCodes({ 0: 'no required check failed or is unknown', 1: 'something could not be graded', 3: 'only required checks count', 5: 'a required check is unknown, or with --strict, the Compose file lacks a required part' })}`,
     );
 }
 
@@ -219,11 +221,11 @@ async function tryGrade(root: string, name: string, grading: GradeOptions, run: 
   }
 }
 
-/** An undecided check does not count as a failure. With --strict it makes the result inconclusive. */
+/** An unknown check does not count as a failure, but makes the result inconclusive. */
 export function exitCodeOf(reports: readonly Pick<GradeReport, 'task' | 'lacks'>[], isStrict = false): number {
   if (reports.some(({ task }) => task.failed > 0)) return EXIT.violation;
-  const isConclusive = reports.every(({ task, lacks = [] }) => task.unknown === 0 && lacks.length === 0);
-  return isStrict && !isConclusive ? EXIT.inconclusive : EXIT.ok;
+  const isConclusive = reports.every(({ task, lacks = [] }) => task.unknown === 0 && (!isStrict || lacks.length === 0));
+  return isConclusive ? EXIT.ok : EXIT.inconclusive;
 }
 
 /** Shows the progress of one submission on a single line, for a list of several. */

@@ -71,9 +71,15 @@ test('the page forbids every request and every script, and what comes from outsi
 test('an unknown write that explains nothing need not have happened, and orders that are too long are not shown', () => {
   const at = (process: number, type: string, f: string, value?: unknown) => ({ process, type, f, key: 'k', value });
   const lines = [at(1, 'invoke', 'write', 5), at(2, 'invoke', 'read'), at(2, 'ok', 'read', null)];
-  const order = judged(...lines).orders[0] as ShownOrder;
+  const acknowledged = ['invoke', 'ok'].map((type) => ({ ...at(3, type, 'write', 1), key: 'other' }));
+  const order = judged(...lines, ...acknowledged).orders[0] as ShownOrder;
   expect(orderText(order)).toBe('read null (line 2); write 5 (unknown) (line 1) need not have happened');
-  const long = judged(...lines, ...Array.from({ length: 30 }, () => lines.slice(1)).flat());
+  const long = judged(
+    ...lines,
+    ...Array.from({ length: 30 }, () => lines.slice(1)).flat(),
+    at(3, 'invoke', 'write', 1),
+    at(3, 'ok', 'write', 1),
+  );
   expect(historyHtml(long, 'history')).toContain(
     'Each key has an order of its operations that explains every answer, too long to be shown.',
   );

@@ -89,7 +89,7 @@ test.each(['table', 'csv', 'md', 'json'] as const)('an undecided check costs no 
 
 test.each<[string, readonly CheckResult[], readonly string[], number, number]>([
   ['all passed', [resultOf('a', pass(''))], [], 0, 0],
-  ['one is unknown', [resultOf('a', unknown(''))], [], 0, 5],
+  ['one is unknown', [resultOf('a', unknown(''))], [], 5, 5],
   ['the file lacks something', [resultOf('a', pass(''))], ['5 followers'], 0, 5],
   ['one does not apply', [resultOf('a', doesNotApply(''))], [], 0, 0],
   ['one failed, and one is unknown', [resultOf('a', unknown('')), resultOf('b', failed('no lock', '', []))], [], 3, 3],

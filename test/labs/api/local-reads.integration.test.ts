@@ -65,11 +65,11 @@ async function runOn(kind: Kind, command: (typeof COMMANDS)[number], mapping?: s
   return { exitCode: command === 'bench' && exitCode === 5 ? 0 : exitCode, stdout, text: `${stdout}${stderr}`.replace(/\s+/g, ' ') };
 }
 
-test.for(COMMANDS)('%s says that parity was not checked, and exits with 0', async (command) => {
+test.for(COMMANDS)('%s says that parity was not checked, which makes the command parity inconclusive', async (command) => {
   const { exitCode, stdout, text } = await runOn({ isForwarding: true, delays: 'before' }, command);
   expect(text).toMatch(/not checked.*forward reads to the leader/i);
   expect(stdout).not.toMatch(/matched|are in sync|was read|read at/);
-  expect(exitCode).toBe(0);
+  expect(exitCode).toBe(command === 'parity' ? 5 : 0);
 });
 
 test.for(COMMANDS)('%s finds the lost updates of followers that only seem to forward reads', { timeout: 90_000 }, async (command) => {

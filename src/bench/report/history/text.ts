@@ -37,19 +37,12 @@ export function faultText({ fault_before: fault = null }: ShownViolation): strin
 
 const MOST_FIELDS = 20;
 
-/** Names the fields that no check used; null if there are none. */
-function ignoredFieldsText({ ignored_fields: fields = [] }: Judgement): string | null {
-  if (fields.length === 0) return null;
+/** Returns a warning that names the fields that no check used, if there are any. */
+export function historyWarnings({ ignored_fields: fields = [] }: Judgement): string[] {
+  if (fields.length === 0) return [];
   const names = fields.slice(0, MOST_FIELDS).map((name) => visible(jsonStart(name, 40)));
   const more = fields.length > MOST_FIELDS ? ` and ${fields.length - MOST_FIELDS} more` : '';
-  return `ignored ${fields.length === 1 ? 'field' : 'fields'}: ${names.join(', ')}${more}`;
-}
-
-/** Returns what limits the worth of the verdict. */
-export function historyWarnings(judgement: Judgement): string[] {
-  const provesLittle = judgement.verdict === 'ok' && judgement.acknowledged_writes === 0;
-  const noWrite = provesLittle ? 'no write was acknowledged, so this check proves little' : null;
-  return [ignoredFieldsText(judgement), noWrite].filter((text) => text !== null);
+  return [`ignored ${fields.length === 1 ? 'field' : 'fields'}: ${names.join(', ')}${more}`];
 }
 
 export function orderTitle({ key }: ShownOrder): string {
