@@ -95,7 +95,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
       write_quorum,
       previous,
       followers,
-      ...promotionAt(write_quorum),
+      ...promotionAt(kMin),
       k_min: kMin,
       effective_quorum: effective,
       lossless_promotion_needs_now: promotionAt(kMin).lossless_promotion_needs,
