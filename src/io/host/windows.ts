@@ -56,7 +56,6 @@ export const windows: Host = {
   portOwner: (port) => parseNetstat(outputOf(join(process.env['SystemRoot'] ?? 'C:\\Windows', 'System32', 'netstat.exe'), ['-ano']), port),
   hiddenPortOwner: 'it is in use, or Windows has reserved it (`netsh interface ipv4 show excludedportrange protocol=tcp`)',
   mayListen: () => true,
-  // Only nodes of releases that did not run on Windows need this proof.
 };
 
 function unavailable(): never {

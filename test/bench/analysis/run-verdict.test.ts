@@ -225,7 +225,7 @@ const WRITES_KEPT = { judge: 'acknowledged-writes', verdict: 'ok', why: '' };
 const LINEARIZABLE = { verdict: 'ok', why: 'every key is linearizable', judges: [WRITES_KEPT] };
 const EFFECTIVE_KILL = { kind: 'kill', took_effect: true };
 const WRITE_LOST = { ...WRITES_KEPT, verdict: 'violation', why: 'write 1 was acknowledged, and null was read' };
-const NO_LOSS = 'no answer was wrong, no acknowledged write is lost';
+const NO_LOSS = 'no answer was wrong, no read has shown a lost write';
 
 test.each<[string, object, Ending, string]>([
   [
@@ -260,6 +260,12 @@ test.each<[string, object, Ending, string]>([
     { judgement: { ...LINEARIZABLE, verdict: 'violation', why: 'a was wrong' } },
     ENDED_BY_ERROR,
     'violation: a was wrong',
+  ],
+  [
+    'lost writes that no read has shown',
+    { lost_writes: { acknowledged: 9, lost: 3, is_exact: false, rolled_back: 2 } },
+    COMPLETED,
+    'violation: at least 3 of 9 acknowledged writes were lost (2 rolled back, and 1 overwritten before that)',
   ],
   ['read a wrong value at a follower', { local_reads: { reads: 1, violations: ['n2 showed a'] } }, COMPLETED, 'violation: n2 showed a'],
   [

@@ -12,7 +12,7 @@ import { Home } from '../kvctl.ts';
 import { benchWith, watch, watchedContext } from './watched.ts';
 
 /** Leaves out measured times, and what depends on them. */
-const varies = (name: string) => /^(?!for_ms|model_ms).*_ms$|^(reads|version|held_by|recovered)$/.test(name);
+const varies = (name: string) => /^(?!for_ms|model_ms).*_ms$|^(reads|acknowledged|version|held_by|recovered)$/.test(name);
 const steady = (found: object) => `${JSON.stringify(found, (name, value) => (varies(name) ? undefined : value), 2)}\n`;
 
 test('chaos tells which faults took effect, and judges what its clients saw', { timeout: 120_000 }, async () => {

@@ -128,6 +128,17 @@ export const chaosSchema = z.object({
   promotes_alone: z.boolean(),
   /** From when everything was healed until all replicas were equal; null if they were not in time. */
   settle_ms: numberOrNull,
+  /** The acknowledged writes and deletes, and how many of them were lost. Absent if they were not counted. */
+  lost_writes: z
+    .object({
+      acknowledged: count,
+      lost: count,
+      /** False if more writes may be lost. */
+      is_exact: z.boolean(),
+      /** How many of the lost writes kvctl's own nodes have rolled back. The others had been overwritten by such a write. */
+      rolled_back: count.optional(),
+    })
+    .optional(),
   /** Reads at followers, which may be stale but must not show what was never written; null: not judged. */
   local_reads: z.object({ reads: count, violations: z.array(z.string()) }).nullable(),
   /** Null: not judged. */

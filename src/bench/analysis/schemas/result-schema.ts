@@ -203,4 +203,5 @@ export type DurabilityRow = DurabilityResult['results'][number];
 /** How many trials of `durability` lost their write, for one quorum and one kind of promotion. */
 export type LossRow = DurabilityRow['alone'];
 export type ChaosResult = NonNullable<RunResult['chaos']>;
+export type ChaosLosses = NonNullable<ChaosResult['lost_writes']>;
 export type ChaosFault = ChaosResult['faults'][number];

@@ -7,7 +7,7 @@ import { ROW_METRICS } from '../metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
 import { termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
-import { chaosFindings } from './chaos-findings.ts';
+import { chaosFindings, describeChaosLosses } from './chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
 import { loadFindings } from './load-findings.ts';
@@ -188,7 +188,7 @@ function describeSuccess(run: UnconcludedRun): string {
   const { durability, chaos } = run;
   if (chaos !== null) {
     const done = chaos.faults.filter((fault) => fault.took_effect).length;
-    return `${count(done, 'fault')} took effect, no answer was wrong, no acknowledged write is lost, and the replicas are equal`;
+    return `${count(done, 'fault')} took effect, no answer was wrong, ${describeChaosLosses(chaos) ?? 'no read has shown a lost write'}, and the replicas are equal`;
   }
   if (durability !== null) {
     const safe = durability.results.reduce((sum, row) => sum + row.safe.trials, 0);

@@ -1,4 +1,5 @@
 /** The report of `chaos`. Its result is the verdict of the checkers. */
+import type { Judgement } from '../../../history/judgement.ts';
 import { capitalised, count } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import { describeConditions } from '../../analysis/conditions.ts';
@@ -19,7 +20,8 @@ export function chaosReport(result: RunResult, chaos: ChaosResult): ReportKind {
 
 function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBody {
   const { faults, judgement } = chaos;
-  const judged: Block[] = judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement }];
+  const judged: Block[] =
+    judgement === null ? [] : [{ kind: 'judgement', title: 'Consistency checks', judgement: withCountedLosses(judgement, chaos) }];
   return {
     title: `Chaos: ${count(faults.length, 'fault')} in ${chaos.for_ms / 1000} s, ${describeConditions(networkConditions(chaos)).join(', ')}`,
     // The headline says the same as the verdict, so only one of them is shown.
@@ -41,6 +43,12 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
     ],
     method: TIME_TERMS,
   };
+}
+
+/** The check of the history sees only the last write of each key, so it must not appear as passed beside a counted loss. */
+function withCountedLosses(judgement: Judgement, chaos: ChaosResult): Judgement {
+  if (!chaos.lost_writes?.lost) return judgement;
+  return { ...judgement, judges: judgement.judges.filter(({ judge, verdict }) => judge !== 'acknowledged-writes' || verdict !== 'ok') };
 }
 
 function faultLines({ marks }: RunResult, { faults }: ChaosResult): string[] {

@@ -14,6 +14,7 @@ import { formatEvent, type HistoryAction, type HistoryEvent } from '../../../his
 import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { Prng } from '../../../lib/prng.ts';
+import type { WriteResponse } from '../../../store/api/api.ts';
 import { KvClient, type ReadOptions } from '../../../store/client/kv-client.ts';
 import { isRefusedConnection } from '../../../store/client/response.ts';
 
@@ -36,7 +37,11 @@ export interface RequestOutcome {
   readonly latencyMs: number;
   readonly outcome: RequestCompletion['type'];
   readonly error: string | null;
+  /** Present for a write or a delete that was acknowledged. */
+  readonly written?: Written | undefined;
 }
+
+type Written = Pick<WriteResponse, 'version' | 'node' | 'required'>;
 
 interface ClientsOptions extends ClientLoad {
   readonly leader: () => NodeAddress;
@@ -145,11 +150,17 @@ export class Clients {
     const requestPrng = this.#operationPrng.fork(`${requestNumber}`);
     const draw = requestPrng.next();
     const atMs = nowMs();
+    let written: Written | undefined;
+    const write = async (response: Promise<WriteResponse>): Promise<RequestCompletion> => {
+      const { version, node, required } = await response;
+      written = { version, node, required };
+      return { type: 'ok', version, node };
+    };
     const send = async (operation: OperationName, action: HistoryAction, call: () => Promise<RequestCompletion>, value?: string) => {
       const file = operation === 'local read' ? localHistory : history;
       const completion = await this.#record(file, { process: processId, f: action, key, value }, call);
       const error = completion.type === 'ok' ? null : completion.error;
-      this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error });
+      this.outcomes.push({ operation, key, atMs, latencyMs: nowMs() - atMs, outcome: completion.type, error, written });
       return completion.type;
     };
     const isLocalRead = draw < LOCAL_READ_FRACTION;
@@ -165,9 +176,9 @@ export class Clients {
     }
     const isLastOfSeveralKeys = keys > 1 && key === `key${keys - 1}`;
     const isDelete = isLastOfSeveralKeys && requestPrng.next() < DELETE_FRACTION;
-    if (isDelete) return send('delete', 'delete', () => this.#delete(key));
+    if (isDelete) return send('delete', 'delete', () => write(this.#client.del(leader.url, key)));
     const value = `v${requestNumber}`;
-    return send('write', 'write', () => this.#write(key, value), value);
+    return send('write', 'write', () => write(this.#client.put(leader.url, key, JSON.stringify(value))), value);
   }
 
   async #record(history: HistoryFile, invocation: RequestInvocation, call: () => Promise<RequestCompletion>): Promise<RequestCompletion> {
@@ -175,16 +186,6 @@ export class Clients {
     const completion = await call().catch(completionForError);
     history.complete(invocation, completion);
     return completion;
-  }
-
-  async #write(key: string, value: string): Promise<RequestCompletion> {
-    const { version, node } = await this.#client.put(this.#options.leader().url, key, JSON.stringify(value));
-    return { type: 'ok', version, node };
-  }
-
-  async #delete(key: string): Promise<RequestCompletion> {
-    const { version, node } = await this.#client.del(this.#options.leader().url, key);
-    return { type: 'ok', version, node };
   }
 
   async #read({ id, url }: NodeAddress, key: string, read: NonNullable<ReadOptions['read']>): Promise<RequestCompletion> {

@@ -1,6 +1,6 @@
 /**
  * Runs a chaos test: clients record all their requests while faults happen. Then all faults are undone, and once the replicas are equal,
- * every key is read on every node. At the end the recorded history is judged.
+ * every key is read on every node. At the end the lost writes are counted, and the recorded history is judged.
  *
  * Reads at followers have their own, *local* history.
  */
@@ -16,11 +16,12 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { ChaosResult } from '../../analysis/schemas/result-schema.ts';
+import type { ChaosLosses, ChaosResult } from '../../analysis/schemas/result-schema.ts';
 import { judgeInThread } from '../../checker/judge-thread.ts';
 import type { ChaosStep } from '../../plan/plan.ts';
 import { RUN_FILES } from '../../run-folder/layout.ts';
 import { Clients, HistoryFile, OPERATIONS, type OperationName, type RequestOutcome, startClock } from './chaos-clients.ts';
+import { ChaosAudit } from './chaos-losses.ts';
 import { Nemesis } from './nemesis.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -33,6 +34,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   if (plan.testbed.kind !== 'temporary') throw new Error('chaos needs a temporary cluster');
   const { followers, quorum, delay } = plan.testbed.spec;
   const files = { history: join(context.folder, RUN_FILES.history), local: join(context.folder, RUN_FILES.localReads) };
+  const audit = await ChaosAudit.open(context);
   // The histories, the clients and the nemesis count time from the start of this step. `context.nowMs` is the time of the whole run.
   const clockNs = startClock();
   const beganMs = context.nowMs();
@@ -54,6 +56,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
   if (step.hasFailover) watchTakeovers(context, history, watching.signal);
   const nemesis = createNemesis(context, step, history, nowMs);
   let parity: Parity | null = null;
+  let losses: ChaosLosses | undefined;
   let error: unknown = null;
   try {
     parity = await runFaultsAndCompare(context, step, clients, nemesis);
@@ -62,6 +65,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
       // the leader's data, so in that case only the leader is read.
       const areInSync = parity.settleMs !== null;
       await clients.readFinally(areInSync ? cluster.nodes : [cluster.leader]);
+      losses = await audit.count(clients.outcomes, beganMs, areInSync);
     }
   } catch (thrown) {
     // After a KvctlError or an interruption, the results so far are still recorded below. Any other error is thrown at once.
@@ -91,6 +95,7 @@ export async function runChaosStep(context: StepContext, step: ChaosStep): Promi
     ...(step.namedKinds !== null && { named_kinds: step.namedKinds }),
     promotes_alone: step.promotesAlone,
     settle_ms: parity?.settleMs ?? null,
+    ...(losses !== undefined && { lost_writes: losses }),
     local_reads: judged?.local ?? null,
     judgement: judged?.judgement ?? null,
   });
