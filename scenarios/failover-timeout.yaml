@@ -17,6 +17,4 @@ expect:
   all: [lost==0, gap<9000]
   failover=500ms: [gap<3000]
   failover=4s: [gap>4000]
-# This scenario does not need reliable means.
-accept_inconclusive: true
 accept_slow_machine: true

@@ -39,6 +39,4 @@ expect:
   and-follower quorum=3: [gap<4000]
   and-follower quorum=4: [gap>4000]
   and-follower quorum=5: [gap>4000]
-# This scenario does not need reliable means.
-accept_inconclusive: true
 accept_slow_machine: true

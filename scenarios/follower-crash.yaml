@@ -28,6 +28,4 @@ expect:
   crash: [failed==0, rate>40, replication_p95>500]
   # n5 is down and acknowledges none.
   away: [failed==0, unacked==n]
-# This scenario does not need reliable means.
-accept_inconclusive: true
 accept_slow_machine: true

@@ -11,9 +11,6 @@ cluster:
   network: { delay: 0.1-1.0 }
 # The two sweeps are named `sweep` and `one-at-a-time`, in the column `sweep` of summary.csv and in the list `sweeps` of the JSON.
 # To set a threshold for one sweep, use its name, as in --set 'expect.sweep=[rate>1000]'.
-# The second sweep has fewer and faster writes. If you set expect.all with --set, kvctl therefore warns, and skips in the second sweep
-# the thresholds that require a minimum, such as mean>2, and those on the number or rate of writes, such as n==10000.
-# Thresholds that limit failures, such as ok==n, apply to both sweeps.
 steps:
   - sweep: { quorum: 1-5 }
     load: { executor: shared-iterations, writes: 10000, concurrency: 20, keys: 100 }

@@ -35,4 +35,3 @@ expect:
   reads-and-writes: [failed==0, reads_failed==0, reads>0, parity==match]
   one-down: [failed==0, unacked==n]
   three-down: [ok==0, failed==n]
-accept_inconclusive: true

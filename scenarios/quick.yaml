@@ -21,5 +21,3 @@ steps:
 expect:
   all: [failed==0]
   sweep: [parity==match]
-# On a very busy machine some values are unreliable. The report marks them, but the scenario does not fail.
-accept_inconclusive: true

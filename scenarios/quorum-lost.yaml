@@ -37,6 +37,4 @@ expect:
   three-down quorum=3: [ok==0, failed==n, failed_max<750]
   three-down quorum=4: [ok==0, failed==n, failed_max<750]
   three-down quorum=5: [ok==0, failed==n, failed_max<750]
-# With these short delays, a busy machine makes some means unreliable. This scenario does not need them.
-accept_inconclusive: true
 accept_slow_machine: true

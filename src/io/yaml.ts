@@ -101,8 +101,10 @@ export function formatPath(path: Path): string {
 const MAX_WRITTEN_ALIASES = 1_000;
 /** How often one value may occur. The parser counts its anchor, too. */
 const MAX_OCCURRENCES = MAX_WRITTEN_ALIASES + 1;
-/** The parser's own limit does not count aliases of empty collections. */
-const MAX_EXPANDED_NODES = 1_000_000;
+/** The size of a document with its aliases written out. The parser's own limit counts neither empty collections nor the length of texts. */
+const MAX_EXPANDED_MB = 8;
+/** What each value counts besides the characters of its text. */
+const BYTES_PER_NODE = 8;
 
 /**
  * Parses YAML, with the merge keys `<<` of YAML 1.1, which Compose files have. Warnings count as errors, because a value with an
@@ -156,13 +158,15 @@ export function findAliasMistake(document: Document): string | null {
   const sizes = new Map<unknown, number>();
   const expandedSize = (node: unknown): number => {
     // An anchor precedes its aliases, so its size is known unless it contains the alias.
-    if (isAlias(node)) return sizes.get(targets.get(node)) ?? 1;
+    if (isAlias(node)) return sizes.get(targets.get(node)) ?? BYTES_PER_NODE;
     if (isPair(node)) return expandedSize(node.key) + expandedSize(node.value);
-    const size = isCollection(node) ? node.items.map(expandedSize).reduce((sum, each) => sum + each, 1) : 1;
+    const textLength = isScalar(node) && typeof node.value === 'string' ? node.value.length : 0;
+    const items = isCollection(node) ? node.items.map(expandedSize) : [];
+    const size = items.reduce((sum, each) => sum + each, BYTES_PER_NODE + textLength);
     sizes.set(node, size);
     return size;
   };
-  return expandedSize(document.contents) > MAX_EXPANDED_NODES ? `aliases that expand to more than ${MAX_EXPANDED_NODES} values` : null;
+  return expandedSize(document.contents) > MAX_EXPANDED_MB * 1e6 ? `aliases that expand to more than ${MAX_EXPANDED_MB} MB` : null;
 }
 
 type AliasTargets = ReadonlyMap<Alias, Node | undefined>;

@@ -12,7 +12,7 @@ async function run(steps: readonly string[], more = '', exitCode = 0) {
   const home = homeOfTest();
   const [file, folder] = [join(home.path, 's.yaml'), join(home.path, 'run')];
   const cluster = 'cluster: { followers: 2, quorum: 0, delay: 0, store: memory }';
-  writeFileSync(file, `name: s\n${cluster}\naccept_inconclusive: true\n${more}\nsteps:\n  - ${steps.join('\n  - ')}\n`);
+  writeFileSync(file, `name: s\n${cluster}\n${more}\nsteps:\n  - ${steps.join('\n  - ')}\n`);
   const ran = await runHere(home, ['run', file, '--out', folder, '--initial-warmup', '0', '--no-report']);
   expect(ran.exitCode, ran.stderr).toBe(exitCode);
   const result: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
@@ -32,7 +32,7 @@ test('writes that later steps lose are the headline, even if a load overwrites t
       'promote: { node: n2, force: true }',
       'get: { key: b, expect: { error: key_not_found } }',
       'load: { writes: 20 }',
-      'parity',
+      'parity: now',
     ],
     'shows: It has ended.',
   );
@@ -45,6 +45,16 @@ test('writes that later steps lose are the headline, even if a load overwrites t
   expect(screen).toContain('(get a at n2): 1 (stale: the key was deleted)');
   expect(screen).toContain('key_not_found (the acknowledged write is lost)');
   expect(warnings).toContain('not checked: parity: the step leaves out the data of n1, which kvctl could not compare');
+}, 60_000);
+
+const RESTART_WITHOUT_DATA = ['put: { key: a, value: 1, quorum: 1 }', 'kill: all', 'restart: all'];
+
+test('a protected write that a step loses fails the run, unless `lost_total` expects it', async () => {
+  const { result, screen } = await run(RESTART_WITHOUT_DATA, '', 3);
+  expect(result.findings?.[0]).toMatchObject({ kind: 'lost_writes', count: 1, unprotected: 0 });
+  expect(screen).toContain('expect: { all: [lost_total>0] }');
+  const expected = await run(RESTART_WITHOUT_DATA, 'expect: { all: [lost_total>0] }');
+  expect(expected.result.findings?.[0]).toMatchObject({ kind: 'lost_writes', accepted_by: 'threshold' });
 }, 60_000);
 
 test('a run that a failed step has ended still accounts for its writes', async () => {

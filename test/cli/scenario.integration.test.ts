@@ -92,7 +92,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   expect(readdirSync(join(folder, 'charts'))).toEqual(expect.arrayContaining(charts));
 });
 
-test('a sweep without a majority shows which quorums fail, and a later load names the step that left its quorum', async () => {
+test('a sweep without a majority shows which quorums fail, and a later load has the quorum of the file', async () => {
   const home = homeOfTest();
   const file = join(home.path, 'down.yaml');
   const steps = ['kill: [n3, n4]', '{ sweep: { quorum: 1-2 }, load: { writes: 5 } }', '{ name: after, load: { writes: 5 } }'];
@@ -102,7 +102,7 @@ test('a sweep without a majority shows which quorums fail, and a later load name
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
   expect(stdout).toContain('In "sweep", the percentage of failed writes rises from 0 of ');
-  expect(stdout).toContain('Load "after" ran at quorum 2, which step "sweep" left in force.');
+  expect(stdout).toMatch(/^after +3 +5 +5 /m);
   expect(stdout).toContain('\ninconclusive: sweep quorum=2: 5 of 5 writes failed, and 1 similar finding; to expect that');
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');

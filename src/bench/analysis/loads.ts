@@ -25,6 +25,8 @@ export interface Load extends LoadFacts {
   /** The replicas when the last write was acknowledged, and after they had time to catch up. */
   readonly atLastAck: readonly ParityRow[];
   readonly settled: readonly ParityRow[];
+  /** False if the next step began without a wait for the followers. `settled` is then empty. */
+  readonly hasFinalComparison: boolean;
   /** True if Ctrl-C ended the load, or the wait for its followers. */
   readonly isInterrupted: boolean;
   /** Its phases and outages; undefined if nothing happened during the load. */
@@ -57,6 +59,7 @@ function buildLoad(rows: Load['rows'], sweep: BenchResult, { parity, steps, time
     firstLeader: first.leaders?.[0] ?? sweep.cluster.leader,
     atLastAck: comparisons.find(({ moment }) => moment === 'last ack')?.rows ?? [],
     settled: comparisons.find(({ moment }) => moment === 'settled')?.rows ?? [],
+    hasFinalComparison: first.parity_method === undefined || first.parity_method.waited_ms !== undefined,
     isInterrupted: steps.some(({ step, detail }) => step === name && detail === INTERRUPTED),
     timeline: timelines?.find(({ load }) => load === name),
   };

@@ -8,7 +8,7 @@ import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshol
 import type { ExpectationResult, LossTotal, Row } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
-import { type Audit, isSettled, lossesByStep, totalLosses, withDoubts } from '../analysis/writes/loss-total.ts';
+import { type Audit, isSettled, lossesByStep, otherLossFindings, totalLosses, withDoubts } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 
 interface ResultWithFindings {
@@ -44,7 +44,7 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
       // The counts are stored for every complete audit, even if it is not settled.
       ...((audit.isComplete || total.lost > 0) && { lost_writes: total }),
     },
-    findings: withDoubts(findings, audit),
+    findings: [...withDoubts(findings, audit), ...otherLossFindings(audit)],
   };
 }
 

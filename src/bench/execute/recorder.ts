@@ -79,8 +79,10 @@ export interface ClusterFacts extends BenchCluster {
 export interface RowMeasurements extends RowEvidence {
   readonly cluster: ClusterFacts;
   readonly trace: readonly WriteTrace[];
-  /** When the replicas were compared: right after the last ack, and when the followers had caught up. */
-  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  /** When the replicas were compared: right after the last ack, and when the followers had caught up, if kvctl waited for that. */
+  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms | null };
+  /** True if the trace lacks the slowest acknowledgements, because kvctl did not wait for them. */
+  readonly wasCutShort?: boolean;
   readonly hasNewLeader?: boolean;
   /** How many keys the default warm-up has filled; set only if the load reads more keys. */
   readonly filledKeys?: number | undefined;
@@ -163,12 +165,13 @@ export class Recorder {
     }
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     // A *counterfactual* is what the other quorums would have cost the same writes.
-    sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
+    if (!measurements.wasCutShort)
+      sweep.counterfactuals.push(counterfactual(rowResult.quorum, measurements.trace, cluster.followers, loop));
     sweep.parity = mergeParity(sweep.parity, measurements.settled);
     const addComparison = (moment: ParityColumn['moment'], at_ms: Ms, rows: readonly ParityRow[]) =>
       this.#parity.push({ step: stepName, moment, at_ms, rows: [...rows] });
     addComparison('last ack', measurements.comparedAtMs.atLastAck, measurements.atLastAck);
-    addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
+    if (measurements.comparedAtMs.settled !== null) addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
     for (const expectation of this.#expectationsOf(stepName)) {
       const isJudgedPerSegment = segments.length > 0 && isAboutWriteLatency(expectation);
       if (!isJudgedPerSegment) this.#judgeRow(expectation, measurements);

@@ -40,6 +40,12 @@ export function kindsBetween(now: ClusterCondition, wanted: ClusterCondition): R
   return new Set(actions.map(({ kind }) => kind));
 }
 
+/** Returns the actions that change the quorum, the delays and the loss to the wanted ones. */
+export function settingsBetween(now: RuntimeSettings, wanted: RuntimeSettings): Action[] {
+  const conditionWith = (settings: RuntimeSettings): ClusterCondition => ({ settings, leader: '', unavailable: new Map() });
+  return [setQuorum, setNetwork].flatMap((stage) => stage(conditionWith(now), conditionWith(wanted)));
+}
+
 /** Returns why an action would have no effect, or would fail; null if it applies. `nodes` are the ids that it selects. */
 export function whyInapplicable(
   { settings, leader, unavailable }: ClusterCondition,

@@ -150,8 +150,18 @@ interface StepBase {
   readonly expectedMs: Ms;
 }
 
+interface WritingStep extends StepBase {
+  /** The changes of the quorum and the network that first bring back the values from before a sweep. */
+  readonly restores?: readonly Action[];
+}
+
+interface RowStep extends WritingStep {
+  /** Present if the next step begins at the last response, without a wait for the followers (follower-waits.ts). */
+  readonly skipsWait?: true;
+}
+
 /** Measures one row of a table: applies settings, runs a load, and then compares the replicas. */
-export interface MeasureStep extends StepBase {
+export interface MeasureStep extends RowStep {
   readonly kind: 'measure';
   /**
    * Index in `sweeps` of the table that the row belongs to. It is null if the row measures an existing PostgreSQL at one value of its
@@ -169,6 +179,10 @@ export interface MeasureStep extends StepBase {
   readonly during: readonly TimedAction[];
   /** True if the load gets a row for each time between two changes of the quorum or the network. */
   readonly isSplit?: boolean;
+  /** The part of `expectedMs` in which the followers catch up after the load. */
+  readonly catchUpMs?: Ms;
+  /** The `withinMs` of a `parity` step that directly follows, for which this row makes the comparison. */
+  readonly parityWithinMs?: Ms | null;
   /** The write quorum that the plan expects to be in force: `set.quorum`, or what earlier steps have left. */
   readonly quorum: number;
   /** The name of the earlier step of a scenario that set this quorum. */
@@ -191,7 +205,7 @@ export interface MeasureStep extends StepBase {
  * Writes keys at the leader and reads them at followers some time after each write was acknowledged, to find out how many reads are
  * stale.
  */
-export interface StaleStep extends StepBase {
+export interface StaleStep extends RowStep {
   readonly kind: 'stale-reads';
   /** The name of the step in the scenario file, to which `step` may add a quorum. */
   readonly scenarioStep: string;
@@ -221,9 +235,11 @@ export interface ParityStep extends StepBase {
   readonly kind: 'parity';
   /** How long the replicas may take to become equal. Null compares them once, and then a follower may lag. */
   readonly withinMs: Ms | null;
+  /** Present if it directly follows a load, so that its time counts from the last response of that load. */
+  readonly followsRow?: true;
 }
 
-export interface DataStep extends StepBase {
+export interface DataStep extends WritingStep {
   readonly kind: 'put' | 'get' | 'del';
   /** Selects the one node that is asked. */
   readonly node: string;

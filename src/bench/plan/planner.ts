@@ -23,13 +23,15 @@ import { formatMs, type Ms } from '../../lib/units.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { quorumTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
-import { type ClusterCondition, whyInapplicable } from './condition.ts';
+import { type ClusterCondition, settingsBetween, whyInapplicable } from './condition.ts';
+import { settleTimeoutMs, withFollowerWaits } from './follower-waits.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from './load.ts';
 import {
   type ActStep,
   type ClusterChoice,
   type ClusterExperiment,
   clusterAfter,
+  type Expectation,
   type MeasureStep,
   type RebuildStep,
   type Step,
@@ -58,24 +60,32 @@ interface Sweep extends Pick<SweepPlan, 'name' | 'scenarioStep' | 'parameter' | 
   readonly prepare?: (row: PlannedRow) => Result<readonly TimedAction[]>;
 }
 
+interface Restoring {
+  readonly swept?: readonly Action[];
+  readonly mayLackLeader?: boolean;
+}
+
 export class Planner {
   #cluster: ClusterChoice;
   readonly #delay: DelayPlan | null;
   /** The delays with which each temporary cluster of the plan starts. */
   readonly #initialDelays: DelayPlan;
-  readonly #steps: Step[] = [];
+  #steps: Step[] = [];
+  readonly #stepNames = new Set<string>();
   readonly #sweeps: SweepPlan[] = [];
   readonly #setupMs: Ms;
   #leader = 'n1';
   /** The settings after all steps so far. */
   #settings: RuntimeSettings = settingsWith(0, new Map());
+  /** The same without the values that sweeps have set. The next step that writes gets these. */
+  #unswept: RuntimeSettings = this.#settings;
   /** The nodes that are down or paused after all steps so far, or that the leader of a running cluster does not reach. */
   #unavailable = new Map<string, 'down' | 'paused'>();
   #hasFailover = false;
   /** False after a fault that may have caused an automatic failover. */
   #isLeaderKnown = true;
   /** The prediction for the moment at which the load of the last row began. */
-  #rowStart: { readonly condition: ClusterCondition; readonly isLeaderKnown: boolean } | null = null;
+  #rowStart: { readonly condition: ClusterCondition; readonly unswept: RuntimeSettings; readonly isLeaderKnown: boolean } | null = null;
   readonly #warnings: string[] = [];
   #store: MeasuredStore;
   /** The number of steps when `endSetup` was called, which only prepare the first cluster. Null before that, and after a `rebuild`. */
@@ -99,6 +109,7 @@ export class Planner {
       this.#leader = leader;
       for (const id of cluster.view.unreachable) this.#unavailable.set(id, 'down');
       this.#settings = withLinks(settingsWith(0, delaysByNode(this.#initialDelays, ids)), cluster.view.settings.links);
+      this.#unswept = this.#settings;
     }
     if (delay !== null) this.#apply({ kind: 'network', change: { nodes: 'followers', delay, loss: null } });
     this.#setupMs = this.settlingMs() + (cluster.kind === 'temporary' ? CLUSTER_SETUP_MS : 0);
@@ -116,6 +127,24 @@ export class Planner {
   /** The predicted condition when the next step begins. */
   get condition(): ClusterCondition {
     return { settings: this.#settings, leader: this.#leader, unavailable: new Map(this.#unavailable) };
+  }
+
+  /** The same for the next step that writes, to which the values of an earlier sweep do not apply. */
+  get unsweptCondition(): ClusterCondition {
+    return { ...this.condition, settings: this.#unswept };
+  }
+
+  /**
+   * Returns the field `restores` of a step that writes.
+   * @param swept the changes that the step makes itself, whose settings need not be restored
+   * @param mayLackLeader true if the step can succeed without a leader. The next one then restores the settings again
+   */
+  restoreSettings({ swept = [], mayLackLeader = false }: Restoring = {}): Pick<MeasureStep, 'restores'> {
+    const after = (actions: readonly Action[], settings: RuntimeSettings): RuntimeSettings =>
+      actions.reduce((changed, action) => applyAction(changed, action, (selector) => this.#idsOf(selector)), settings);
+    const restores = settingsBetween(after(swept, this.#settings), after(swept, this.#unswept));
+    if (!mayLackLeader) this.#settings = after(restores, this.#settings);
+    return restores.length === 0 ? {} : { restores };
   }
 
   /** Returns the warnings about the steps that were added since the last call. */
@@ -155,19 +184,18 @@ export class Planner {
     const changes: Action[] = [];
     if (quorum !== null) changes.push({ kind: 'quorum', quorum });
     if (network !== null) changes.push({ kind: 'network', change: network });
-    for (const action of changes) {
-      const checked = this.check(action);
-      if (!checked.ok) return checked;
-      this.#apply(action);
-    }
+    const refusal = changes.map((action) => this.check(action)).find((checked) => !checked.ok);
+    if (refusal?.ok === false) return refusal;
+    const restores = this.restoreSettings({ swept: changes });
+    for (const action of changes) this.#settings = applyAction(this.#settings, action, (selector) => this.#idsOf(selector));
     const delayMs = this.latencyMs(this.quorum);
     // The latency can be predicted only if enough followers can acknowledge, and if the leader is up. Otherwise an automatic failover may
     // choose another leader, whose delays are unknown.
     const isPredictable = this.quorum <= this.#availableDelays().length && !this.#unavailable.has(this.#leader);
     const prediction = { quorum: this.quorum, network: this.#predictNetwork(), modelMs: isPredictable ? delayMs : null };
     const timeout = isPredictable ? { timeout: this.#predictTimeouts() } : {};
-    const { loadMs, expectedMs } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
-    this.#rowStart = { condition: this.condition, isLeaderKnown: this.#isLeaderKnown };
+    const { loadMs, ...estimate } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
+    this.#rowStart = { condition: this.condition, unswept: this.#unswept, isLeaderKnown: this.#isLeaderKnown };
     for (const { atMs, action } of during) {
       this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);
       this.#warnIfLate({ atMs, action }, load);
@@ -175,7 +203,7 @@ export class Planner {
     }
     const writes = totalWrites(load);
     const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
-    return this.add({ kind: 'measure', ...identity, label, set, load, during, ...prediction, ...timeout, title, expectedMs });
+    return this.add({ kind: 'measure', ...identity, label, ...restores, set, load, during, ...prediction, ...timeout, title, ...estimate });
   }
 
   /**
@@ -183,7 +211,11 @@ export class Planner {
    * @param delayMs what the simulated delays cost a write
    * @param earlierSettlingMs the result of `settlingMs` before the row has changed the delays
    */
-  #estimateRow({ load, during }: Pick<MeasureStep, 'load' | 'during'>, delayMs: Ms, earlierSettlingMs: Ms): { loadMs: Ms; expectedMs: Ms } {
+  #estimateRow(
+    { load, during }: Pick<MeasureStep, 'load' | 'during'>,
+    delayMs: Ms,
+    earlierSettlingMs: Ms,
+  ): { loadMs: Ms; catchUpMs: Ms; expectedMs: Ms } {
     const latencyMs = delayMs + REQUEST_OVERHEAD_MS;
     const loadMs = expectedLoadMs(load, latencyMs) + this.#faultOverheadMs(load, latencyMs);
     // After the last write is acknowledged, the slowest follower still needs the rest of its settling time.
@@ -193,7 +225,7 @@ export class Planner {
     // The replication of a database keeps its order, so after a lower delay is set, a row waits for the messages with the old one.
     const waitsForOlderMessages = traitsOf(this.#store).hasGateway && this.settlingMs() < earlierSettlingMs;
     const olderMessagesMs = waitsForOlderMessages ? earlierSettlingMs : 0;
-    return { loadMs, expectedMs: ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + catchUpMs };
+    return { loadMs, catchUpMs, expectedMs: ROW_OVERHEAD_MS + olderMessagesMs + warmUpMs + untilLastActionMs + catchUpMs };
   }
 
   /** Adds a step with the name `step` that performs the action. `expected` is the outcome that a scenario expects of a promotion. */
@@ -217,9 +249,10 @@ export class Planner {
   /** Adds a step that undoes what happened during the load of the last row. */
   undo(step: string): Result<Step> {
     if (this.#rowStart === null) throw new Error(`${step} follows no row`);
-    const { condition, isLeaderKnown } = this.#rowStart;
+    const { condition, unswept, isLeaderKnown } = this.#rowStart;
     const hasRestart = [...this.#unavailable].some(([id, state]) => state === 'down' && !condition.unavailable.has(id));
     this.#settings = condition.settings;
+    this.#unswept = unswept;
     this.#leader = condition.leader;
     this.#unavailable = new Map(condition.unavailable);
     this.#isLeaderKnown = isLeaderKnown;
@@ -262,14 +295,16 @@ export class Planner {
     this.#cluster = { kind: 'temporary', spec: clusterAfter(first.spec, replacement) };
     // The steps so far only prepared the cluster that is no longer started.
     this.#steps.length = 0;
+    this.#stepNames.clear();
     return ok(null);
   }
 
   add(step: Step): Result<Step> {
-    if (this.#steps.some((other) => other.step === step.step)) {
+    if (this.#stepNames.has(step.step)) {
       return fail(`expected every step to have a name of its own, got two of ${JSON.stringify(step.step)}`);
     }
     this.#steps.push(step);
+    this.#stepNames.add(step.step);
     return ok(step);
   }
 
@@ -299,7 +334,7 @@ export class Planner {
       case 'partition':
       case 'heal':
       case 'one-way':
-        return action.groups.map((group) => this.select(group)).find((group) => !group.ok) ?? ok(null);
+        return action.groups.map((group) => this.select(group)).find((group) => !group.ok) ?? this.#checkCut(action);
       case 'promote': {
         const selected = this.select(action.nodes);
         if (!selected.ok || selected.value.length === 1) return selected;
@@ -310,16 +345,16 @@ export class Planner {
     }
   }
 
-  /**
-   * Fails for a quorum above the store's limit. A store can also refuse a lower quorum, as etcd does with any but its majority. Released
-   * versions accept such a plan and measure its earlier rows, so it gets only a warning.
-   */
+  #checkCut(action: Extract<Action, { readonly groups: unknown }>): Result<null> {
+    const groups = action.groups.map((group) => this.#idsOf(group));
+    if (action.kind === 'heal' || pairsOf([this.#leader, ...this.followers], groups).length > 0) return ok(null);
+    return fail(`"${describeAction(action)}" leaves no node on the other side of the cut`);
+  }
+
+  /** Fails for a quorum above the store's limit. A store can also refuse a lower quorum, as etcd does with any but its majority. */
   checkQuorum(quorum: number): Result<number> {
     const refusal = whyQuorumRefused(this.#store, this.followers.length, quorum);
-    if (refusal === null) return ok(quorum);
-    if (quorum > quorumLimit(this.#store, this.followers.length).most) return fail(refusal);
-    this.#warnings.push(`the run will fail: ${refusal}`);
-    return ok(quorum);
+    return refusal === null ? ok(quorum) : fail(refusal);
   }
 
   /**
@@ -360,6 +395,16 @@ export class Planner {
     return quantileKth(delays, delays.length, 0.95);
   }
 
+  /** Returns how long the final comparison after a load would wait at most. */
+  settleTimeoutMs(): Ms {
+    return settleTimeoutMs(new Map([...this.#settings.links].map(([id, { delay }]) => [id, delay])));
+  }
+
+  /** Call it after the last step of a scenario. Without it, kvctl waits for the followers after every row. */
+  decideWaits(expectations: readonly Expectation[]): void {
+    this.#steps = withFollowerWaits(this.#steps, expectations);
+  }
+
   finish(seed: number): Pick<ClusterExperiment, 'testbed' | 'seed' | 'delay' | 'sweeps' | 'steps' | 'expectedMs'> {
     const expectedMs = this.#setupMs + this.#steps.reduce((sum, step) => sum + step.expectedMs, 0);
     return { testbed: this.#cluster, seed, delay: this.#delay, sweeps: this.#sweeps, steps: this.#steps, expectedMs };
@@ -367,6 +412,7 @@ export class Planner {
 
   #resetCluster(followers: number, quorum: number, failoverMs: Ms): void {
     this.#settings = settingsWith(quorum, delaysByNode(this.#initialDelays, nodeIds(followers)));
+    this.#unswept = this.#settings;
     this.#leader = 'n1';
     this.#unavailable.clear();
     this.#hasFailover = failoverMs > 0;
@@ -377,14 +423,7 @@ export class Planner {
     if (!this.#isLeaderKnown) return;
     const why = whyInapplicable(this.condition, action, 'nodes' in action ? this.#idsOf(action.nodes) : []);
     if (why !== null) this.#warnings.push(`"${describeAction(action)}"${when} cannot apply, because ${why} at that time`);
-    if (action.kind === 'partition' || action.kind === 'one-way') this.#warnIfNothingIsCut(action, when);
     if (action.kind === 'partition' && action.groups.length > 1) this.#warnIfLeaderIsLeftOut(action, when);
-  }
-
-  #warnIfNothingIsCut(action: Extract<Action, { readonly groups: unknown }>, when: string): void {
-    const groups = action.groups.map((group) => this.#idsOf(group));
-    if (pairsOf([this.#leader, ...this.followers], groups).length > 0) return;
-    this.#warnings.push(`the run will fail: "${describeAction(action)}"${when} leaves no node on the other side of the cut`);
   }
 
   /** Warns of a common mistake: `partition: [n2, n3]` separates only n2 from n3, although `kill: [n2, n3]` means both nodes. */
@@ -447,6 +486,7 @@ export class Planner {
   #apply(action: Action): void {
     const select = (selector: string): readonly string[] => this.#idsOf(selector);
     this.#settings = applyAction(this.#settings, action, select);
+    this.#unswept = applyAction(this.#unswept, action, select);
     const affected = 'nodes' in action ? select(action.nodes) : [];
     for (const id of affected) {
       const fault = this.#unavailable.get(id);

@@ -86,8 +86,10 @@ function toRound(row: MeasureStep, keys: number): MeasureStep {
   const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(keys, MAX_KEYS) };
   const delay = parseDelays(row.network?.delay ?? '0');
   const network = { nodes: 'followers', delay: delay.ok ? delay.value : null, loss: 0 };
+  // The other steps of the scenario do not concern a round.
+  const { restores, skipsWait, parityWithinMs, ...own } = row;
   return {
-    ...row,
+    ...own,
     set: { quorum: row.quorum, network },
     load: { ...row.load, ...closedLoop, ...size },
     during: [],

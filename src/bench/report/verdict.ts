@@ -5,12 +5,10 @@
  * the user has not accepted.
  */
 import { count, list } from '../../lib/text.ts';
-import { type Load, withLoads } from '../analysis/loads.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import type { ExpectationResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
-import { resolveThreshold } from '../analysis/verdict/run-verdict.ts';
 import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
 import type { Block, Headline, TonedLine } from './document.ts';
 import { CAVEAT_MARK } from './tables/table.ts';
@@ -27,9 +25,7 @@ export const VERDICT_TONES = {
 } as const;
 
 export function verdictLine(result: RunResult): TonedLine {
-  const { verdict } = result;
-  const isDoubtfulSuccess = verdict === 'ok' && unexpectedLosses(result) > 0;
-  return { text: withVerdict(verdict, reasonWithRemarks(result)), tone: isDoubtfulSuccess ? 'doubtful' : VERDICT_TONES[verdict] };
+  return { text: withVerdict(result.verdict, reasonWithRemarks(result)), tone: VERDICT_TONES[result.verdict] };
 }
 
 /** Returns a line like `ok: …`. The verdict `threshold` is shown as "not as expected", because scenario files speak of expectations. */
@@ -40,49 +36,11 @@ export function withVerdict(verdict: RunResult['verdict'], reason: string): stri
 function reasonWithRemarks(result: RunResult): string {
   const reason = shownReason(result);
   if (result.verdict === 'ok') return `${reason}${lossClause(result)}`;
-  if (result.verdict !== 'inconclusive') return reason;
-  const omission = uncountedLossWarning(result);
-  return expectationsClause(result) + (omission === null ? reason : `${reason}\n${omission}`);
+  return result.verdict === 'inconclusive' ? expectationsClause(result) + reason : reason;
 }
 
-/** Returns the loads that have a met threshold on `lost`. */
-function loadsWithMetLostThreshold(result: RunResult): Load[] {
-  const run = withLoads(result);
-  const met = run.expectations.map((each) => resolveThreshold(each, run)).filter(({ isMet }) => isMet);
-  const onLost = met.filter(({ metrics }) => metrics.some(({ covers }) => covers === 'lost_writes'));
-  return run.loads.filter(({ name }) => onLost.some(({ step }) => step === name));
-}
-
-/**
- * Returns the number of lost writes that the scenario file does not expect. A file expects a loss with `lost_total`, with `lost` for the
- * load that has counted it, or with a `get` that expects it.
- */
-function unexpectedLosses(result: RunResult): number {
-  const isOfLostWrite = (name: string): boolean =>
-    result.steps.some(({ step, contradiction }) => step === name && (contradiction === 'lost' || contradiction === 'lost_delete'));
-  // A threshold on all steps, such as one on `lost_total`, is stored with the step `WHOLE_RUN`.
-  const coversAllLosses = statedExpectations(result).some(({ step }) => step === WHOLE_RUN || isOfLostWrite(step));
-  if (coversAllLosses) return 0;
-  const covered = loadsWithMetLostThreshold(result).reduce((sum, { lastRow }) => sum + (lastRow.lost ?? 0), 0);
-  return Math.max(0, (result.lost_writes?.lost ?? 0) - covered);
-}
-
-/**
- * The threshold `lost` counts only the writes that a load lost while it ran. So `lost==0` can be met although a later step lost 20 of them.
- * Returns a warning in that case, and otherwise null.
- */
-function uncountedLossWarning(result: RunResult): string | null {
-  const lost = unexpectedLosses(result);
-  if (lost === 0 || loadsWithMetLostThreshold(result).length === 0) return null;
-  return `\`lost\` leaves out ${count(lost, 'lost write')}; to check all steps, add\n  expect: { all: [lost_total==0] }`;
-}
-
-/** Returns what the verdict `ok` adds about lost writes. Their number is in the headline. */
-function lossClause(result: RunResult): string {
-  const omission = uncountedLossWarning(result);
-  if (omission !== null) return `, but ${omission}`;
-  if (unexpectedLosses(result) > 0) return '; lost writes do not fail this run';
-  const { lost_writes: total } = result;
+/** Returns what the verdict `ok` adds if no write was lost. The number of lost writes is in the headline. */
+function lossClause({ lost_writes: total }: RunResult): string {
   // `is_undisturbed` says that the leader was not killed, restarted or replaced after a write, so that no write was at risk.
   return total?.is_exact && total.lost === 0 && !total.is_undisturbed ? '; no acknowledged write was lost' : '';
 }
@@ -146,6 +104,7 @@ function shownReason(result: RunResult): string {
       if (isScenario) return reasonWithExpectLine(result, deciding);
       return hasFailureCodes(result) ? 'writes failed; the reason is below the latency table' : result.reason;
     case 'failed_reads':
+    case 'dropped_requests':
       return isScenario ? reasonWithExpectLine(result, deciding) : result.reason;
     default:
       return result.reason;
@@ -162,6 +121,8 @@ export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]):
   // Each row of a sweep is a step of its own. If all have a finding, the name of the sweep selects them.
   const wholeSweeps = sweeps.filter(({ results }) => results.every(({ row }) => steps.has(row)));
   const entries = findings.map(({ kind, step }) => {
+    // Only lost writes have a finding of the whole run that a threshold can cover.
+    if (step === '') return `${WHOLE_RUN}: [lost_total>0]`;
     const selector = wholeSweeps.find(({ results }) => results.some(({ row }) => row === step))?.name ?? step;
     const key = /^[\w .=-]+$/.test(selector) ? selector : JSON.stringify(selector);
     const metric = ROW_METRICS.find(({ covers }) => covers === kind);

@@ -24,8 +24,6 @@ export interface LoadedScenario {
   readonly warnings: readonly string[];
   /** Returns a place in the file for error messages, for example `steps.2.kill (line 31)`. */
   where(path: Path): string;
-  /** Returns false if the value at this place comes from `--set`. */
-  isInFile(path: Path): boolean;
   /** Returns the fields of the mapping at this place, in the order of the file. */
   fieldsAt(path: Path): readonly string[];
 }
@@ -79,7 +77,6 @@ function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<Loaded
     scenario: { ...scenario, description },
     warnings,
     where,
-    isInFile,
     fieldsAt: (path) => Object.keys(valueAt(source.data, path) ?? {}),
   });
 }
@@ -88,7 +85,7 @@ function toLoadedScenario(scenario: Scenario, source: YamlSource): Result<Loaded
  * `why` is another name for `description`, which is empty by default. If the file has one name and `--set` the other, `--set` wins.
  * Returns null if both come from the same source, which is a mistake.
  */
-function chooseDescription({ why, description }: Scenario, isInFile: LoadedScenario['isInFile']): string | null {
+function chooseDescription({ why, description }: Scenario, isInFile: (path: Path) => boolean): string | null {
   if (why === undefined) return description;
   // `isInFile` is false only for a value of `--set`, so it is true for an absent field.
   const isWhyFromSet = !isInFile(['why']);

@@ -1,6 +1,6 @@
 /** Parses the text of a scenario file, and applies `--set` to it. It also names the steps, because `--set` can refer to a step by its name. */
 import { type Document, isCollection, isScalar, isSeq, type Node, visit } from 'yaml';
-import { formatPath, parseYaml, readYaml, type YamlSource } from '../../io/yaml.ts';
+import { findAliasMistake, formatPath, type Path, parseYaml, readYaml, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { STEP_KINDS } from './schema.ts';
 
@@ -13,6 +13,8 @@ export function readSource(text: string, overrides: readonly string[]): Result<Y
     const others = overrides.filter((override) => !shared.includes(override));
     const changed = applyOverrides(document, shared);
     if (!changed.ok || overrides.length === 0) return changed;
+    const mistake = findAliasMistake(document);
+    if (mistake !== null) return fail(`--set: expected YAML with few and known aliases, got: ${mistake}`);
     copyAliases(document);
     return applyOverrides(document, others);
   });
@@ -68,7 +70,21 @@ function applyOverride(document: Document, text: string): Result<null> {
   const before = document.getIn(path, true);
   if ((isCollection(before) || isScalar(before)) && before.anchor !== undefined) node.anchor = before.anchor;
   document.setIn(path, node);
+  removeOtherDelay(document, path);
   return hasDanglingAlias(document) ? failBecause('an alias stands for a part of what this replaces') : ok(null);
+}
+
+const DELAY_PATHS = [
+  ['cluster', 'delay'],
+  ['cluster', 'network', 'delay'],
+] as const;
+
+/** The delay has two spellings. If the value at `changed` has set one of them, that one replaces the other. */
+function removeOtherDelay(document: Document, changed: Path): void {
+  const isBelowChanged = (path: Path): boolean => changed.every((member, index) => member === path[index]);
+  const [first, second] = DELAY_PATHS;
+  if (!document.hasIn(first) || !document.hasIn(second) || isBelowChanged(first) === isBelowChanged(second)) return;
+  document.deleteIn(isBelowChanged(first) ? second : first);
 }
 
 function hasDanglingAlias(document: Document): boolean {
@@ -136,7 +152,7 @@ function givenName(step: unknown): string | null {
 }
 
 /**
- * Returns the kind of a step, or null if it has none. Only `parity` may be a single word, which is short for `parity: now`. A sweep has the
+ * Returns the kind of a step, or null if it has none. Only `parity` may be a single word. A sweep has the
  * field `load`, too, so `sweep` is checked first.
  */
 function kindOf(step: unknown): string | null {

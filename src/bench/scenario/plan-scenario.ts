@@ -13,7 +13,7 @@ import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, list, visible } from '../../lib/text.ts';
-import { formatMs } from '../../lib/units.ts';
+import { formatMs, type Ms } from '../../lib/units.ts';
 import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
@@ -62,6 +62,8 @@ interface SweepInPlanning {
   previous: SweptValues | null;
 }
 
+/** The most results of a plan: rows, times of stale reads, and comparisons. The longest included scenario has about twenty. */
+const MAX_ROWS = 2_000;
 /** Default number of keys of a stale-reads step. With fewer, writers would have to wait for each other. */
 const STALE_KEYS = 50;
 /** Number of concurrent writers that the estimated duration of a stale-reads step assumes. */
@@ -124,6 +126,7 @@ class ScenarioPlanner {
     const bound = bindExpectations(this.#file, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
     for (const warning of bound.warnings) this.#warn(['expect', ALL_ROWS], warning);
+    this.#planner.decideWaits(bound.expectations);
     return {
       ...this.#planner.finish(this.#spec.seed),
       kind: 'run',
@@ -186,7 +189,7 @@ class ScenarioPlanner {
       const quorumStep = freeName('quorum', this.#usedNames);
       this.#requireOk([...path, 'quorum'], this.#planner.act(quorumStep, { kind: 'quorum', quorum: requestedQuorum }));
     }
-    const { quorum } = this.#planner;
+    const { quorum } = this.#planner.unsweptCondition.settings;
     const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: this.#loadOf(step.load, path) };
     this.#checkReadNodes(step.load, path);
     const during = this.#timedActions(step.during, path);
@@ -205,12 +208,12 @@ class ScenarioPlanner {
       prepare: () => ok(during),
     } as const;
     this.#requireOk(path, this.#planner.sweep(sweep));
-    this.#expectationTargets.push({ subject: name, step: name, kind: 'row', valueSelectors: [] });
+    this.#addTarget({ subject: name, step: name, kind: 'row', valueSelectors: [] }, path);
     if (!isSplit) return;
     for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
       const { row: subject, value } = nameSegment(name, fromMs);
       // Thresholds can also refer to each period, which is a target of the kind `part`.
-      this.#expectationTargets.push({ subject, step: subject, kind: 'part', valueSelectors: [`from=${value}`] });
+      this.#addTarget({ subject, step: subject, kind: 'part', valueSelectors: [`from=${value}`] }, path);
     }
   }
 
@@ -254,7 +257,7 @@ class ScenarioPlanner {
     const words = Object.entries(values).map(([parameter, text]) => `${parameter.replace('_', ' ')} ${text}`);
     const keepsQuorum = ['quorum', ...CLUSTER_PARAMETERS].every((parameter) => !(parameter in values));
     const load = this.#loadOf(withParameters(config.load, values), path);
-    this.#expectationTargets.push({ subject: step, step: name, kind: 'row', valueSelectors: selectorsOf(values) });
+    this.#addTarget({ subject: step, step: name, kind: 'row', valueSelectors: selectorsOf(values) }, path);
     return { step, ...(keepsQuorum && this.#quorumOrigin), label: words.join(', '), load };
   }
 
@@ -309,7 +312,7 @@ class ScenarioPlanner {
   #replaceCluster(step: string, values: SweptValues, path: Path): void {
     const followers = Number(values.followers ?? this.#planner.followers.length);
     const store = (values.store ?? this.#store) as StoreName;
-    this.#warnOfDiscardedSteps(path);
+    this.#requireNoDiscardedSteps(path);
     this.#store = store;
     this.#quorumOrigin = {};
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
@@ -321,33 +324,32 @@ class ScenarioPlanner {
     if (values.store !== undefined) title.push(`with store ${store}`);
     if (values.failover !== undefined) title.push(`with failover ${values.failover}`);
     if ((configuredQuorum ?? 0) > quorum) title.push(`quorum ${quorum} instead of ${configuredQuorum}`);
-    if (values.failover !== undefined) this.#warnOfRefusedFailover(values.failover, path);
+    if (values.failover !== undefined && expectedOfSetting('FAILOVER_MS', `${msOf(values.failover)}`) !== null)
+      throw new ScenarioMistake(path, `expected a failover from 100ms to 10m, or off, got ${values.failover}`);
     const failover = values.failover === undefined ? {} : { failoverMs: msOf(values.failover) };
     this.#requireOk(path, this.#planner.rebuild({ step, title: title.join(', '), followers, store, quorum, ...failover }));
     this.#initial = this.#planner.condition;
     this.#setLoss(path);
   }
 
-  /** A failover time that the nodes refuse is only a warning, because earlier releases accept the file and measure the rows before it. */
-  #warnOfRefusedFailover(failover: string, path: Path): void {
-    if (expectedOfSetting('FAILOVER_MS', `${msOf(failover)}`) === null) return;
-    this.#warn(path, `the run will fail: expected a failover from 100ms to 10m, or off, got ${failover}`);
-  }
-
-  /**
-   * A new cluster has none of the faults and settings of earlier steps. Warns of the steps whose effect is still in force, such as a `kill`
-   * without a `restart`.
-   */
-  #warnOfDiscardedSteps(path: Path): void {
-    const inForce = kindsBetween(this.#initial, this.#planner.condition);
+  /** A new cluster has none of the faults and settings of earlier steps, so none may be in force, such as a `kill` without a `restart`. */
+  #requireNoDiscardedSteps(path: Path): void {
+    const inForce = kindsBetween(this.#initial, this.#planner.unsweptCondition);
     const names = this.#actionSteps.filter(({ kind }) => inForce.has(kind)).map(({ name }) => `"${name}"`);
     this.#actionSteps = [];
     if (names.length === 0) return;
-    const steps = `${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
-    this.#warn(
+    const finding = `this sweep starts new clusters, which discard the effect of ${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
+    throw new ScenarioMistake(
       path,
-      `this sweep starts new clusters, which discard the effect of ${steps}; put settings into \`cluster\`, and faults into \`during\``,
+      `${finding}: put settings into \`cluster\` and faults into \`during\`, or end the effect before the sweep`,
     );
+  }
+
+  /** Registers a result that thresholds can refer to. */
+  #addTarget(target: ExpectationTarget, path: Path): void {
+    this.#expectationTargets.push(target);
+    if (this.#expectationTargets.length > MAX_ROWS)
+      throw new ScenarioMistake(path, `expected at most ${MAX_ROWS} rows in all steps, got more`);
   }
 
   #warn(path: Path, text: string): void {
@@ -369,21 +371,27 @@ class ScenarioPlanner {
       const selectors = isSwept ? [`quorum=${quorum}`] : [];
       const step = [name, ...selectors].join(' ');
       const title = `${writes} writes${isSwept ? ` at quorum ${quorum}` : ''}, each read at a follower ${afterMs.join(', ')} ms after its answer`;
+      const restores = this.#planner.restoreSettings();
       const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
       const expectedMs = writesPerWriter * (this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs));
       const reading = { kind: 'stale-reads', step, scenarioStep: name, title, writes, keys, nodes, afterMs, quorum, expectedMs } as const;
-      this.#requireOk(path, this.#planner.add(reading));
+      this.#requireOk(path, this.#planner.add({ ...reading, ...restores }));
       for (const time of afterMs.map((ms) => `after=${ms}ms`))
-        this.#expectationTargets.push({ subject: `${step} ${time}`, step: name, kind: 'stale', valueSelectors: [...selectors, time] });
+        this.#addTarget({ subject: `${step} ${time}`, step: name, kind: 'stale', valueSelectors: [...selectors, time] }, path);
     }
   }
 
   #planParity(config: ConfigOf<'parity'>, step: string, path: Path): void {
-    const withinMs = config === 'now' ? null : msOf(config.within);
+    const withinMs = config === 'now' ? null : this.#parityTimeMs(config);
     const title = withinMs === null ? 'compare the replicas' : `wait up to ${formatMs(withinMs)} for the replicas`;
     const expectedMs = withinMs === null ? COMPARISON_MS : Math.min(withinMs, this.#planner.settlingMs());
     this.#requireOk(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
-    this.#expectationTargets.push({ subject: step, step, kind: 'parity', valueSelectors: [] });
+    this.#addTarget({ subject: step, step, kind: 'parity', valueSelectors: [] }, path);
+  }
+
+  /** `parity` alone has the time of the final comparison, in whole seconds. */
+  #parityTimeMs(config: Exclude<ConfigOf<'parity'>, 'now'>): Ms {
+    return config === null ? 1000 * Math.ceil(this.#planner.settleTimeoutMs() / 1000) : msOf(config.within);
   }
 
   #planWait(config: ConfigOf<'wait'>, step: string, path: Path): void {
@@ -421,10 +429,11 @@ class ScenarioPlanner {
     this.#requireOk(path, this.#planner.select(node));
     // A quorum that is too large is allowed if the step expects an error.
     if (quorum !== null && expect.kind !== 'error') this.#requireOk(path, this.#planner.checkQuorum(quorum));
-    this.#requireOk(
-      path,
-      this.#planner.add({ kind, step, title, node, key, valueText, quorum, timeoutMs, read, expect, withinMs, expectedMs: REQUEST_MS }),
-    );
+    const { leader, unavailable } = this.#planner.condition;
+    const mayLackLeader = expect.kind === 'error' || unavailable.has(leader);
+    const restores = kind === 'get' ? {} : this.#planner.restoreSettings({ mayLackLeader });
+    const request = { kind, step, title, node, key, valueText, quorum, timeoutMs, read, expect, withinMs };
+    this.#requireOk(path, this.#planner.add({ ...request, ...restores, expectedMs: REQUEST_MS }));
   }
 
   /** Returns the actions that happen during a load, in the order of their times. */
@@ -467,7 +476,6 @@ function selectorsOf(values: SweptValues): string[] {
 
 function setsQuorum(step: StepConfig): boolean {
   if ('quorum' in step) return true;
-  if ('sweep' in step && 'quorum' in step.sweep) return true;
   return 'during' in step && (step.during ?? []).some((action) => 'quorum' in action);
 }
 

@@ -266,9 +266,9 @@ const wait = z.union([
   }),
 ]);
 const parity = z.union([
-  z.literal('now').describe('A single snapshot, in which lag is allowed.'),
+  z.literal('now').describe('A single look, without a verdict.'),
   z.strictObject({ within: duration.describe('All replicas must be in sync in time.') }),
-  z.null().transform(() => 'now' as const),
+  z.null(),
 ]);
 
 /** The kinds of steps, by the field that distinguishes each. Every action is one. */
@@ -282,7 +282,7 @@ export const STEPS = {
   parity: step(
     'parity',
     parity.describe(
-      'Expects all followers to be in sync within this time. `parity` alone, or `parity: now`, compares once, and accepts followers that lag.',
+      'Expects all followers to be in sync within this time. `parity` alone allows 10 s plus the longest delay. `parity: now` compares once, and accepts followers that lag or are down.',
     ),
   ),
   put: step('put', put),
@@ -305,7 +305,7 @@ export const STEPS = {
 export const STEP_KINDS = Object.keys(STEPS) as (keyof typeof STEPS)[];
 
 /** A step that is only the word `parity`, without a colon. */
-const bareParity = z.literal('parity').transform((): z.infer<typeof STEPS.parity> => ({ parity: 'now' }));
+const bareParity = z.literal('parity').transform((): z.infer<typeof STEPS.parity> => ({ parity: null }));
 
 const setting = z.union([z.string(), z.number()]).optional();
 
@@ -342,7 +342,7 @@ export const scenarioSchema = z
       })
       .refine((cluster) => cluster.delay === undefined || cluster.network?.delay === undefined, {
         path: ['delay'],
-        message: 'expected either delay or network.delay, got both',
+        message: 'expected only one of delay and network.delay',
       })
       .prefault({})
       .describe('The temporary cluster.'),
@@ -364,7 +364,9 @@ export const scenarioSchema = z
     accept_inconclusive: z
       .boolean()
       .default(false)
-      .describe('Set it to true so that unreliable means, failed or dropped requests, and a fault after its load do not give exit code 5.'),
+      .describe(
+        'Set it to true so that an unreliable mean under a threshold on latency, and a fault after its load, do not give exit code 5.',
+      ),
   })
   .describe('A scenario of kvctl: a cluster, steps in order, and what they have to show.')
   // Editors must accept top-level fields like `x-load`, which hold YAML anchors. The loader removes them before it checks the rest.

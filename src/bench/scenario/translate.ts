@@ -20,7 +20,6 @@ import { parseThresholdWithUnits, scaleWarnings } from '../analysis/metrics/thre
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
-import { isExemptFromAll } from './appended-sweep.ts';
 import type { LoadedScenario } from './loader.ts';
 import { storeNamed } from './normalize.ts';
 import { stepNames } from './overrides.ts';
@@ -280,6 +279,9 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   lossTotal: LOSS_TOTAL_METRICS,
 };
 
+/** A threshold counts once for each row that it selects. */
+const MAX_CHECKS = 20_000;
+
 const LOSS_TOTAL: ExpectationTarget = { subject: WHOLE_RUN, step: WHOLE_RUN, kind: 'lossTotal', valueSelectors: [] };
 
 function isOnLossTotal(threshold: string): boolean {
@@ -295,6 +297,7 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
   const expectations: Expectation[] = [];
   const seen = new Set<string>();
   const warnings = new Set<string>();
+  let checks = 0;
   for (const [selector, thresholds] of Object.entries(file.scenario.expect ?? {})) {
     const trimmed = selector.trim();
     const selectsAll = trimmed === ALL_ROWS;
@@ -307,19 +310,15 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
       const path: Path = ['expect', selector, index];
       if (isOnLossTotal(text) && !selectsAll)
         return { ok: false, path, message: `lost_total counts the writes of all steps: put it under "${ALL_ROWS}"` };
-      // True for a threshold that was given with `--set expect.all`, and not in the file.
-      const isSetForAll = selectsAll && !file.isInFile(path);
       const targetsOfThreshold = isOnLossTotal(text) ? [LOSS_TOTAL] : matching;
-      for (const { subject, step, kind } of targetsOfThreshold) {
+      checks += targetsOfThreshold.length;
+      if (checks > MAX_CHECKS)
+        return { ok: false, path, message: `expected at most ${MAX_CHECKS} thresholds of all rows together, got more` };
+      for (const { subject, kind } of targetsOfThreshold) {
         const threshold = parseThresholdWithUnits(text, VOCABULARIES[kind]);
         if (!threshold.ok) return { ok: false, path, message: threshold.message };
         const { value } = threshold;
         for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);
-        // One step of the scenario `lab-4` is exempt from some thresholds of `--set expect.all`; appended-sweep.ts says why.
-        if (isSetForAll && isExemptFromAll(file.scenario.name, step, value)) {
-          warnings.add(`${value.text} applies only to the first sweep; set expect.${step} for the second`);
-          continue;
-        }
         // The same threshold may be given for `all` and for a step. It is judged once.
         const name = `${subject}\n${value.text}`;
         if (!seen.has(name)) expectations.push({ subject, threshold: value });

@@ -1,23 +1,24 @@
 /**
- * `kvctl parity`: compares every replica with the leader. Rows are only read if digests differ, or with --full. Lag is not a
- * fault, unless --wait asks for equal replicas.
+ * `kvctl parity`: compares every replica with the leader. In a large store, rows are only read if digests differ, or with --full.
+ * Lag is not a fault, unless a cut keeps it from ending, or --wait asks for equal replicas.
  */
 
 import { type Command, Option } from 'commander';
-import { areProcessesKnown, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
+import { areProcessesKnown, commandsFor, memberWarnings } from '../../cluster/inspect/cluster-ref.ts';
 import { inspectNodes } from '../../cluster/inspect/node-reports.ts';
-import { clusterStatus, conditionOfRow } from '../../cluster/inspect/status.ts';
+import { clusterStatus, conditionOfRow, type NodeRow } from '../../cluster/inspect/status.ts';
 import { describeCutOffLeader } from '../../cluster/model/diagnosis.ts';
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { isUnread } from '../../cluster/model/replica-diff.ts';
 import { type ComparedCluster, checkParity, type ParityAtVersion } from '../../cluster/parity/check-parity.ts';
-import { readAllRows, readDigestsFirst } from '../../cluster/parity/first-reading.ts';
+import { readAllRows, readRowsIfFew } from '../../cluster/parity/first-reading.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { columnsOf } from '../../lib/csv.ts';
 import { EXIT } from '../../lib/errors.ts';
-import { count } from '../../lib/text.ts';
+import { formatPlans } from '../../lib/next-step-text.ts';
+import { count, list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { collectPeers } from '../options/external-servers.ts';
@@ -60,7 +61,7 @@ export function describe(command: Command): void {
         .preset(DEFAULT_WAIT)
         .argParser(duration),
     )
-    .option('--full', 'read every row, also to find changes on disk')
+    .option('--full', 'read every row, even with more than 10,000 keys')
     .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
     .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
     .option('--trust', 'run a Compose file without restrictions')
@@ -70,7 +71,7 @@ export function describe(command: Command): void {
 
 Other clients may write meanwhile. docs/parity.md explains each status and column, and how to repair a mismatch.
 Your own program first gets 200 writes of 10 keys, because kvctl can compare only keys that it knows.
-${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1: 'a replica could not be compared', 3: 'a replica is wrong; with --wait, also if it still lags' })}`,
+${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1: 'a replica could not be compared', 3: 'a replica is wrong, or lags behind a cut; with --wait, if it still lags' })}`,
     );
 }
 
@@ -82,9 +83,9 @@ export async function run(context: Context, options: ParityOptions, directory?: 
   const parity = await compare(context, target, options);
   context.signal.throwIfAborted();
   const { rows, version, hasNewerWrites } = parity;
-  const { cutOff, isLeaderCutOff } = await findCutOffFollowers(target, rows);
-  const causes = await findCauses(target, rows, isLeaderCutOff ? [] : cutOff);
-  if (isLeaderCutOff) context.out.note(`${describeCutOffLeader(target.node.id)}, so they cannot catch up`);
+  const { cutOff, advice } = await findCutOffFollowers(target, rows);
+  const causes = await findCauses(target, rows, cutOff);
+  if (advice !== null) context.out.note(advice);
   const warnings = memberWarnings(target.cluster);
   printRemarks(context, target.cluster, parity);
   context.out.result({
@@ -93,13 +94,15 @@ export async function run(context: Context, options: ParityOptions, directory?: 
     columns: COLUMNS,
     rows: context.out.format === 'ndjson' ? rows : tableRows(rows),
   });
-  return exitCodeOf(rows, options.wait !== undefined);
+  return cutOff.length > 0 ? EXIT.violation : exitCodeOf(rows, options.wait !== undefined);
 }
 
-/** `unverified_keys` is the last column, also if only later rows have a member such as `why`, so that no earlier column moves. */
+/** The columns have the order of `COLUMNS`, however the rows were compared. Others such as `why` come before `unverified_keys`. */
 function tableRows(rows: readonly ParityRow[]): object[] {
   const flat = rows.map(({ reasons, unverified_keys, ...row }) => row);
-  const columns = Object.fromEntries(columnsOf(flat).map((column) => [column, null]));
+  const present = columnsOf(flat);
+  const ordered = [...COLUMNS.filter((column) => present.includes(column)), ...present];
+  const columns = Object.fromEntries(ordered.map((column) => [column, null]));
   return flat.map((row, index) => ({ ...columns, ...row, unverified_keys: rows[index]?.unverified_keys ?? 0 }));
 }
 
@@ -113,7 +116,7 @@ async function compare({ out, signal }: Context, target: TargetNode, { wait, ful
     if (total >= MANY_ROWS) long.resolve(null);
     progress?.detail(`${read} of ${count(total, 'row')} read`);
   };
-  const read = full ? readAllRows : readDigestsFirst;
+  const read = full ? readAllRows : readRowsIfFew;
   const checked = checkParity({ ...cluster, onRows }, { withinMs: wait ?? 0, read, waitsForAll: true, signal });
   // Drawing the step takes a moment, in which a failure must not count as unhandled.
   const ended = checked.catch(() => undefined);
@@ -172,17 +175,23 @@ async function findCauses(target: TargetNode, rows: readonly ParityRow[], cutOff
   return causes;
 }
 
-/** Returns the followers that lag and that the leader does not reach. Unlike other lag, theirs does not end by itself. */
+/** Returns the followers that lag behind a cut, and how to end it. Unlike other lag, theirs does not end by itself. */
 async function findCutOffFollowers(
   { cluster, node: leader }: TargetNode,
   rows: readonly ParityRow[],
-): Promise<{ readonly cutOff: readonly string[]; readonly isLeaderCutOff: boolean }> {
+): Promise<{ readonly cutOff: readonly string[]; readonly advice: string | null }> {
   const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
-  if (lagging.length === 0) return { cutOff: [], isLeaderCutOff: false };
+  if (lagging.length === 0) return { cutOff: [], advice: null };
   const status = await clusterStatus(cluster);
-  const cutOff = status.nodes.filter((row) => lagging.includes(row.node) && conditionOfRow(row) === 'cut off').map(({ node }) => node);
   const { conditionsOf } = await import('../../cluster/inspect/advice.ts');
-  return { cutOff, isLeaderCutOff: conditionsOf(cluster, status).some(({ id, condition }) => id === leader.id && condition === 'cut off') };
+  const isLeaderCutOff = conditionsOf(cluster, status).some(({ id, condition }) => id === leader.id && condition === 'cut off');
+  const isBehindCut = (row: NodeRow): boolean => isLeaderCutOff || conditionOfRow(row) === 'cut off';
+  const cutOff = status.nodes.filter((row) => lagging.includes(row.node) && isBehindCut(row)).map(({ node }) => node);
+  if (cutOff.length === 0) return { cutOff, advice: null };
+  const finding = isLeaderCutOff
+    ? `${describeCutOffLeader(leader.id)}, so they cannot catch up`
+    : `${list(cutOff)} cannot catch up while cut off from the leader`;
+  return { cutOff, advice: `${finding}: ${formatPlans([[{ kind: 'heal', nodes: [] }]], commandsFor(cluster))}` };
 }
 
 function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {

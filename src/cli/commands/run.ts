@@ -66,7 +66,7 @@ A minimal scenario, my.yaml:
   expect: { all: ["p(95)<1000", failed==0] }
 
 \`kvctl scenarios\` lists files to copy. It runs on a temporary cluster.
-${exitCodes({ 3: 'data are wrong or lost', 4: null, 5: 'unexpected failures, or an unreliable mean', 99: null, 104: null })}`,
+${exitCodes({ 3: 'data are wrong or lost', 4: null, 5: 'unexpected failures, or a threshold on an unreliable latency', 99: null, 104: null })}`,
     );
 }
 

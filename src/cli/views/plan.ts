@@ -1,4 +1,5 @@
 /** Describes the plan of a scenario, for people and for programs. */
+import { waitsForFollowers } from '../../bench/plan/follower-waits.ts';
 import { describeLoad } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, describeCluster, formatEstimate, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
 import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
@@ -62,6 +63,7 @@ export function planDocument(plan: ClusterExperiment) {
       expected_ms: Math.round(step.expectedMs),
       model_ms: step.kind === 'measure' ? step.modelMs : null,
       settings: step.kind === 'measure' ? describeSettings(step) : null,
+      waits_for_followers: waitsForFollowers(step),
     })),
     expectations: plan.expectations.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text })),
     expected_ms: Math.round(plan.expectedMs),
@@ -71,7 +73,8 @@ export function planDocument(plan: ClusterExperiment) {
 /** The load is only described at the first row of a sweep. */
 function describeStep(step: Step, index: number, steps: readonly Step[]): string[] {
   if ('action' in step) return [`${step.step}: ${step.title}${explainPartition(step.action)}`];
-  if (step.kind !== 'measure') return [`${step.step}: ${step.title}`];
+  if (step.kind === 'parity' && step.followsRow) return [`${step.step}: ${step.title}`, '  counts from the last response of the load'];
+  if (step.kind !== 'measure') return [`${step.step}: ${step.title}`, ...describeRestores(step), ...describeWait(step)];
   const isFirst = steps.findIndex((each) => each.kind === 'measure' && each.sweep === step.sweep) === index;
   const model =
     step.modelMs === null
@@ -81,11 +84,22 @@ function describeStep(step: Step, index: number, steps: readonly Step[]): string
   const timeouts = timeoutNotes([step]).map((note) => `  ${note}`);
   return [
     `${step.step}${model}`,
+    ...describeRestores(step),
     `  ${describeSettings(step)}`,
     ...(isFirst ? [`  ${describeLoad(step.load)}`] : []),
     ...during,
     ...timeouts,
+    ...describeWait(step),
   ];
+}
+
+function describeRestores(step: Step): string[] {
+  const restores = 'restores' in step ? (step.restores ?? []) : [];
+  return restores.map((action) => `  first, as before the sweep: ${describeAction(action)}`);
+}
+
+function describeWait(step: Step): string[] {
+  return waitsForFollowers(step) ? ['  then waits for the followers'] : [];
 }
 
 function describeSettings({ quorum, quorumFrom, network }: MeasureStep): string {

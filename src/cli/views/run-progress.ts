@@ -7,12 +7,14 @@
 
 import { unacceptedFindings } from '../../bench/analysis/verdict/decide.ts';
 import type { ExperimentEvent } from '../../bench/execute/execute-plan.ts';
-import { type ExperimentPlan, isOnCluster } from '../../bench/plan/plan.ts';
+import { waitsForFollowers } from '../../bench/plan/follower-waits.ts';
+import { type ExperimentPlan, isOnCluster, isScenario } from '../../bench/plan/plan.ts';
 import { warmUpTitles } from '../../bench/plan/warm-up.ts';
 import { remarkOn } from '../../bench/report/tables/run-tables.ts';
 import type { RunObserver } from '../../bench/run-experiment.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { visible } from '../../lib/text.ts';
+import { formatMs } from '../../lib/units.ts';
 import type { Output } from '../output/output.ts';
 import type { ShownStep } from '../output/progress.ts';
 import { describeDoing, summaryOf, sweepPrefix, titleOf, withOutcome } from './step-lines.ts';
@@ -112,7 +114,11 @@ export class RunProgress implements RunObserver {
       this.#ended(OPENING).resolve(null);
       return this.#ended(WARM_UP).resolve(null);
     }
-    if (event.kind === 'finished') return this.#ended(event.step.step).resolve(endingOf(event, this.#plan as ExperimentPlan));
+    if (event.kind === 'finished') {
+      const plan = this.#plan as ExperimentPlan;
+      const { title, status } = endingOf(event, plan);
+      return this.#ended(event.step.step).resolve({ title: title + waitClause(event, plan), status });
+    }
     if (event.kind === 'warning') return this.#warn(event.text);
     const isWarmUp = event.step === null && event.doing.phase === 'warmup';
     if (isWarmUp) this.#ended(OPENING).resolve(null);
@@ -154,4 +160,12 @@ function endingOf({ step, text, result }: Extract<ExperimentEvent, { kind: 'fini
   const remark = ended === undefined ? '' : remarkOn(ended, result);
   const title = text === '' || text === step.title ? step.title : withOutcome(step, text) + remark;
   return { title, status: ended?.status === 'failed' ? 'failed' : 'done' };
+}
+
+/** In a scenario, a wait for the followers changes what the next step finds, so the line of the row keeps it. */
+function waitClause({ step, result }: Extract<ExperimentEvent, { kind: 'finished' }>, plan: ExperimentPlan): string {
+  if (!isScenario(plan) || !waitsForFollowers(step)) return '';
+  const row = result.sweeps.flatMap(({ results }) => results).find(({ load }) => load.name === step.step);
+  const waitedMs = row?.parity_method?.waited_ms;
+  return `; waited ${waitedMs === undefined ? '' : `${formatMs(waitedMs)} `}for followers`;
 }

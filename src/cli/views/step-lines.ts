@@ -1,15 +1,17 @@
 /** Words the line of progress of a step: before it begins, while it runs, and when it has ended. */
 import type { Row } from '../../bench/analysis/schemas/result-schema.ts';
 import type { StepProgress } from '../../bench/execute/execute-plan.ts';
+import { waitsForFollowers } from '../../bench/plan/follower-waits.ts';
 import { totalWrites } from '../../bench/plan/load.ts';
-import type { ExperimentPlan, Step as PlannedStep } from '../../bench/plan/plan.ts';
+import { type ExperimentPlan, isScenario, type Step as PlannedStep } from '../../bench/plan/plan.ts';
 import { formatMs } from '../../lib/units.ts';
 
 /** The expected duration is not shown for shorter steps. */
 const MIN_TOLD_MS = 1_000;
 
 export function titleOf(step: PlannedStep, plan: ExperimentPlan): string {
-  const title = sweepPrefix(step, plan) + step.title;
+  const wait = isScenario(plan) && waitsForFollowers(step) ? ', then wait for followers' : '';
+  const title = sweepPrefix(step, plan) + step.title + wait;
   const showsTime = step.kind === 'measure' ? step.expectedMs > 0 : step.expectedMs >= MIN_TOLD_MS;
   return showsTime ? `${title}, about ${formatMs(Math.ceil(step.expectedMs / 100) * 100)}` : title;
 }

@@ -132,12 +132,12 @@ function exitCodeWith(caveats: readonly Caveat[], limits: readonly string[], { f
   return exitCodeOf(conclude({ ...result, expectations }, { isInterrupted: false, error: null }, accepted), null);
 }
 
-test('no limit accepts a row that was measured at another quorum or network', async () => {
+test('no limit of `bench` accepts a row that was measured at another quorum or network', async () => {
   const caveats = fc
     .tuple(fc.constantFrom(...OTHER_SETTINGS), fc.subarray([...OTHER_NODES, ...DISTURBANCES]))
     .chain(([changed, others]) => fc.shuffledSubarray([changed, ...others], { minLength: others.length + 1 }));
   const limits = fc.subarray(['mean<900', 'p(95)<9000', 'rate>1', 'failed<50', 'ok>0', 'lost==0', 'n==20', 'parity==match']);
-  const run = fc.record({ failShare: fc.constantFrom(0, 0.3), isScenario: fc.boolean() });
+  const run = fc.record({ failShare: fc.constantFrom(0, 0.3) });
   await fc.assert(fc.property(caveats, limits, run, (changed, met, options) => exitCodeWith(changed, met, options) !== 0));
 });
 

@@ -113,9 +113,9 @@ test('an interrupt after the last step hides no violation', () => {
   ]);
 });
 
-test('what the plan accepts is not a fault of the run, but saves no expectation', () => {
+test('`accept_inconclusive` accepts neither failed writes nor a missed expectation', () => {
   expect([RUN_WITH_FAILED_WRITES, RUN_WITH_BUSY_GENERATOR].map((run) => verdictText(run, { accepted: ACCEPTS_EVERYTHING }))).toEqual([
-    'ok: the run has no expectations',
+    'inconclusive: quorum=3: 100 of 100 writes failed',
     'ok: all writes were acknowledged',
   ]);
   expect(verdictText({ ...RUN_WITH_FAILED_WRITES, expectations: [MISSED_LIMIT] }, { accepted: ACCEPTS_EVERYTHING })).toBe(

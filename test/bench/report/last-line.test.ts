@@ -37,37 +37,11 @@ test.each([
 test.each([
   [0, true, 'ok: all writes were acknowledged; no acknowledged write was lost', 'The scenario ran to its end.'],
   [0, false, 'ok: all writes were acknowledged', 'The scenario ran to its end.'],
-  [
-    2,
-    false,
-    'ok: all writes were acknowledged; lost writes do not fail this run',
-    'At least 2 of 3 acknowledged writes were lost, after "kill n1".',
-  ],
-  [
-    3,
-    false,
-    'ok: all writes were acknowledged; lost writes do not fail this run',
-    '3 of 3 acknowledged writes were lost, after "kill n1".',
-  ],
+  [2, false, 'ok: all writes were acknowledged', 'At least 2 of 3 acknowledged writes were lost, after "kill n1".'],
+  [3, false, 'ok: all writes were acknowledged', '3 of 3 acknowledged writes were lost, after "kill n1".'],
 ])('with %d lost writes, exactly: %s, the last line is "%s"', (lost, isExact, line, headline) => {
   const result = runWith(['put answer==ok'], { lost_writes: { acknowledged: 3, lost, is_exact: isExact, after: ['kill n1'] } });
   expect([verdictLine(result).text, headlineOf(result).text]).toEqual([line, headline]);
-});
-
-test.each([
-  ['load', 'failed==0', 0, 'ok: the expectation is met; lost writes do not fail this run'],
-  ['load', 'lost==0', 0, 'ok: the expectation is met, but `lost` leaves out 2 lost writes; to check all steps, add'],
-  ['load', 'lost>0', 1, 'ok: the expectation is met, but `lost` leaves out 1 lost write; to check all steps, add'],
-  ['load', 'lost>0', 2, 'ok: the expectation is met'],
-  ['all', 'lost_total>0', 2, 'ok: the expectation is met'],
-])('of 2 lost writes, with `%s: [%s]` and a load that counted %d, the last line is "%s"', (subject, threshold, lost, line) => {
-  const sweeps = makeBenchRun({ quorums: [1] }).result.sweeps.map((sweep) => ({
-    ...sweep,
-    results: sweep.results.map((row) => ({ ...row, lost })),
-  }));
-  const expectations = [{ step: subject === 'all' ? subject : 'quorum=1', threshold, got: 0, is_met: true }];
-  const result = runWith([], { sweeps, expectations, lost_writes: { acknowledged: 3, lost: 2, is_exact: true, after: [] } });
-  expect(verdictLine(result).text.split('\n')[0]).toBe(line);
 });
 
 test('lost writes follow a failed step in the headline', () => {

@@ -9,9 +9,10 @@ const LIMIT = { step: 'quorum=1', threshold: 'failed==0', got: 0, is_met: true }
 test.each([
   ['bench', [], 'inconclusive: the latencies that are marked ? are not reliable; the reason is below the latency table'],
   ['bench', [LIMIT], 'ok: the expectation is met'],
+  ['run', [LIMIT], 'ok: the expectation is met'],
   [
     'run',
-    [LIMIT],
+    [{ ...LIMIT, threshold: 'mean<900' }],
     'inconclusive: the expectation is met, but the latencies that are marked ? are not reliable; to accept that, add `accept_inconclusive: true`',
   ],
 ] as const)('%s with the expectations %j says: %s', (kind, expectations, text) => {

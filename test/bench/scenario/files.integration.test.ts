@@ -27,8 +27,11 @@ test('the scenarios that come with kvctl are its YAML files, sorted, each under 
   for (const name of scenarioNames()) expect((await readScenario(name)).scenario.name).toBe(name);
 });
 
-test.each(['failover', 'failover-timeout'])('%s expects no latency, so it accepts unreliable means', async (name) => {
-  expect((await readScenario(name)).scenario.accept_inconclusive).toBe(true);
+test('an included scenario accepts unreliable means only if it has a threshold on latency', async () => {
+  for (const name of scenarioNames()) {
+    const { accept_inconclusive: accepts, expect: thresholds = {} } = (await readScenario(name)).scenario;
+    if (accepts) expect(JSON.stringify(thresholds), name).toMatch(/\b(mean|med|min|max|p)\b/);
+  }
 });
 
 test('a scenario is found by a path, also a relative one, without an ending, or of JSON', async () => {

@@ -25,7 +25,7 @@ test.each<[string, string, RegExp]>([
   ['a space that does not break', 'name:\u00a0t\nwhy: w\n', /^line 1: expected YAML, got: .*spaces that do not break/],
   ['a text with a colon', 'name: t\nwhy: Note: two\n', /^line 2: expected quotes around a text that contains a colon/],
   ['aliases of aliases', `a: &a [x,x,x,x,x,x,x,x,x]\n${ALIASES}`, /^expected YAML with few and known aliases, got: aliases that expand/],
-  ['aliases of aliases of an empty list', `a: &a []\n${ALIASES}`, /aliases that expand to more than 1000000 values$/],
+  ['aliases of aliases of an empty list', `a: &a []\n${ALIASES}`, /aliases that expand to more than 8 MB$/],
   ['brackets without end', '['.repeat(20_000), /^line 1: expected YAML, got: /],
   ['a megabyte', 'x: 1\n'.repeat(2 ** 18), /^expected a file of at most 131072 characters, got 1310720$/],
   ['a required field under another name', `${SMALLEST}  - parity: { wait: 10s }`, /^.*unknown field "wait": kvctl calls it within$/],

@@ -59,6 +59,8 @@ function stepText(each: Step): string {
   const { load, modelMs, quorum, set, during, isSplit = false } = each;
   parts.push(`quorum ${quorum} waits ${modelMs?.toFixed(1)} ms`);
   if (JSON.stringify(load) !== JSON.stringify(LAB_LOAD)) parts.push(describeLoad(load));
+  for (const action of each.restores ?? []) parts.push(`restores ${describeAction(action)}`);
+  if (each.skipsWait) parts.push('does not wait for the followers');
   if (set.quorum !== null) parts.push(`sets quorum ${set.quorum}`);
   if (set.network !== null) parts.push(`sets ${describeAction({ kind: 'network', change: set.network })}`);
   for (const { atMs, action } of during) parts.push(`after ${atMs} ms ${describeAction(action)}`);

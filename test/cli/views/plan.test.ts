@@ -37,6 +37,7 @@ steps:
   - parity: now
   - name: level
     parity: { within: 5s }
+  - network: { delay: 0-40, loss: 0.01 }
   - sweep: { followers: [1, 5] }
     load: {}
 expect:

@@ -11,7 +11,7 @@ import { homeOfTest } from '../home-per-test.ts';
 async function run(text: string): Promise<RunResult & { readonly stderr: string }> {
   const home = homeOfTest();
   const file = join(home.path, 'rows.yaml');
-  writeFileSync(file, `name: rows\naccept_inconclusive: true\n${text}`);
+  writeFileSync(file, `name: rows\n${text}`);
   const { exitCode, stdout, stderr } = await home.kvctl(['run', file, '--initial-warmup', '0', '--no-report', '-o', 'json']);
   expect(exitCode, stderr).toBe(0);
   return { ...JSON.parse(stdout), stderr };
@@ -57,6 +57,7 @@ steps:
   - partition: n3
   - load: { rate: 5, duration: 6s }
     during: [{ at: 200ms, quorum: 1 }]
+expect: { load: [ok>0] }
 `);
   const changed = sweeps[0]?.results.at(-1);
   expect(changed?.quorum).toBe(1);
@@ -72,6 +73,7 @@ test.for([
   // Each write times out after 5 s. MariaDB stops waiting for replicas after 10 s.
   const { sweeps } = await run(`cluster: { store: ${store}, followers: 1, quorum: 1, delay: 5 }
 steps: [{ kill: n2 }, { load: { writes: 4, concurrency: 1, keys: 1000 } }]
+expect: { load: [failed>0] }
 `);
   const row = sweeps[0]?.results[0];
   expect(row).toMatchObject({ fails: 4, errors: { quorum_not_met: 4 } });

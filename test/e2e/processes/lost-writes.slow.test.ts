@@ -18,7 +18,7 @@ async function kvctl(args: readonly string[], exitCode = 0): Promise<string> {
 async function run(name: string, scenario: string, exitCode = 0) {
   const { path } = home;
   const [file, folder] = [join(path, 's.yaml'), join(path, 'runs', name)];
-  writeFileSync(file, `name: s\naccept_inconclusive: true\n${scenario}`);
+  writeFileSync(file, `name: s\n${scenario}`);
   const screen = await kvctl(['run', file, '--out', folder, '--initial-warmup', '0'], exitCode);
   const read = (output: string): string => readFileSync(join(folder, output), 'utf8');
   const result: RunResult = JSON.parse(read('summary.json'));
@@ -32,13 +32,11 @@ const LOST_LATER = `${LOAD.replace('steps:', 'steps:\n  - partition: n1').replac
   - kill: n1
   - promote: { node: n2, force: true }`;
 
-test('a loss that `lost==0` does not cover is in the verdict, the table, the charts, CSV, `report` and `compare`', async () => {
+test('a loss that `lost==0` does not cover is in the headline, the table, the charts, CSV, `report` and `compare`', async () => {
   const safe = await run('1', LOAD);
   const { folder, screen, result, read } = await run('2', `${LOST_LATER}\nexpect: { all: [lost==0] }`);
-  const verdict =
-    'ok: the expectation is met, but `lost` leaves out 8 lost writes; to check all steps, add expect: { all: [lost_total==0] }';
   for (const text of [screen, await kvctl(['report', folder])]) {
-    expect(text).toContain(verdict);
+    expect(text).toContain('8 of 8 acknowledged writes were lost');
     expect(text).toContain('lost later');
     expect(text).not.toContain('whether a later step');
   }

@@ -70,18 +70,15 @@ steps:
   - { name: compared, parity: now }
   - quorum: 2
   - { name: failing, load: { writes: 4 } }
-expect: { half: [replication<60s, lost==0, failed_max<1, reads_failed==0, dropped==0], reads: [stale==0], compared: [missing==0], failing: [lost==0] }
-accept_inconclusive: true`,
+expect: { half: [replication<60s, lost==0, failed_max<1, reads_failed==0, dropped==0], reads: [stale==0], compared: [missing==0], failing: [failed>0, lost==0] }`,
   );
   expect(stdout.split('Not checked\n')[1]?.split('\n\n')[0]?.split('\n')).toEqual([
-    'failing: 4 of 4 writes failed (accepted by `accept_inconclusive`)',
     'half: replication<60000 leaves out 4 confirmations that never came',
     'half: reads_failed==0 is met because the load has no reads',
     'compared: missing==0 leaves out the data of n3, which kvctl could not compare',
     'failing: lost==0 says nothing, because no write was acknowledged',
     'reads: the results leave out n3, where every read failed',
   ]);
-  expect(stdout).not.toContain('All is well');
 });
 
 test('a load of reads alone passes, although it has acknowledged no write', async () => {
@@ -103,6 +100,7 @@ test('a value that was not measured meets no threshold', async () => {
 steps:
   - { name: l, load: { writes: 2 } }
   - { load: { writes: 2 }, during: [{ at: 100ms, kill: n2 }] }
+  - wait: 1ms
   - { name: compared, parity: now }
 expect: { l: [lost==0], compared: [mismatch==0, parity!=mismatch, parity==unreachable, match==0] }`,
   );

@@ -15,7 +15,10 @@ export const lagSampleSchema = z.object({
   atMs: z.number().describe('when its lag was observed, counted from the start of the whole load'),
   lagMs: z.number().nullable().describe('the age of the oldest write that it lacked; null in a gap'),
   isBound: z.literal(true).optional().describe('present if the leader had not reached the follower, so that the lag may be greater'),
-  pollMs: z.number().optional().describe('the longest time between two polls; absent if no peak can lie between them'),
+  pollMs: z
+    .number()
+    .optional()
+    .describe('by how much a peak between two polls, or after the last one, can be greater; absent if there can be none'),
 });
 export type LagSample = Document<z.infer<typeof lagSampleSchema>>;
 
@@ -61,7 +64,7 @@ export function greatestLag(peaks: readonly PeakLag[] = []): (PeakLag & { readon
 export function lagBound(peak: PeakLag | undefined): Bound | null {
   if (peak?.has_gaps) return { side: 'lower', doubt: 'the lag of a follower while no leader reported it' };
   if (peak?.poll_ms === undefined) return null;
-  return { side: 'lower', within: peak.poll_ms, doubt: 'whether the lag passed its limit between two polls, which are 0.1 to 0.5 s apart' };
+  return { side: 'lower', within: peak.poll_ms, doubt: 'whether the lag passed its limit between two polls, or after the last one' };
 }
 
 /** Returns the samples of one phase or segment of a load. `startsMs` lists when each part begins, and `part` is an index into it. */

@@ -60,7 +60,7 @@ export function stalePoints(
 function predictStale({ follower, sentMs }: StaleRead, write: WriteTrace | undefined): number[] {
   const atFollower = write?.followers[follower];
   if (write === undefined || atFollower === undefined) return [];
-  // A follower that never acknowledged was down: a delay was drawn for it, but no write could wait for it.
+  // A follower that has not acknowledged was down or late: a delay was drawn for it, but the write did not wait for it.
   const delays = Object.values(write.followers).flatMap(({ delayMs, ackedMs }) => (ackedMs === null ? [] : [delayMs]));
   delays.sort((a, b) => a - b);
   // `need` is the quorum of the write, so this is the time after which it was acknowledged.

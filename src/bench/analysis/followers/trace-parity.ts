@@ -41,8 +41,11 @@ interface TracedKeyWrite {
 /** The trace stores times relative to each write, so two sums for the same instant can differ by a rounding error. */
 export const ROUNDING_MS = 1e-5;
 
-/** Returns null if no write was acknowledged, or if the trace lacks the newest write of a key or the last acknowledgement. */
-export function parityFromTrace(samples: readonly Sample[], trace: readonly WriteTrace[]): TraceParity | null {
+/**
+ * Returns null if no write was acknowledged, or if the trace lacks the newest write of a key or the last acknowledgement.
+ * @param afterMs how long after the last acknowledgement the keys of `lacked` were missing
+ */
+export function parityFromTrace(samples: readonly Sample[], trace: readonly WriteTrace[], afterMs: Ms = 0): TraceParity | null {
   const acknowledged = measured(samples, 'put')
     .filter(({ ok }) => ok)
     .sort((a, b) => sequenceOf(a) - sequenceOf(b));
@@ -69,7 +72,7 @@ export function parityFromTrace(samples: readonly Sample[], trace: readonly Writ
   };
   const caughtUpAfterMs = new Map(followers.map((id) => [id, catchUpMs(id)]));
   const inSyncAfterMs = Math.max(0, ...caughtUpAfterMs.values());
-  const keysLackedBy = (id: string): LackedKey[] => writesPerKey.flatMap((writes) => lackedKey(writes, id, lastAckAt) ?? []);
+  const keysLackedBy = (id: string): LackedKey[] => writesPerKey.flatMap((writes) => lackedKey(writes, id, lastAckAt + afterMs) ?? []);
   return {
     keys: writesPerKey.length,
     lacked: new Map(followers.map((id) => [id, keysLackedBy(id)])),

@@ -25,6 +25,8 @@ export interface RowEvidence {
 
 /** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a fraction of the requests. */
 export interface RowMetric extends Metric<RowEvidence> {
+  /** Present if the value is known only after the followers had time to catch up. A threshold on it makes a scenario wait for them. */
+  readonly needsWait?: true;
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
   readonly column?: string;
   /**

@@ -28,7 +28,7 @@ import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
 
 const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const NEEDS_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
-const REPLICATION_TIME = { ...NEEDS_TRACE, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const REPLICATION_TIME = { ...NEEDS_TRACE, needsWait: true, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
 
 const SETTLE_UPPER_BOUND: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 
@@ -163,6 +163,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     names: ['unacked'],
     meaning: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
     ...NEEDS_TRACE,
+    needsWait: true,
     isMeasured: ({ row }) => row.replication_samples + row.replication_unacked > 0,
     value: ({ row }) => row.replication_unacked,
   },
@@ -171,6 +172,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     headings: ['all in sync after'],
     meaning: 'time from the end of the load until all followers were in sync',
     column: 'settle_ms',
+    needsWait: true,
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
     bound: ({ row: { parity_method: method } }) => {
@@ -237,6 +239,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['parity'],
     meaning: 'the worst status of all followers, after the wait',
+    needsWait: true,
     words: STATUSES,
     value: ({ settled }) => worstStatus(settled),
     whyPartial: uncomparedAt('settled'),

@@ -36,6 +36,8 @@ interface RowInput {
   readonly readShare?: number;
   /** Trace of all writes, including those of the warm-up, read when the followers had caught up: it has late acks as well. */
   readonly trace: readonly WriteTrace[];
+  /** True if the trace was read before that. The values that need the slowest acks are then unknown. */
+  readonly wasCutShort?: boolean;
   /** Absent if the lag of the followers was not observed. */
   readonly lag?: readonly LagSample[];
   /** True if the trace is that of kvctl's own store, whose messages can overtake each other. */
@@ -100,7 +102,7 @@ export function summarizeRow(input: RowInput): RowValues {
   const measuredTrace = withoutWarmUp(input.trace, input.samples);
   // The trace is that of the last leader, so it lacks the writes before a change.
   const replication = replicationTimes(input.hasNewLeader ? [] : measuredTrace);
-  const replicationSummary = summarise(replication.ackedMs);
+  const replicationSummary = input.wasCutShort ? null : summarise(replication.ackedMs);
 
   const judgedFields = {
     quorum: input.quorum,
@@ -203,7 +205,7 @@ function replicationField(summary: LatencySummary | null): RowValues['replicatio
 function traceFields(input: RowInput, measuredTrace: readonly WriteTrace[]): Pick<RowValues, 'waited_for' | 'reordering'> {
   if (input.trace.length === 0) return {};
   const fields = { waited_for: awaitedFollower(measuredTrace, input.quorum) };
-  const reordering = input.hasOwnTrace ? reorderingOf(input.samples, input.trace) : undefined;
+  const reordering = input.hasOwnTrace && !input.wasCutShort ? reorderingOf(input.samples, input.trace) : undefined;
   return reordering === undefined ? fields : { ...fields, reordering };
 }
 

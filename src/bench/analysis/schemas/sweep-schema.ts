@@ -126,7 +126,7 @@ const row = requests.extend({
   overhead_ms: z.object({ mean: number, p99: number }).nullable(),
   /** How much of the overhead is waiting for other writes of the same key (stats/row-locks.ts); absent without row locks. */
   row_locks_ms: number.optional(),
-  /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. Null if the leader changed. */
+  /** From the admission of a write to a follower's acknowledgement, of all followers, late ones too. Null if the leader changed, or if kvctl did not wait for the late ones. */
   replication_ms: z.object({ mean: number, median: number, p95: number, p99: number }).nullable(),
   /** The follower whose acknowledgement completed the quorum of at least 90 % of the writes; null: none did; absent without a trace. */
   waited_for: z.string().nullable().optional(),
@@ -149,8 +149,8 @@ const row = requests.extend({
       source: z.enum(['trace', 'read']),
       /** Time from the last acknowledgement to the end of the first reading of the replicas; null for `trace`. */
       read_after_ms: numberOrNull,
-      /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. */
-      waited_ms: number,
+      /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. Absent if the row has none. */
+      waited_ms: number.optional(),
       /** Present if the trace lacks an acknowledgement, so that the time until all followers were in sync is an upper bound. */
       is_settle_bound: z.literal(true).optional(),
     })
@@ -163,7 +163,7 @@ const row = requests.extend({
   cut_off: count.optional(),
   /** How many followers may fail before writes with this quorum stop. */
   may_be_away: count,
-  /** From the last response until all replicas were in sync; null if they were not in time. Without a trace it is an upper bound. */
+  /** From the last response until all replicas were in sync; null if kvctl did not see that. Without a trace it is an upper bound. */
   settle_ms: numberOrNull,
   /** The same for the reachable followers, from the trace. Present only if others were unreachable. */
   reachable_settle_ms: number.optional(),

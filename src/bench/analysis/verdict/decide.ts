@@ -46,7 +46,7 @@ interface Consequence {
 const FAILED_REQUESTS: Consequence = {
   verdict: 'failed',
   inScenario: 'inconclusive',
-  acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance', 'accept_inconclusive'],
+  acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance'],
 };
 
 /** A test compares docs/exit-codes.md with this table. */
@@ -60,10 +60,10 @@ export const CONSEQUENCES: Readonly<Record<FindingKind, Consequence>> = {
   failed_writes: FAILED_REQUESTS,
   failed_reads: FAILED_REQUESTS,
   slow_machine: { verdict: 'inconclusive', acceptedBy: [] },
-  dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold', 'accept_inconclusive'] },
+  dropped_requests: { verdict: 'inconclusive', acceptedBy: ['threshold'] },
   undecided: { verdict: 'inconclusive', acceptedBy: [] },
   missed_fault: { verdict: 'inconclusive', acceptedBy: ['accept_inconclusive'] },
-  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'mean_not_needed', 'accept_inconclusive'] },
+  unreliable_mean: { verdict: 'inconclusive', acceptedBy: ['limit', 'no_latency_threshold', 'accept_inconclusive'] },
   unchecked: { verdict: 'ok', acceptedBy: [] },
 };
 
@@ -72,7 +72,8 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   // All lost writes had quorum 0, or came before a forced promotion.
   unprotected: ({ count, unprotected }) => unprotected === count,
   expected_failures: accompaniesExpectedFailures,
-  mean_not_needed: (finding, policy, all) => isMeanNotNeeded(finding, policy, all) && !voidsThresholds(finding, policy),
+  // The exit code of a scenario judges what its author has asked for.
+  no_latency_threshold: (finding, policy) => policy.isScenario && !metricsAt(finding, policy).some(isWriteLatency),
   // `during` is the field in which a scenario plans faults during a load.
   during: isExpectedUnderFaults,
   // A scenario tolerates failed requests up to a small fraction (`share`) of those of the row.
@@ -87,11 +88,19 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
  * Returns true if a met threshold says nothing about the row that it names. That holds for every threshold if the row had another quorum or
  * network. Other nodes only change how fast writes are, so `bench --expect failed==0` still passes if a follower is killed.
  */
-function voidsThresholds(finding: Finding, { isScenario, thresholds }: Policy): boolean {
+function voidsThresholds(finding: Finding, policy: Policy): boolean {
   if (finding.changed !== 'nodes') return finding.changed === 'settings';
-  const metrics = thresholds.filter((threshold) => overlaps(threshold, finding)).flatMap((threshold) => threshold.metrics);
   // A slow machine lowers only the throughput.
-  return !isScenario && metrics.some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
+  return metricsAt(finding, policy).some(({ isLatency, whenSlow }) => isLatency || whenSlow === 'lower');
+}
+
+/** Returns the metrics of the thresholds that apply to this place. */
+function metricsAt(place: FindingPlace, { thresholds }: Policy): Metric[] {
+  return thresholds.filter((threshold) => overlaps(threshold, place)).flatMap(({ metrics }) => metrics);
+}
+
+function isWriteLatency({ isLatency, omitsFailed }: Metric): boolean {
+  return isLatency === true && omitsFailed === 'writes';
 }
 
 export function decide(found: readonly Finding[], policy: Policy): Decision {
@@ -156,11 +165,6 @@ function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
 /** The fault that makes a row's writes fail, or loses them, also makes its other requests fail. */
 function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: readonly Finding[]): boolean {
   return expectedFailures(policy, all).some((each) => overlaps(each, finding));
-}
-
-/** A load that expects failures is run to show them, so an unreliable mean is accepted, unless a threshold limits the latency. */
-function isMeanNotNeeded({ step }: Finding, policy: Policy, all: readonly Finding[]): boolean {
-  return expectedFailures(policy, all).some((each) => each.step === step) && !limitsLatency(step, 'writes', policy);
 }
 
 /**

@@ -56,15 +56,15 @@ export const findingSchema = z.object({
    * - `threshold`: a met threshold allows it, as `failed<5` allows 3 failed writes
    * - `unprotected`: all lost writes had quorum 0, or came before a forced promotion
    * - `expected_failures`: a threshold allows failed or lost writes of the same row, whose cause also makes other requests fail
-   * - `mean_not_needed`: the load is run to show failures, and no threshold limits the latency of its writes
+   * - `no_latency_threshold`: the mean of a scenario's row is unreliable, but no threshold limits the latency of its writes
    * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on the latency of writes
    *   or, if reads failed, on the latency of reads
    * - `tolerance`: only a small fraction of the requests of a scenario's row failed
-   * - `accept_inconclusive`: the user accepts inconclusive results
+   * - `accept_inconclusive`: the scenario accepts unreliable means, and faults that came too late
    * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean, unless `changed` rules that out
    */
   accepted_by: z
-    .enum(['threshold', 'unprotected', 'expected_failures', 'mean_not_needed', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
+    .enum(['threshold', 'unprotected', 'expected_failures', 'no_latency_threshold', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
     .optional(),
 });
 
@@ -106,6 +106,12 @@ export function failedRequests(place: FindingPlace, operation: 'write' | 'read',
   if (failed === 0) return [];
   const text = `${failed} of ${count(requests, operation)} failed`;
   return [{ kind: `failed_${operation}s`, ...place, count: failed, share: failed / requests, text }];
+}
+
+export function lostWrites(place: FindingPlace, lost: number, unprotected: number): Finding[] {
+  if (lost === 0) return [];
+  const text = `${count(lost, 'acknowledged write')} ${lost === 1 ? 'is' : 'are'} lost`;
+  return [{ kind: 'lost_writes', ...place, count: lost, unprotected, text }];
 }
 
 export function describeFinding({ row, text }: Finding): string {

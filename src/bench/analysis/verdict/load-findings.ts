@@ -8,14 +8,21 @@ import { staleBound } from '../followers/staleness.ts';
 import type { Load } from '../loads.ts';
 import { type Caveat, reasonsWhere } from '../rows/caveats.ts';
 import type { Row } from '../schemas/result-schema.ts';
-import { type Finding, type FindingPlace, failedRequests, findingAt, wholeStep } from './finding.ts';
+import { type Finding, type FindingPlace, failedRequests, findingAt, lostWrites, wholeStep } from './finding.ts';
 
 /** A caveat usually gives the finding `unreliable_mean`. These have another kind of finding, and must not be reported twice. */
 const CAVEATS_WITH_OWN_FINDING: readonly Caveat['code'][] = ['failed_writes', 'dropped_requests', 'late_fault'];
 
 export function loadFindings(load: Load): Finding[] {
   const ofRows = load.rows.flatMap((row) => [...failedReads(row), ...unjudgedReads(row), ...unreliableMean(row)]);
-  return [...lostWrites(load), ...droppedRequests(load), ...missedFaults(load), ...failedWrites(load), ...ofRows];
+  const { lost = 0, lost_unprotected: unprotected = 0 } = load.lastRow;
+  return [
+    ...lostWrites(wholeStep(load.name), lost, unprotected),
+    ...droppedRequests(load),
+    ...missedFaults(load),
+    ...failedWrites(load),
+    ...ofRows,
+  ];
 }
 
 /**
@@ -59,14 +66,6 @@ function unreliableMean(row: Row): Finding[] {
 
 function placeOfRow({ load, row }: Row): FindingPlace {
   return { step: load.name, row };
-}
-
-function lostWrites({ name, lastRow }: Load): Finding[] {
-  // The loss of an unprotected write (`isProtected` in leader-history.ts) breaks no promise of the store.
-  const { lost = 0, lost_unprotected: unprotected = 0 } = lastRow;
-  if (lost === 0) return [];
-  const text = `${count(lost, 'acknowledged write')} ${lost === 1 ? 'is' : 'are'} lost`;
-  return [{ kind: 'lost_writes', ...wholeStep(name), count: lost, unprotected, text }];
 }
 
 function droppedRequests({ name, lastRow: { dropped } }: Load): Finding[] {

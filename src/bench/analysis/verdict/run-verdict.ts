@@ -112,7 +112,7 @@ function parityFindings({ parity }: UnconcludedRun): Finding[] {
 }
 
 /**
- * A `parity` step without `within` passes even if a follower is down. Returns a remark that names such followers, unless a threshold of
+ * The step `parity: now` passes even if a follower is down. Returns a remark that names such followers, unless a threshold of
  * the step has already caused a remark.
  */
 function uncomparedFindings(run: UnconcludedRun, ofThresholds: readonly Finding[]): Finding[] {

@@ -13,7 +13,7 @@ export function checkingStepOf(
 ): string | null {
   const step = steps.find((each) => each.step === name);
   if (step === undefined) return null;
-  // A `parity` step with `within` checks `parity==match` itself, and fails if that is missed. A scenario may also state the same threshold,
+  // A `parity` step, except `parity: now`, checks `parity==match` itself, and fails if that is missed. A scenario may also state the same threshold,
   // which does not fail the step. So a missed one is the step's own check only if the step has failed. For a met one, the result does
   // not show which kind it is, and it counts as the step's own.
   const isOfParity = step.kind === 'parity' && threshold === 'parity==match' && (isMet || step.status === 'failed');

@@ -42,6 +42,12 @@ export interface LossPeriod {
   readonly toMs: Ms;
 }
 
+/** `unprotected` counts the lost writes that the store had not promised to keep (`LeaderHistory.isProtected`). */
+export interface LossCounts {
+  readonly lost: number;
+  readonly unprotected: number;
+}
+
 /** A reading by which the ledger has settled the fates. */
 interface FinalReading extends Omit<LeaderSnapshot, 'isFinal'> {
   /** How many of `LeaderHistory.changes` came before it. */
@@ -75,6 +81,9 @@ export class WriteLedger {
   /** The steps that may have lost some of these writes since the last final reading. */
   readonly #pendingSteps = new Set<StepTally>();
 
+  /** The lost writes of the run's count that the metric `lost` of no load includes, each with whether the store had promised to keep it. */
+  readonly #otherLosses = new Map<LedgerEntry, { readonly isProtected: boolean }>();
+
   constructor(traits: Traits, leader: string) {
     this.#traits = traits;
     this.history = new LeaderHistory(leader);
@@ -89,6 +98,12 @@ export class WriteLedger {
   /** True if a step may have lost a counted write, and no final reading has followed. Until one does, the count is not exact. */
   get isCountPending(): boolean {
     return this.#pendingSteps.size > 0;
+  }
+
+  /** The lost writes that `countLost` has not returned, and how many of them were unprotected. */
+  get otherLosses(): LossCounts {
+    const losses = [...this.#otherLosses.values()];
+    return { lost: losses.length, unprotected: losses.filter(({ isProtected }) => !isProtected).length };
   }
 
   /** The newest acknowledged write of each key. */
@@ -182,7 +197,7 @@ export class WriteLedger {
    * These metrics include the warm-up of the load, which the count of the run leaves out. So that the run does not report fewer lost writes
    * than its load, the lost writes of the warm-up are added to the step here.
    */
-  countLost(ofLoad: readonly LedgerEntry[], proof: LossProof): { readonly lost: number; readonly unprotected: number } {
+  countLost(ofLoad: readonly LedgerEntry[], proof: LossProof): LossCounts {
     const proven = ofLoad.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
     this.#setFinalFate(proven, 'lost');
     const lost = ofLoad.filter(({ fate }) => fate === 'lost');
@@ -190,6 +205,7 @@ export class WriteLedger {
       step.acknowledged += 1;
       step.own.lost += 1;
     }
+    for (const entry of lost) this.#otherLosses.delete(entry);
     const unprotected = lost.filter((entry) => !this.history.isProtected(entry, entry.sentMs, entry.acknowledgedMs));
     return { lost: lost.length, unprotected: unprotected.length };
   }
@@ -336,6 +352,7 @@ export class WriteLedger {
       if (isCounted(entry)) {
         this.#tallyFor(entry)[fate] += 1;
         this.#losableWrites -= 1;
+        if (fate === 'lost') this.#otherLosses.set(entry, { isProtected: this.history.isProtected(entry, this.#lastSeenMs(entry)) });
       }
       entry.fate = fate;
     }

@@ -5,9 +5,9 @@ import { TRAITS } from '../../../cluster/model/action.ts';
 import { count } from '../../../lib/text.ts';
 import type { Contradiction, LoadLosses, LossTotal, Mark } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
-import { type Doubt, type Finding, runFinding } from '../verdict/finding.ts';
+import { type Doubt, type Finding, lostWrites, runFinding, wholeStep } from '../verdict/finding.ts';
 import type { StepTally } from './entry.ts';
-import type { LossPeriod } from './ledger.ts';
+import type { LossCounts, LossPeriod } from './ledger.ts';
 
 /** What the ledgers of all clusters of a run have found so far. */
 export interface Audit {
@@ -18,6 +18,8 @@ export interface Audit {
   readonly isDisturbed: boolean;
   readonly hasEndedWithoutLeader: boolean;
   readonly lossPeriods: readonly LossPeriod[];
+  /** For each cluster, the lost writes that the metric `lost` of no load includes. */
+  readonly otherLosses: readonly LossCounts[];
   /** The failovers between two steps. They are not among the marks of the run. */
   readonly takeovers: readonly Mark[];
   /** For each `get` step that missed an acknowledged write, by its name: why it did. */
@@ -52,6 +54,12 @@ export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
     after: [...new Set(faults.sort((a, b) => a.at_ms - b.at_ms).map(({ text }) => text))],
     ...(!isDisturbed && { is_undisturbed: true }),
   };
+}
+
+/** Returns a finding of the whole run for the lost writes that have none in their load. Only a threshold on `lost_total` covers it. */
+export function otherLossFindings({ otherLosses }: Audit): Finding[] {
+  const sum = (field: keyof LossCounts): number => otherLosses.reduce((total, losses) => total + losses[field], 0);
+  return lostWrites(wholeStep(''), sum('lost'), sum('unprotected'));
 }
 
 /** Returns true if no step can follow, and each cluster has ended with a leader that kvctl could read. */

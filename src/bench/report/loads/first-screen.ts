@@ -95,13 +95,7 @@ function firstTable(result: Run, loads: readonly LabelledLoad[], focus: LoadExpe
   const isFocusInTable = focus !== null && focus.loads.length > 0;
   const named = isFocusInTable ? namedMetricNames(focus) : [];
   const { title, table } = sweep === undefined ? loadTable(loads, named) : sweepTable(sweep, loads, named);
-  const notes = [
-    ...table.notes,
-    ...distortionNotes(result),
-    ...inheritedQuorumNotes(result),
-    ...notableResponses(result),
-    ...lossAdvice(result),
-  ];
+  const notes = [...table.notes, ...distortionNotes(result), ...notableResponses(result), ...lossAdvice(result)];
   return { title, table: { ...table, notes } };
 }
 
@@ -125,14 +119,4 @@ function loadsDrawnOverTime(loads: readonly LabelledLoad[], focus: LoadExperimen
   // A lone load has nothing to be compared with.
   const lone = focus?.loads.length === 1 ? focus.loads : [];
   return loads.filter((load) => withEvents.includes(load.sweep) || lone.includes(load));
-}
-
-/** Says where the quorum of a failed load came from. */
-function inheritedQuorumNotes({ sweeps }: RunResult): string[] {
-  const rows = sweeps.flatMap(({ results }) => results);
-  // `quorum_from` names the earlier step that has set the quorum of a row.
-  const inherited = rows.filter(({ quorum_from: from, errors }) => from !== undefined && errors?.['quorum_not_met']);
-  return inherited.map(
-    ({ row, quorum, quorum_from: from }) => `Load "${row}" ran at quorum ${quorum}, which step "${from}" left in force.`,
-  );
 }

@@ -14,6 +14,8 @@ import type { ColumnDefinition, Table } from './table.ts';
 
 export const IN_SYNC = '✓';
 export const UNKNOWN = '?';
+/** In place of the time until the followers were in sync, if the next step began at once. */
+export const NOT_WAITED = 'no wait';
 
 export function hasAcknowledgedWrite({ rows }: Load): boolean {
   return rows.some(({ successes }) => successes > 0);
@@ -114,7 +116,7 @@ function isSpreadByDelays(load: Load): boolean {
 export function outcomeNotes(run: Run): string[] {
   const { loads } = run;
   // A user's program may refuse the quorum of a load, which is then not sent.
-  const sent = loads.filter(({ lastRow }) => lastRow.not_set === undefined);
+  const sent = loads.filter(({ lastRow, hasFinalComparison }) => lastRow.not_set === undefined && hasFinalComparison);
   const reachedByLoad = sent.map(({ settled }) => reachableRows(settled));
   const reached = reachedByLoad.flat();
   const unread = [...new Set(reached.filter(isUnread).map(({ node }) => node))];
@@ -143,7 +145,9 @@ function matchNote(run: Run, sent: readonly Load[]): string {
   const who = matchingFollowers(sent);
   // "In the end" would mislead if a later step may have changed the data, or if `who` leaves out followers that have returned since.
   const describesEnd = !isChangedLater(run) && !hasRegainedFollowers(sent);
-  const when = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
+  const hasAllLoads = run.loads.every(({ hasFinalComparison }) => hasFinalComparison);
+  const afterLoads = describesEnd ? 'In the end' : `After ${sent.length === 1 ? 'the' : 'each'} load`;
+  const when = hasAllLoads ? afterLoads : 'After each wait';
   // If replication messages arrived out of order, the note also explains why the followers matched nevertheless.
   const reordering = totalReordering(sent.map(({ lastRow }) => lastRow));
   if (reordering === null) return `${when} ${who} matched the leader.`;

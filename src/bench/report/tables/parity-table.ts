@@ -26,6 +26,7 @@ import {
   IN_SYNC,
   isParityFromTrace,
   legendNotes,
+  NOT_WAITED,
   outcomeNotes,
   parityTitle,
   reachableRows,
@@ -177,7 +178,9 @@ function isNoneCompared(rows: readonly ParityRow[]): boolean {
 function repeatedParity(runs: readonly Load[]): RepeatedParity {
   const rows = runs.map(({ lastRow }) => lastRow);
   const inSync = rows.flatMap((row) => followersWith('match', row.parity_at_last_ack, row.load.ended_without_leader) ?? []);
-  const compared = runs.filter(({ isInterrupted, settled }) => !isInterrupted && !isNoneCompared(settled));
+  const compared = runs.filter(
+    ({ hasFinalComparison, isInterrupted, settled }) => hasFinalComparison && !isInterrupted && !isNoneCompared(settled),
+  );
   return {
     quorum: rows[0]?.quorum ?? 0,
     followers: Math.max(...rows.map(followersOf)),
@@ -358,10 +361,12 @@ function readAfterText(load: Load): string | null {
 function inSyncAfterText(load: Load): string | null {
   const { lastRow, atLastAck, settled } = load;
   const { parity_method: method, settle_ms: allMs, reachable_settle_ms: reachableMs = null } = lastRow;
-  const waited = method === undefined ? '' : ` (waited ${ms(method.waited_ms)})`;
+  const waitedMs = method?.waited_ms;
+  const waited = waitedMs === undefined ? '' : ` (waited ${ms(waitedMs)})`;
   if (stayedDifferent(load)) return isOnlyCutOff(load) ? 'cut off' : `never${waited}`;
   if (!hasAcknowledgedWrite(load)) return null;
-  if (!areInSync(reachableRows(settled)) || method === undefined) return 'unknown';
+  if (!load.hasFinalComparison) return NOT_WAITED;
+  if (!areInSync(reachableRows(settled)) || method === undefined || waitedMs === undefined) return 'unknown';
   // If some followers were unreachable, the time of the reachable ones is shown.
   const settleMs = allMs ?? reachableMs;
   // `is_settle_bound` says that the trace lacks an acknowledgement, so that it gives no exact time.
@@ -369,7 +374,7 @@ function inSyncAfterText(load: Load): string | null {
   if (isTimeExact) return settleMs === 0 ? '0 ms' : ms(settleMs);
   // If the first reading after the load found them in sync, its time is the bound. Otherwise it is the end of the wait.
   const wereInSync = reachableRows(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
-  const boundMs = wereInSync ? (method.read_after_ms ?? method.waited_ms) : method.waited_ms;
+  const boundMs = wereInSync ? (method.read_after_ms ?? waitedMs) : waitedMs;
   return boundMs === 0 ? '0 ms' : `≤ ${ms(boundMs)}`;
 }
 

@@ -60,8 +60,9 @@ function olderValuesNote({ row: { reads, load } }: RowWithWorkload): string | nu
 
 function shortLoadNote({ row, workload, option }: RowWithWorkload): string | null {
   // The lag that a fault causes grows with the load, so a longer load would not help. `settle_ms` is null if the followers did not all
-  // catch up.
-  const hasFault = isDisturbed(row.load) || row.settle_ms === null;
+  // catch up, or if kvctl did not wait for them.
+  const isAnyAway = row.parity_method?.waited_ms === undefined ? row.lag?.some(({ away }) => away !== undefined) : row.settle_ms === null;
+  const hasFault = isDisturbed(row.load) || isAnyAway;
   if (hasFault || !readsCanMissWrites(row, workload)) return null;
   const readNodes = new Set(row.reads_by_node?.map(({ node }) => node));
   const lagMs = greatestLag(row.lag?.filter(({ node }) => readNodes.has(node)))?.max_ms ?? 0;

@@ -8,6 +8,7 @@ import { caveatSchema } from '../../analysis/rows/caveats.ts';
 import { chaosSchema, staleReadsSchema } from '../../analysis/schemas/kind-schemas.ts';
 import { runSchema } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER, sweepSchema, tradeoffsSchema } from '../../analysis/schemas/sweep-schema.ts';
+import { findingSchema } from '../../analysis/verdict/finding.ts';
 
 export const FORMAT_3 = 3;
 
@@ -27,7 +28,12 @@ const sweep = sweepSchema.partial({ step: true, is_split: true }).extend({
   answer: tradeoffs.optional(),
 });
 
+// The rule `no_latency_threshold` has replaced `mean_not_needed`, and accepts all that this one did.
+const acceptance = z.literal('mean_not_needed').transform(() => 'no_latency_threshold' as const);
+const finding = findingSchema.extend({ accepted_by: acceptance.or(findingSchema.shape.accepted_by).optional() });
+
 export const format3Schema = runSchema.extend({
+  findings: z.array(finding).optional(),
   sweeps: z.array(sweep),
   stale_reads: z.array(staleReadsSchema.partial({ step: true })),
   chaos: chaosSchema.extend({ promotes_alone: z.boolean().default(false) }).nullable(),

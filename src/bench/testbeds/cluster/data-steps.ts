@@ -1,12 +1,11 @@
 /**
- * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get` and `del`,
- * `wait`, and `parity`. The results of the comparisons go to the recorder.
+ * The steps of a scenario that ask the cluster something and compare the response with what the scenario expects: `put`, `get`, `del`
+ * and `wait`. The results of the comparisons go to the recorder.
  *
  * Writes and reads are also passed to the audit (write-audit.ts).
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor, sleep } from '../../../io/wait.ts';
@@ -18,7 +17,7 @@ import { lookupOf } from '../../analysis/metrics/metric.ts';
 import { WAIT_METRICS, type WaitMetrics } from '../../analysis/metrics/step-metrics.ts';
 import { judge } from '../../analysis/metrics/threshold.ts';
 import type { StepOutcome } from '../../execute/execute-plan.ts';
-import type { DataExpectation, DataStep, ParityStep, WaitStep } from '../../plan/plan.ts';
+import type { DataExpectation, DataStep, WaitStep } from '../../plan/plan.ts';
 import type { StepContext } from './step-context.ts';
 import type { StepWrite } from './write-audit.ts';
 
@@ -150,20 +149,4 @@ export function waitMetricsOf(status: NodeStatus, ids: readonly string[]): WaitM
 function greatest(values: readonly (number | null)[]): number | null {
   const known = values.filter((value) => value !== null);
   return known.length > 0 && known.length === values.length ? Math.max(...known) : null;
-}
-
-/**
- * Compares all replicas with the leader. With `withinMs`, they must become equal within that time. Without it, the step compares once and
- * only records the result, because a follower may still lag.
- */
-export async function runParityStep(context: StepContext, { step, withinMs }: ParityStep): Promise<StepOutcome> {
-  const { cluster, signal, recorder, control } = context;
-  context.progress({ phase: 'settling', text: 'comparing the replicas' });
-  // `gone` names the nodes that a fault keeps from catching up, so that they are not waited for.
-  const { rows } = await tryCheckParity(cluster, { withinMs: withinMs ?? 0, signal, gone: control.faults.unableToFollow });
-  recorder.recordParity(step, context.nowMs(), rows);
-  const unequal = rows.filter(({ status }) => status !== 'match').map(({ node, status }) => `${node} ${status}`);
-  if (withinMs !== null) recorder.recordExpectation(step, 'parity==match', unequal.join(', ') || 'match', unequal.length === 0);
-  const ofEqual = rows.length === 0 ? 'nothing was compared: the cluster has no followers' : 'all replicas match';
-  return { isMet: withinMs === null || unequal.length === 0, detail: unequal.join(', ') || ofEqual };
 }

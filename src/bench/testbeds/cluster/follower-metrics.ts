@@ -4,6 +4,7 @@
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { type LagSample, thinLag } from '../../analysis/followers/lag.ts';
 import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/followers/proven-lag.ts';
@@ -19,6 +20,8 @@ interface ObservedLoad {
   readonly writes: readonly AcknowledgedWrite[];
   readonly observer: LagObserver;
   readonly trace: readonly WriteTrace[];
+  /** By how much the lag can have grown after the last poll; null if the followers were observed until they had caught up. */
+  readonly unobservedMs: Ms | null;
 }
 
 interface FollowerMetrics {
@@ -28,14 +31,16 @@ interface FollowerMetrics {
 }
 
 export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerMetrics {
-  const { load, writes, observer, trace } = observed;
+  const { load, writes, observer, trace, unobservedMs } = observed;
   const reads = judgeReads(load.samples, writes);
   // For a real database, the trace has only estimates, and so proves no lag.
   const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
   // Events, such as a kill, divide the load into phases. `thinLag` drops samples of a long load, and keeps the peak of each phase.
   const startsMs = eventTimes(recorder.marks.list(nowMs()), load.beganMs);
   const polls = observer.polls(load.activeMs);
-  const lag = provenLag({ polls, pollMs: observer.longestIntervalMs, missedByReads: reads.missed, traced, writes, startsMs });
+  const pollMs = Math.max(observer.longestIntervalMs, Math.round(unobservedMs ?? 0));
+  const coversLoad = traced.coversLoad && unobservedMs === null;
+  const lag = provenLag({ polls, pollMs, missedByReads: reads.missed, traced: { ...traced, coversLoad }, writes, startsMs });
   return { samples: reads.samples, lag: thinLag(lag, startsMs) };
 }
 

@@ -7,10 +7,10 @@
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import { parityFromTrace } from '../../analysis/followers/trace-parity.ts';
 import { withQuorumsInForce } from '../../analysis/quorums/quorum-in-force.ts';
 import type { RowValues } from '../../analysis/schemas/result-schema.ts';
 import type { StepData } from '../../execute/execute-plan.ts';
+import { longestDelayMs } from '../../plan/follower-waits.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import type { Filling } from '../../plan/warm-up.ts';
 import type { LoadConnections } from '../../workload/load-connections.ts';
@@ -21,12 +21,13 @@ import { LagObserver } from './lag-observer.ts';
 import { lateActionFindings } from './late-actions.ts';
 import { withObservedFaults } from './observed-faults.ts';
 import { ownTrace } from './other-clients.ts';
+import type { StepComparison } from './parity-step.ts';
 import { prepareRow } from './prepare-row.ts';
 import { type LoadObservations, recordRow } from './record-row.ts';
-import { rowParity } from './row-parity.ts';
+import { comparisonForStep, rowParity } from './row-parity.ts';
 import type { Delays, RowSettings } from './row-settings.ts';
-import { readStateAfter, reseedAndReadState, type StateBefore, traceSince, withChanges } from './row-state.ts';
-import { forcesQuorum, isBeyondModel, type StepContext } from './step-context.ts';
+import { readStateAfter, reseedAndReadState, type StateBefore, withChanges } from './row-state.ts';
+import { hasFault, isBeyondModel, type StepContext } from './step-context.ts';
 import { connectionsFor, prepareForActions, runTimedLoad, type TimedLoad } from './timed-load.ts';
 
 /** What the earlier rows and the warm-up have left for a row. `Filling` says whether its keys must be written again before it. */
@@ -49,21 +50,17 @@ function hasLeaderChangedDuringLoad({ leaders }: SentLoad): boolean {
   return leaders.length > 1;
 }
 
-/** Sets the quorum and the network of the row. Call it before `measureRow`. */
-export async function applySettings(context: StepContext, { set }: MeasureStep): Promise<void> {
-  const { cluster, control } = context;
-  if (set.quorum !== null) {
-    if (set.quorum !== control.settings.quorum) await cluster.requireRestorable();
-    await control.settings.setQuorum(set.quorum, forcesQuorum(context, set.quorum));
-  }
-  if (set.network !== null) await control.settings.setNetwork(set.network);
+export interface MeasuredRow {
+  readonly row: RowValues;
+  /** The result of a `parity` step, if one follows directly. */
+  readonly forParityStep: StepComparison;
 }
 
 /**
  * Returns the values of the whole load, or null if the run was interrupted before any write was acknowledged. The raw data are
  * stored even if a later part of the measurement fails.
  */
-export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<RowValues | null> {
+export async function measureRow(context: StepContext, step: MeasureStep, past: RowPast): Promise<MeasuredRow | null> {
   const settings = await withObservedFaults(context, await readSettingsWhenConnected(context));
   const observer = new LagObserver(context);
   const watching = new AbortController();
@@ -91,11 +88,12 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const sent = { settings, before, load, observer, leaders: leadersSoFar() };
     const observed = await observeAfter(context, step, sent, warmUp.samples).catch(async (error: unknown) => {
       // The row has failed, but its writes still belong in the ledger, and its raw data are stored. There is no trace for them.
-      const { samples, lag } = await judgeLoad(context, step, sent, []);
+      const { samples, lag } = await judgeLoad(context, step, sent, { trace: [], wasCutShort: false });
       dataSoFar = [{ ...emptyData, samples: [...warmUp.samples, ...samples], lag }];
       throw error;
     });
-    const { samples, lag, losses } = await judgeLoad(context, step, sent, observed.trace);
+    const wasCutShort = isCutShort(context, step, observed);
+    const { samples, lag, losses } = await judgeLoad(context, step, sent, { trace: observed.trace, wasCutShort });
     if (!load.isInterrupted) context.recorder.recordFindings(lateActionFindings(step, load.elapsedMs));
 
     const leaders = leadersSoFar();
@@ -107,9 +105,19 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     // Other users cause the faults of a running cluster, so only the nodes can show why a follower has not caught up.
     const { found } = context.cluster;
     const away = found === undefined || observed.parity.settled.every(hasCaughtUp) ? {} : await observeAwayNodes(found);
-    const { row, data } = recordRow(context, step, { ...observed, ...judged, away, settings, load, keys, leaders, hasNewLeader });
+    const { row, data } = recordRow(context, step, {
+      ...observed,
+      ...judged,
+      away,
+      settings,
+      load,
+      keys,
+      leaders,
+      hasNewLeader,
+      wasCutShort,
+    });
     dataSoFar = data;
-    return row;
+    return { row, forParityStep: observed.forParityStep };
   } finally {
     watching.abort();
     await connections?.close();
@@ -128,12 +136,11 @@ async function observeAfter(
   step: MeasureStep,
   sent: SentLoad,
   warmUp: readonly Sample[],
-): Promise<Pick<LoadObservations, 'after' | 'trace' | 'parity'>> {
-  const { cluster, otherClients } = context;
+): Promise<Pick<LoadObservations, 'after' | 'trace' | 'parity'> & Pick<MeasuredRow, 'forParityStep'>> {
+  const { otherClients } = context;
   const { settings, before, load, observer } = sent;
   const state = await readStateAfter(context, step, sent).finally(() => observer.stop());
-  const traceOfAllClients = await traceSince(cluster, before.status.head);
-  const trace = otherClients === null ? traceOfAllClients : ownTrace(traceOfAllClients, [...warmUp, ...load.samples]);
+  const trace = otherClients === null ? state.trace : ownTrace(state.trace, [...warmUp, ...load.samples]);
   const changesByOtherClients = otherClients?.changesIn({ step, settings, network: before.network, trace }) ?? [];
   // `trace` is that of the present leader. After a change of the leader it may lack a part of the load, so it is not checked for
   // missing writes, and the changes of the settings that were found with it are not reported.
@@ -142,8 +149,13 @@ async function observeAfter(
   if (isTraceOfWholeLoad) warnOfShortTrace(context, step, trace, load);
   // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
   const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
-  const traced = hasRestart ? null : parityFromTrace(load.samples, trace);
-  return { after, trace, parity: rowParity(context, { load, ...after.readings, traced }) };
+  const evidence = { load, ...after.readings, trace: hasRestart ? [] : trace };
+  return {
+    after,
+    trace,
+    parity: rowParity(context, evidence),
+    forParityStep: comparisonForStep(context, evidence, step.parityWithinMs ?? null),
+  };
 }
 
 /**
@@ -154,7 +166,7 @@ async function judgeLoad(
   context: StepContext,
   step: MeasureStep,
   sent: SentLoad,
-  trace: readonly WriteTrace[],
+  { trace, wasCutShort }: Pick<LoadObservations, 'trace' | 'wasCutShort'>,
 ): Promise<Pick<LoadObservations, 'samples' | 'lag' | 'losses'>> {
   const { audit, recorder, nowMs } = context;
   const { load, observer } = sent;
@@ -162,7 +174,23 @@ async function judgeLoad(
   // The audit finds the planned actions in the step, and so already allows for a change of the leader that they cause later.
   const hasNewLeader = hasLeaderChangedDuringLoad(sent);
   const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader });
-  return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace }), losses };
+  // A follower that is still catching up can reach a greater lag later, by up to its delay.
+  const unobservedMs = wasCutShort ? longestDelayMs(sent.settings.delays) : null;
+  return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace, unobservedMs }), losses };
+}
+
+/** Returns true if kvctl has stopped observing while writes were still on their way to a follower without a fault. */
+function isCutShort(
+  context: StepContext,
+  { skipsWait }: MeasureStep,
+  { trace, after }: Pick<LoadObservations, 'trace' | 'after'>,
+): boolean {
+  if (!skipsWait) return false;
+  const { rows } = after.readings.final ?? after.readings.first;
+  const lagging = rows.filter(({ status }) => status === 'lag').map(({ node }) => node);
+  // The message of an overwritten write can still be on its way to a follower that is in sync.
+  const isUnconfirmed = (id: string): boolean => trace.some(({ followers }) => followers[id]?.ackedMs === null);
+  return context.cluster.followers.some(({ id }) => !hasFault(context, id) && (lagging.includes(id) || isUnconfirmed(id)));
 }
 
 /** The floor of a write leaves out retransmissions and a slow disk, so it is not stored for a row that has those. */

@@ -35,6 +35,8 @@ export interface LoadObservations {
   readonly leaders: readonly string[];
   /** True if the leader had changed by the end of the load and its actions. */
   readonly hasNewLeader: boolean;
+  /** True if the trace was read while writes were still on their way, so that it lacks the slowest acknowledgements. */
+  readonly wasCutShort: boolean;
   readonly load: TimedLoad;
   /** The requests of the warm-up and of the load. */
   readonly samples: readonly Sample[];
@@ -97,8 +99,12 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
       afterChange: evidenceOf(sentAfterChange),
     };
   });
-  const { hasNewLeader } = observed;
-  context.recorder.recordRow(step, { ...shared, hasNewLeader, ...observed.keys, ...writeLatencies(samples), row, trace }, parts);
+  const { hasNewLeader, wasCutShort } = observed;
+  context.recorder.recordRow(
+    step,
+    { ...shared, hasNewLeader, wasCutShort, ...observed.keys, ...writeLatencies(samples), row, trace },
+    parts,
+  );
   if (segments.length === 0) return { row, data: [{ row: step.step, samples, trace, lag }] };
   // The lag belongs to the whole load.
   const ofSegments = segments.map((segment) => ({ row: segment.row, samples: segment.samples, trace: segment.trace }));
@@ -158,8 +164,10 @@ function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservatio
 }
 
 /** Returns the input of `summarizeRow` that the whole load and its segments share. */
-function commonInput(context: StepContext, step: MeasureStep, { settings, leaders, hasNewLeader, load, after, parity }: LoadObservations) {
+function commonInput(context: StepContext, step: MeasureStep, observed: LoadObservations) {
+  const { settings, leaders, hasNewLeader, wasCutShort, load, after, parity } = observed;
   return {
+    wasCutShort,
     readShare: step.load.readShare,
     longestStallMs: load.longestStallMs,
     leaderBusy: after.busy.leaderBusy,

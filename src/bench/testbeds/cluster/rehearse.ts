@@ -4,7 +4,8 @@
 import type { StepData, StepProgress } from '../../execute/execute-plan.ts';
 import { Recorder } from '../../execute/recorder.ts';
 import { isSteady, type Rehearsal } from '../../plan/rehearsal.ts';
-import { applySettings, measureRow, type RowPast } from './measure-step.ts';
+import { applySettings } from './apply-settings.ts';
+import { measureRow, type RowPast } from './measure-step.ts';
 import type { StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { WriteAudit } from './write-audit.ts';
@@ -32,7 +33,7 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
     // `open` begins a new ledger, which is the list of the acknowledged writes.
     await unrecorded.audit.open(unrecorded);
     await applySettings(unrecorded, round);
-    const row = await measureRow(unrecorded, round, NO_PAST);
+    const { row = null } = (await measureRow(unrecorded, round, NO_PAST)) ?? {};
     if (row === null) break;
     writes += row.requests;
     rates.push(row.writes_per_s);

@@ -1,6 +1,6 @@
 /**
  * The parity of one measured row: the state of the followers when its last write was acknowledged, and after they had time to catch
- * up.
+ * up. The second, *final* comparison is left out if the next step must begin at once (plan/follower-waits.ts).
  *
  * The replicas are read at both moments, because only their data show an unreachable node or a wrong value. The first reading comes some
  * time after the last acknowledgement, when the followers may have caught up. So if the leader's trace covers the load, the numbers of
@@ -10,20 +10,22 @@
  */
 
 import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-schema.ts';
-import { hasCaughtUp, namedKeys, parityTotals } from '../../../cluster/model/replica-diff.ts';
+import { hasCaughtUp, namedKeys, parityTotals, unknownRow, unreachableRow } from '../../../cluster/model/replica-diff.ts';
+import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
-import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import { compareNodeIds } from '../../../lib/node-order.ts';
 import type { Ms } from '../../../lib/units.ts';
-import type { LackedKey, TraceParity } from '../../analysis/followers/trace-parity.ts';
+import { type LackedKey, parityFromTrace, type TraceParity } from '../../analysis/followers/trace-parity.ts';
 import { isCompared } from '../../analysis/rows/row-values.ts';
 import type { Mark, Row } from '../../analysis/schemas/result-schema.ts';
 import { downNodes, faultsAt } from '../../analysis/timeline.ts';
+import { settleTimeoutMs } from '../../plan/follower-waits.ts';
+import type { MeasureStep } from '../../plan/plan.ts';
+import type { StepComparison } from './parity-step.ts';
+import type { Delays } from './row-settings.ts';
 import type { StepContext } from './step-context.ts';
 import type { TimedLoad } from './timed-load.ts';
 import type { WriteAudit } from './write-audit.ts';
-
-/** How long a follower may take to catch up in addition to its simulated delay. */
-const SETTLE_MS = 10_000;
 
 /** One comparison of the replicas, with its times on the clock of the run. */
 export interface ReplicaReading {
@@ -41,60 +43,86 @@ export interface FinalReading extends Pick<ReplicaReading, 'rows' | 'endedMs'> {
 
 export interface RowParity {
   readonly atLastAck: readonly ParityRow[];
+  /** Empty, and its time null, if the row has no final comparison. */
   readonly settled: readonly ParityRow[];
-  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms };
+  readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms | null };
   readonly totals: ParityTotals;
   readonly settleMs: Ms | null;
   readonly reachableSettleMs: Ms | undefined;
   readonly method: NonNullable<Row['parity_method']>;
 }
 
-/** Returns how long to wait at most for the replicas to become equal. */
-export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
-  return SETTLE_MS + Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
-}
-
+/** A paused follower is not asked, because its timeout would hold up the next step. */
 export async function readReplicas({ cluster, control, signal, nowMs }: StepContext): Promise<ReplicaReading> {
   const beganMs = nowMs();
-  const { rows } = await tryCheckParity(cluster, { withinMs: 0, signal, gone: control.faults.unableToFollow });
+  const { client, leader } = cluster;
+  const { paused = [], followers = [] } = Object.groupBy(cluster.followers, ({ id }) =>
+    control.faults.isPaused(id) ? 'paused' : 'followers',
+  );
+  const compared = { client, leader, followers, isRemote: cluster.isRemote };
+  const { rows } = await tryCheckParity(compared, { withinMs: 0, signal, gone: control.faults.unableToFollow });
   const isWithoutLeader = rows.some((row) => row.node === cluster.leader.id && !isCompared(row));
-  return { rows, isWithoutLeader, beganMs, endedMs: nowMs() };
+  const ofPaused = isWithoutLeader ? [] : paused.map(({ id, url }) => unreachableRow(id, url));
+  return { rows: [...rows, ...ofPaused].sort((a, b) => compareNodeIds(a.node, b.node)), isWithoutLeader, beganMs, endedMs: nowMs() };
 }
 
-export async function readWhenInSync(context: StepContext, delays: ReadonlyMap<string, Distribution>): Promise<FinalReading> {
-  const { cluster, control, signal, nowMs } = context;
-  const beganMs = nowMs();
-  const { rows, settleMs } = await tryCheckParity(cluster, {
-    withinMs: settleTimeoutMs(delays),
-    signal,
-    gone: control.faults.unableToFollow,
+/**
+ * Stands in for the first reading if the next step must begin at once. The trace then supplies the state of each follower that is up, and
+ * only a load that it does not cover needs the reading.
+ */
+export async function readUnlessTraced(context: StepContext, load: TimedLoad, trace: readonly WriteTrace[]): Promise<ReplicaReading> {
+  const { cluster, control, nowMs } = context;
+  if (parityFromTrace(load.samples, trace) === null) return readReplicas(context);
+  const rows = cluster.followers.map(({ id, url }) => {
+    return control.faults.unavailable.has(id) ? unreachableRow(id, url) : unknownRow(id, url, 'the trace lacks this follower');
   });
+  return { rows, isWithoutLeader: false, beganMs: nowMs(), endedMs: nowMs() };
+}
+
+export async function readWhenInSync({ cluster, control, signal, progress, nowMs }: StepContext, withinMs: Ms): Promise<FinalReading> {
+  progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
+  const beganMs = nowMs();
+  const { rows, settleMs } = await tryCheckParity(cluster, { withinMs, signal, gone: control.faults.unableToFollow });
   return { rows, endedMs: nowMs(), inSyncMs: settleMs === null ? null : beganMs + settleMs };
+}
+
+/** Makes the final comparison of a row, after the wait of the row or of the `parity` step that follows it. Returns null if it has none. */
+export async function readFinally(context: StepContext, step: MeasureStep, load: TimedLoad, delays: Delays): Promise<FinalReading | null> {
+  const { skipsWait, parityWithinMs = null } = step;
+  if (skipsWait && parityWithinMs === null) return null;
+  const leftOfParityMs = lastResponseOf(load) + (parityWithinMs ?? 0) - context.nowMs();
+  return readWhenInSync(context, Math.max(leftOfParityMs, skipsWait ? 0 : settleTimeoutMs(delays)));
+}
+
+function lastResponseOf({ beganMs, elapsedMs }: TimedLoad): Ms {
+  return beganMs + elapsedMs;
+}
+
+function lastAckOf(load: TimedLoad): Ms {
+  const lastAck = load.samples.findLast(({ op, ok }) => op === 'put' && ok);
+  return lastAck === undefined ? lastResponseOf(load) : load.beganMs + lastAck.endMs;
 }
 
 interface ParityEvidence {
   readonly load: TimedLoad;
   readonly first: ReplicaReading;
-  readonly final: FinalReading;
-  /** Null if the trace does not cover the load. */
-  readonly traced: TraceParity | null;
+  readonly final: FinalReading | null;
+  /** Empty if the trace does not show the parity. */
+  readonly trace: readonly WriteTrace[];
 }
 
-/** Combines the two readings of the replicas with the trace. */
-export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { load, first, final, traced }: ParityEvidence): RowParity {
-  const acknowledged = load.samples.filter(({ op, ok }) => op === 'put' && ok);
-  const lastResponseMs = load.beganMs + load.elapsedMs;
-  const lastAckMs = acknowledged.length === 0 ? lastResponseMs : load.beganMs + (acknowledged.at(-1)?.endMs ?? 0);
-  const marks = recorder.marks.list(nowMs());
-  const atLastAck = first.rows.map((row) => {
-    return traced === null ? row : applyTrace(row, traced, audit, wentDownAfter(lastAckMs, row.node, marks));
-  });
+/** Combines the readings of the replicas with the trace. */
+export function rowParity(context: StepContext, evidence: ParityEvidence): RowParity {
+  const { load, first, final, trace } = evidence;
+  const traced = parityFromTrace(load.samples, trace);
+  const lastAckMs = lastAckOf(load);
+  const atLastAck = rowsByTrace(context, first.rows, traced, lastAckMs);
   const totals = parityTotals(atLastAck);
-  const observedSettleMs = final.inSyncMs === null ? null : Math.max(0, final.inSyncMs - lastResponseMs);
+  const observedSettleMs = final?.inSyncMs == null ? null : Math.max(0, final.inSyncMs - lastResponseOf(load));
   const method: RowParity['method'] = {
     source: traced === null ? 'read' : 'trace',
     read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
-    waited_ms: final.endedMs - lastAckMs,
+    ...(final !== null && { waited_ms: final.endedMs - lastAckMs }),
   };
   // The trace has the exact time until the followers were in sync, unless it lacks an acknowledgement (`inSyncAfterMs` is null). The
   // time of the final reading is then used instead, and is only an upper bound.
@@ -103,13 +131,46 @@ export function rowParity({ cluster, audit, recorder, nowMs }: StepContext, { lo
   const responding = totals.match + totals.lag + totals.mismatch + (totals.unknown ?? 0);
   return {
     atLastAck,
-    settled: final.rows,
-    comparedAtMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final.endedMs },
-    totals: { ...totals, unreachable: cluster.followers.length - responding },
+    settled: final?.rows ?? [],
+    comparedAtMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final?.endedMs ?? null },
+    totals: { ...totals, unreachable: context.cluster.followers.length - responding },
     settleMs: observedSettleMs === null ? null : (traced?.inSyncAfterMs ?? observedSettleMs),
-    reachableSettleMs: reachableCatchUpMs(final.rows, traced),
+    reachableSettleMs: reachableCatchUpMs(final?.rows ?? [], traced),
     method: isSettleBound ? { ...method, is_settle_bound: true } : method,
   };
+}
+
+/**
+ * Returns the comparison for a `parity` step that directly follows the load. The row may have waited for longer than that step allows, so
+ * the result describes the moment `withinMs` after the last response, as far as the trace and the readings show it.
+ * @param withinMs null for `parity: now`
+ */
+export function comparisonForStep(context: StepContext, evidence: ParityEvidence, withinMs: Ms | null): StepComparison {
+  const { load, first, final, trace } = evidence;
+  const lastResponseMs = lastResponseOf(load);
+  const lastAckMs = lastAckOf(load);
+  const atMs = lastResponseMs + (withinMs ?? 0);
+  const traced = parityFromTrace(load.samples, trace, atMs - lastAckMs);
+  if (withinMs === null || final === null) return { rows: rowsByTrace(context, first.rows, traced, atMs), atMs };
+
+  const asRead = { rows: final.rows, atMs: final.endedMs };
+  if (final.inSyncMs === null) return asRead;
+  const isTimeExact = traced?.inSyncAfterMs != null;
+  const seenInSyncMs = first.rows.every(hasCaughtUp) ? first.beganMs : final.inSyncMs;
+  const afterMs = (isTimeExact ? lastAckMs + traced.inSyncAfterMs : seenInSyncMs) - lastResponseMs;
+  if (afterMs <= withinMs) return asRead;
+  return { ...(isTimeExact ? { rows: rowsByTrace(context, final.rows, traced, atMs), atMs } : asRead), lateMs: afterMs };
+}
+
+/** Returns the rows of a reading with the counts that the trace has for the time `atMs` of the run. */
+function rowsByTrace(
+  { audit, recorder, nowMs }: StepContext,
+  rows: readonly ParityRow[],
+  traced: TraceParity | null,
+  atMs: Ms,
+): readonly ParityRow[] {
+  const marks = recorder.marks.list(nowMs());
+  return traced === null ? rows : rows.map((row) => applyTrace(row, traced, audit, wentDownAfter(atMs, row.node, marks)));
 }
 
 /** Returns undefined unless some followers were unreachable, and the trace shows when all others had caught up. */

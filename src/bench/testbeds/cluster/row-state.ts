@@ -12,7 +12,7 @@ import type { MeasureStep } from '../../plan/plan.ts';
 import { busyBetween, type MachineTimes, othersBusyBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { FAILOVER_TIMEOUT_MS } from './prepare-row.ts';
-import { type FinalReading, type ReplicaReading, readReplicas, readWhenInSync } from './row-parity.ts';
+import { type FinalReading, type ReplicaReading, readFinally, readReplicas, readUnlessTraced } from './row-parity.ts';
 import { changesSince, cutPeers, type RowSettings } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import type { StepContext } from './step-context.ts';
@@ -29,6 +29,8 @@ export interface StateBefore {
 }
 
 export interface StateAfter {
+  /** The leader's trace of the writes of all clients since the load began. */
+  readonly trace: readonly WriteTrace[];
   /** What other clients or a failover have changed during the load. */
   readonly changes: readonly Caveat[];
   /** The followers that a partition separated from the leader when the load ended. */
@@ -36,7 +38,7 @@ export interface StateAfter {
   /** Has an entry if a CPU quota slowed the load. */
   readonly throttling: readonly Caveat[];
   readonly slowDisk: Caveat | null;
-  readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading };
+  readonly readings: { readonly first: ReplicaReading; readonly final: FinalReading | null };
   /** The fractions of the time in which the leader's event loop, and other programs of the machine, were busy. */
   readonly busy: { readonly leaderBusy: number | null; readonly othersBusy: number | null };
 }
@@ -79,24 +81,28 @@ function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeS
   return isRemote || statuses.length === 0 ? null : readMachineTimes(statuses);
 }
 
-/** Compares the replicas at once, and again when they are in sync. */
+/** Compares the replicas at once, and again when they are in sync, unless the next step must begin at once. */
 export async function readStateAfter(context: StepContext, step: MeasureStep, finished: FinishedRowLoad): Promise<StateAfter> {
   const { cluster } = context;
   const { settings, before, load } = finished;
   const partitioned = partitionedFollowers(context, step, before);
+  const readRest = () => Promise.all([fetchStatuses(context, settings), traceSince(cluster, before.status.head)]);
+  // If nothing has to be waited for, the next step begins after a single round of small requests.
+  const endsAtOnce = step.skipsWait && step.parityWithinMs === undefined && step.during.length === 0 && !traitsOf(cluster.store).hasGateway;
+  const earlyRest = endsAtOnce ? readRest() : null;
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
   const [status, first, changes] = await Promise.all([
     cluster.client.status(before.leader.url).catch(() => null),
-    readReplicas(context),
+    earlyRest?.then(([, trace]) => readUnlessTraced(context, load, trace)) ?? readReplicas(context),
     unplannedChanges(context, step, finished),
   ]);
   warnOfUnloggedWrites(context, step, before.status, status);
-  context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   await load.actions;
-  const final = await readWhenInSync(context, settings.delays);
-  const statuses = await fetchStatuses(context, settings);
+  const final = await readFinally(context, step, load, settings.delays);
+  const [statuses, trace] = await (earlyRest ?? readRest());
   const machine = readTimesIfLocal(cluster, statuses);
   return {
+    trace,
     changes,
     partitioned,
     throttling: throttlingBetween(before.machine, machine),
@@ -158,7 +164,7 @@ function warnOfUnloggedWrites(context: StepContext, { label }: MeasureStep, befo
 
 /**
  * Returns the leader's record of the delays and acknowledgements of each write after version `since`; none if the leader no longer has it.
- * Call it when the followers have caught up, so that late acknowledgements are included.
+ * It includes late acknowledgements only if the followers had time to catch up.
  */
 export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
   return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);

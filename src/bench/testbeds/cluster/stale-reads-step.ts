@@ -7,7 +7,6 @@
 
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { sleepUntil } from '../../../io/clock.ts';
@@ -17,10 +16,11 @@ import { LoadConnection } from '../../../store/client/load-client.ts';
 import { type StaleRead, stalePoints } from '../../analysis/followers/stale-reads.ts';
 import { ReadJudge } from '../../analysis/followers/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
+import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { closingAfter } from '../../workload/load-connections.ts';
 import { prepareRow } from './prepare-row.ts';
-import { settleTimeoutMs } from './row-parity.ts';
+import { readWhenInSync } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
 import { traceSince } from './row-state.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
@@ -65,9 +65,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     await Promise.all(clients.map(runWriter));
     return status;
   });
-  // The comparison only waits for the followers to catch up. The prediction treats a follower as down for a write if the trace lacks
-  // its acknowledgement, so the trace is read afterwards.
-  await tryCheckParity(cluster, { withinMs: settleTimeoutMs(settingsBefore.delays), signal, gone: control.faults.unableToFollow });
+  if (!step.skipsWait) await readWhenInSync(context, settleTimeoutMs(settingsBefore.delays));
   if (changesClusterQuorum) await control.settings.setQuorum(settingsBefore.quorum);
   const trace = isDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, settingsBefore.up))

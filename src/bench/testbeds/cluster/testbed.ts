@@ -16,14 +16,16 @@ import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import type { Audit } from '../../analysis/writes/loss-total.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterCondition } from '../../plan/condition.ts';
-import { type ExperimentPlan, isOnCluster, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
+import { type ExperimentPlan, isOnCluster, type MeasureStep, type RebuildStep, rowsOf, type Step } from '../../plan/plan.ts';
 import { fillingOf, warmUpOf } from '../../plan/warm-up.ts';
+import { applySettings, applySettingsIfLeading } from './apply-settings.ts';
 import { runChaosStep } from './chaos-step.ts';
-import { runDataStep, runParityStep, runWaitStep } from './data-steps.ts';
+import { runDataStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
-import { applySettings, measureRow } from './measure-step.ts';
+import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
+import { runParityStep, type StepComparison } from './parity-step.ts';
 import { requireReadNodes } from './read-nodes.ts';
 import { rehearse } from './rehearse.ts';
 import { type Delays, readDelays, readRowSettings } from './row-settings.ts';
@@ -51,6 +53,8 @@ export class ClusterTestbed implements Testbed {
   #rowStart: ClusterCondition | null = null;
   /** The delays that a sweep has replaced since its last row. If one was lowered, the next row waits for the messages that still have it. */
   readonly #earlierDelays: Delays[] = [];
+  /** What the last row has found for a `parity` step that follows it. */
+  #forParityStep: StepComparison | null = null;
   /** The messages about replaced clusters that could not be removed completely. */
   readonly #failures: string[] = [];
   readonly #audit = new WriteAudit();
@@ -139,28 +143,31 @@ export class ClusterTestbed implements Testbed {
     switch (step.kind) {
       case 'measure': {
         assert(isOnCluster(context.plan), 'only a plan for a cluster opens one');
-        if (step.set.network?.delay) await this.#rememberDelays(context);
+        if (step.set.network?.delay || followsSweepOfDelay(context.plan, step)) await this.#rememberDelays(context);
         await applySettings(context, step);
         this.#rowStart = conditionOf(context);
         // `fillingOf` says whether the keys must be written again before this row.
         const past = { ...fillingOf(context.plan, step), earlierDelays: this.#earlierDelays.splice(0) };
-        const row = await measureRow(context, step, past);
-        return done(row && `${row.successes} of ${row.requests} writes acknowledged`);
+        const measured = await measureRow(context, step, past);
+        this.#forParityStep = measured?.forParityStep ?? null;
+        return done(measured && `${measured.row.successes} of ${measured.row.requests} writes acknowledged`);
       }
       case 'undo':
         await this.#rememberDelays(context);
         return done(await runUndoStep(context, this.#rowStart as ClusterCondition));
       case 'stale-reads':
+        await applySettings(context, step);
         return done(await runStaleStep(context, step));
       case 'durability':
         return done(await runDurabilityStep(context, step));
       case 'chaos':
         return done(await runChaosStep(context, step));
       case 'parity':
-        return runParityStep(context, step);
+        return runParityStep(context, step, this.#forParityStep);
       case 'put':
       case 'get':
       case 'del':
+        await applySettingsIfLeading(context, step);
         return runDataStep(context, step);
       case 'wait':
         context.progress({ phase: 'waiting', text: step.title });
@@ -234,6 +241,13 @@ export class ClusterTestbed implements Testbed {
     this.#audit.addUnmeasured(context, samples, 'fill');
     if (warmUp.rehearsal !== null) await rehearse(context, warmUp.rehearsal, samples.length);
   }
+}
+
+/** Returns true if the row restores the network of a sweep after which kvctl has waited, so that it must not measure its messages. */
+function followsSweepOfDelay(plan: ExperimentPlan, step: MeasureStep): boolean {
+  const rows = rowsOf(plan);
+  const restoresNetwork = step.restores?.some(({ kind }) => kind === 'network') ?? false;
+  return restoresNetwork && !rows[rows.indexOf(step) - 1]?.skipsWait;
 }
 
 /** Returns the error of a step that began while a fault of the plan kept the leader down. */

@@ -6,6 +6,7 @@
  */
 import { describeAction } from '../../../cluster/model/action.ts';
 import { type ClusterCondition, FAULT_STAGES, LEADER_STAGES, REPAIR_STAGES, type RestoreStage } from '../../plan/condition.ts';
+import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import { readWhenInSync } from './row-parity.ts';
 import { perform, type StepContext } from './step-context.ts';
 
@@ -34,10 +35,9 @@ export async function runUndoStep(context: StepContext, wanted: ClusterCondition
   await control.leadership.ensureLeader();
   performed.push(...control.leadership.describeChange(previousLeader));
   await run(LEADER_STAGES);
-  context.progress({ phase: 'settling', text: 'waiting until the replicas are in sync' });
   // Only the wait matters here, and not the reading. The delays determine its timeout.
   const delaysByNode = new Map([...wanted.settings.links].map(([id, { delay }]) => [id, delay]));
-  await readWhenInSync(context, delaysByNode);
+  await readWhenInSync(context, settleTimeoutMs(delaysByNode));
   await run(FAULT_STAGES);
   return performed.join('; ') || 'nothing was left to undo';
 }

@@ -4,11 +4,11 @@ import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
+import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { WarmUpPlan } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
 import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
-import { settleTimeoutMs } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
 
 /**

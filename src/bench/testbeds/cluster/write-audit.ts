@@ -224,6 +224,7 @@ export class WriteAudit {
       isDisturbed: this.#isDisturbed,
       hasEndedWithoutLeader: this.#hasEndedWithoutLeader,
       lossPeriods: this.#ledgers.flatMap(({ lossPeriods }) => lossPeriods),
+      otherLosses: this.#ledgers.map(({ otherLosses }) => otherLosses),
       takeovers: this.#takeovers,
       contradictions: this.#contradictions,
     };

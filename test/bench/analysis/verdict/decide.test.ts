@@ -37,13 +37,13 @@ const EXIT_CODES: Readonly<Record<FindingKind, readonly [bench: number, withLimi
   error: [1, 1, 1, 1],
   missed_threshold: [99, 99, 99, 99],
   broken_cluster: [1, 1, 1, 1],
-  failed_writes: [1, 1, 5, 0],
-  failed_reads: [1, 1, 5, 0],
+  failed_writes: [1, 1, 5, 5],
+  failed_reads: [1, 1, 5, 5],
   slow_machine: [5, 5, 5, 5],
-  dropped_requests: [5, 5, 5, 0],
+  dropped_requests: [5, 5, 5, 5],
   undecided: [5, 5, 5, 5],
   missed_fault: [5, 5, 5, 0],
-  unreliable_mean: [5, 0, 5, 0],
+  unreliable_mean: [5, 0, 0, 0],
   unchecked: [0, 0, 0, 0],
 };
 const WORST_FIRST = Object.keys(EXIT_CODES) as FindingKind[];
@@ -84,9 +84,13 @@ test.each<[string, Finding[], Policy, JudgedThreshold[], number]>([
   ['failed==0 does not cover reads', [READS], SCENARIO, [met('failed==0')], 5],
   ['reads_failed covers reads', [READS], SCENARIO, [met('reads_failed>0')], 0],
   ['covered reads do not excuse writes', [READS, WRITES], SCENARIO, [met('reads_failed>0')], 5],
-  ['covered writes excuse reads and the mean', [READS, WRITES, MEAN], SCENARIO, [met('failed>0')], 0],
+  ['covered writes excuse reads', [READS, WRITES], SCENARIO, [met('failed>0')], 0],
   ['covered writes excuse no other row', [found('failed_writes', 'a1'), found('failed_reads', 'a2')], SCENARIO, [met('ok>0', 'a1')], 5],
   ['a threshold on latency needs the mean', [WRITES, MEAN], SCENARIO, [met('failed>0'), met('p(95)<9')], 5],
+  ['other thresholds do not', [MEAN], SCENARIO, [met('failed==0'), met('rate>40'), met('reads_mean<9')], 0],
+  ['nor does a threshold on the latency of another row', [found('unreliable_mean', 'a2')], SCENARIO, [met('mean<9', 'a1')], 0],
+  ['accept_inconclusive accepts a mean that a threshold needs', [MEAN], ACCEPTING, [met('mean<9')], 0],
+  ['`lost` does not cover a loss outside of its load', [found('lost_writes', '')], SCENARIO, [met('lost==0')], 3],
   ['a covered loss excuses failures', [LOST, WRITES, READS], SCENARIO, [met('lost>0')], 0],
   ['covered failures excuse no loss', [LOST, WRITES], SCENARIO, [met('failed>0')], 3],
   ['covered failures excuse no dropped requests', [WRITES, found('dropped_requests')], SCENARIO, [met('failed>0')], 5],
@@ -138,9 +142,9 @@ test('one more finding never improves the verdict, unless it is a failed or lost
 });
 
 const MAY_ACCEPT: Readonly<Record<string, readonly FindingKind[]>> = {
-  failed: ['failed_writes', 'failed_reads', 'unreliable_mean'],
-  ok: ['failed_writes', 'failed_reads', 'unreliable_mean'],
-  lost: ['lost_writes', 'failed_writes', 'failed_reads', 'unreliable_mean'],
+  failed: ['failed_writes', 'failed_reads'],
+  ok: ['failed_writes', 'failed_reads'],
+  lost: ['lost_writes', 'failed_writes', 'failed_reads'],
   reads_failed: ['failed_reads'],
   dropped: ['dropped_requests'],
 };

@@ -43,9 +43,9 @@ export class Story {
   }
 
   get audit(): Audit {
-    const { isCountPending, lossPeriods } = this.ledger;
+    const { isCountPending, lossPeriods, otherLosses } = this.ledger;
     const ending = { isComplete: true, isDisturbed: true, hasEndedWithoutLeader: isCountPending };
-    return { ...ending, steps: this.#steps, lossPeriods, takeovers: [], contradictions: new Map() };
+    return { ...ending, steps: this.#steps, lossPeriods, otherLosses: [otherLosses], takeovers: [], contradictions: new Map() };
   }
 
   /** Counts `lost` of the last step, by the last reading. */

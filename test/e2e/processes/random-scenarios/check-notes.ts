@@ -61,7 +61,7 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^Of each sweep, the row with the fewest in sync is shown/, (_, { run, table }) => table.split('\n').length <= run.loads.length + 2],
   [/^Not compared, because the leader did not respond: (.*)\.$/, ([names = ''], { run }) => names.split(/, | and /).every(lostLeader(run))],
   [/^(?:Quorum \d|".*") left (\d) in sync, because the fastest followers differ/, ([n], { stored }) => leftInSync(stored, Number(n))],
-  [/^(?:In the end|After (?:the|each) load|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
+  [/^(?:In the end|After (?:the load|each load|each wait)|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
   [/^Afterwards, at step "(.*)", all followers matched the leader\.$/, ([step], { stored }) => isInSyncAt(stored, step)],
 ];
 

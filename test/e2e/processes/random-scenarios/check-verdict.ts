@@ -18,7 +18,7 @@ const VERDICTS: Readonly<Record<number, string>> = { 0: 'ok', 5: 'inconclusive',
 export function checkVerdict(run: RawRun, stored: StoredVerdict, exitCode: number | null, outputs: readonly string[]): string[] {
   const rows = stored.sweeps.flatMap(({ results }) => results);
   const judged = run.loads.map((load) => judgeLoad(load, rows, run.thresholds));
-  const isInconclusive = !run.acceptsInconclusive && judged.some((each) => each.isFailing || each.hasFailingReads || each.isUnreliable);
+  const isInconclusive = judged.some((each) => each.isFailing || each.hasFailingReads || (each.isUnreliable && !run.acceptsInconclusive));
   const code = Math.max(judged.some(({ isMissed }) => isMissed) ? 99 : 0, isInconclusive ? 5 : 0);
   if (exitCode !== code) return [`the exit code is ${exitCode}, but the raw data give ${code}: ${JSON.stringify(judged)}`];
 
@@ -65,9 +65,9 @@ function judgeLoad(load: RawLoad, allRows: readonly StoredRow[], all: readonly W
   const failingReads = rows.filter(({ row }) => failuresIn(readsOf(row)) > readsOf(row).length / 100);
   const hasFailingReads = failingReads.some(({ row }) => !isPlanned(row) && !expectsFailures(row));
 
-  const hasExpectedFailures = withOwnFailures.some(({ row }) => isCovered(row));
-  const isDisturbed = rows.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
-  return { isMissed, isFailing, hasFailingReads, isUnreliable: isDisturbed && (limitsLatency || !hasExpectedFailures) };
+  const needingMean = rows.filter(({ row }) => thresholdsOf(row).some(({ about }) => about === 'latency'));
+  const isUnreliable = needingMean.some(({ caveats }) => caveats.some(({ code }) => code !== 'failed_writes'));
+  return { isMissed, isFailing, hasFailingReads, isUnreliable };
 }
 
 /** Returns the writes of a row that were sent when the change of the quorum or the network that begins it had taken effect. */

@@ -85,10 +85,10 @@ export async function drawScenario(seed: number): Promise<DrawnScenario> {
     for (const row of rows) {
       const words = [name, ...row.map((pair) => pair.join('='))];
       const { concurrency = (load as { concurrency?: number }).concurrency, ...settings } = Object.fromEntries(row);
-      Object.assign(state, settings);
       const table = words.slice(0, Math.max(1, row.length)).join(' ');
       loads.push({
         ...state,
+        ...settings,
         name: words.join(' '),
         step: name,
         sweep: table,
