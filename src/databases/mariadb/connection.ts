@@ -5,7 +5,7 @@
 
 import { once } from 'node:events';
 import { connect, type NetConnectOpts, type Socket } from 'node:net';
-import { type ConnectionOptions, createConnection, type Connection as Driver } from 'mysql2';
+import { type ConnectionOptions, createConnection, type Connection as Driver, type PrepareStatementInfo } from 'mysql2';
 import { afterAwake } from '../../io/suspension.ts';
 import type { Ms } from '../../lib/units.ts';
 
@@ -55,6 +55,8 @@ export class Connection {
   readonly #socket: Socket;
   readonly #driver: Driver;
   readonly #waiting = new Set<Done>();
+  /** By their texts. The driver's `execute` has a cache of its own, which its `prepare` does not fill. */
+  readonly #statements = new Map<string, PrepareStatementInfo>();
 
   private constructor(socket: Socket, options: ConnectionOptions) {
     this.#socket = socket;
@@ -89,13 +91,20 @@ export class Connection {
   }
 
   /** Runs a prepared statement, so the values are never read as SQL, whatever the `sql_mode` of the server is. */
-  execute<Row>(text: string, values: readonly Value[]): Promise<Row[]> {
-    return this.#call((done) => this.#driver.execute(text, [...values], done));
+  async execute<Row>(text: string, values: readonly Value[]): Promise<Row[]> {
+    const statement = this.#statements.get(text) ?? (await this.#prepare(text));
+    return this.#call((done) => statement.execute([...values], done));
   }
 
   /** Prepares a statement, so that its first `execute` needs no further round trip. */
   async prepare(text: string): Promise<void> {
-    await this.#call((done) => this.#driver.prepare(text, done));
+    if (!this.#statements.has(text)) await this.#prepare(text);
+  }
+
+  async #prepare(text: string): Promise<PrepareStatementInfo> {
+    const statement = await this.#call<PrepareStatementInfo>((done) => this.#driver.prepare(text, done));
+    this.#statements.set(text, statement);
+    return statement;
   }
 
   /** Returns the variables or counters that a `show` statement lists, by their names in lower case. */

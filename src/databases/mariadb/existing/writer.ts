@@ -47,16 +47,15 @@ export class MariadbWriter implements LoadClient {
   }
 
   async open(): Promise<void> {
-    await this.get('');
+    const prepared = await this.#answer((primary, table) => timeOf(() => primary.prepare(writeTo(table))));
+    if (prepared.ok) await this.get('');
   }
 
   put(key: string, valueText: string): Promise<LoadResponse> {
     return this.#answer(async (primary, table) => {
       const { dialect, waits, onCommit, onUnreplicated, login } = this.#options;
-      // A write that changed nothing would not be replicated.
-      const text = `insert into ${table} values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1`;
       const before = waits ? await countersOf(primary) : null;
-      const answer = await timeOf(() => primary.execute(text, [key, valueText, valueText]));
+      const answer = await timeOf(() => primary.execute(writeTo(table), [key, valueText, valueText]));
       const mark = onCommit === null ? null : await dialect.markOf(primary);
       const after = waits ? await countersOf(primary) : null;
       if (mark?.id === '' || mark?.id === this.#lastMarkId)
@@ -94,6 +93,11 @@ export class MariadbWriter implements LoadClient {
       return { ...(await timed(async () => ({ error: code }))), startMs };
     }
   }
+}
+
+/** The statement counts the writes of a key, because a write that changed nothing would not be replicated. */
+function writeTo(table: string): string {
+  return `insert into ${table} values (?, ?, 1) on duplicate key update value = ?, writes = writes + 1`;
 }
 
 /** Times one statement, without the questions before and after it. Rejects if the statement does. */
