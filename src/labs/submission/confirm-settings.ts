@@ -123,7 +123,7 @@ async function setsQuorum(trial: Trial, name: string): Promise<boolean> {
   if ((await starter.firstAccepted([{}])) === null) return false;
   const lowest = await starter.setQuorum(1);
   const low = lowest < followers ? await effectAt(trial, lowest) : null;
-  if (low === null || !(await starter.startWith(followers)).ok) return false;
+  if (low === null || (await starter.setQuorum(followers)) === lowest) return false;
   const high = await effectAt(trial, lowest);
   if (high === null) return false;
   const fewer = low.holders.filter((holders) => holders < Math.min(...high.holders));

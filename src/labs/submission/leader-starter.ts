@@ -31,7 +31,9 @@ const PAUSE_MS = 100;
 /** A key with a value at every leader that was started here. */
 export const START_KEY = 'checkstart';
 
-/** Remembers which values the leader refused. */
+/**
+ * Remembers which values the leader refused. The two bounds of a delay always differ, because a function like `randomInt(500, 500)` throws.
+ */
 export class LeaderStarter {
   /** In sentences for people. */
   readonly refusals: string[] = [];
@@ -59,9 +61,9 @@ export class LeaderStarter {
     this.#signal = signal;
   }
 
-  /** Returns the unit of the delays, which writes with a delay of 1 tell; null if they do not. */
+  /** Returns the unit of the delays, which writes with delays from 1 to 2 tell; null if they do not. */
   async measureUnit(settings: DelaySettings): Promise<Unit | null> {
-    const isSecond = await this.#holdsWrites(withBounds(settings, 1, 1), 1_000);
+    const isSecond = await this.#holdsWrites(withBounds(settings, 1, 2), 1_000);
     if (isSecond === null) return null;
     return isSecond ? 's' : 'ms';
   }
@@ -69,10 +71,10 @@ export class LeaderStarter {
   /** Returns true if writes take as long as these variables say in this unit, and less if they say almost nothing. */
   async takesDelays(settings: DelaySettings, unit: Unit): Promise<boolean> {
     // A program may take only whole seconds.
-    const ms = unit === 's' ? 1_000 : TRIED_DELAY_MS;
-    const bounds = (value: number): Variables => withBounds({ ...settings, unit }, value, value);
-    if ((await this.#holdsWrites(bounds(convert(ms, 'ms', unit)), ms)) !== true) return false;
-    return (await this.#holdsWrites(bounds(unit === 's' ? 0 : convert(1, 'ms', unit)), ms)) === false;
+    const [longMs, shortMs, widthMs] = unit === 's' ? [1_000, 0, 1_000] : [TRIED_DELAY_MS, 1, 1];
+    const from = (ms: Ms): Variables => withBounds({ ...settings, unit }, convert(ms, 'ms', unit), convert(ms + widthMs, 'ms', unit));
+    if ((await this.#holdsWrites(from(longMs), longMs)) !== true) return false;
+    return (await this.#holdsWrites(from(shortMs), longMs)) === false;
   }
 
   /** Returns true if all writes take this long with these delays; null if the leader does not start with them, or its writes fail. */

@@ -1,9 +1,10 @@
 /** Of several variables that may set the quorum or the delays, kvctl takes only one whose effect it has seen. */
+import { randomInt } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { settingsOf, type Variables } from '../../../src/labs/compose/settings.ts';
 import { chooseDelays, confirmSettings, type Trial } from '../../../src/labs/submission/confirm-settings.ts';
 import type { SourceVariable } from '../../../src/labs/submission/source-settings.ts';
-import { ok } from '../../../src/lib/result.ts';
+import { fail, ok } from '../../../src/lib/result.ts';
 import { pass, type Store, startStore, stopClock, USUAL, usual } from '../small-store.ts';
 
 interface Program {
@@ -11,18 +12,27 @@ interface Program {
   readonly sources?: readonly SourceVariable[];
   /** True if it acknowledges writes without their quorum, and sends them to no more followers than that. */
   readonly isCareless?: boolean;
+  /** It does not start with a higher quorum. */
+  readonly maxQuorum?: number;
 }
 
-/** Starts a leader with three followers. It reads QUORUM_SIZE and NET_DELAY_MIN, and fails all writes if QUORUM_BUDGET is below 2. */
-async function start({ file, sources = [], isCareless = false }: Program): Promise<Trial & { readonly environment: () => Variables }> {
+/** Starts a leader with three followers. It reads QUORUM_SIZE and NET_DELAY_*, and fails all writes if QUORUM_BUDGET is below 2. */
+async function start({
+  file,
+  sources = [],
+  isCareless = false,
+  maxQuorum = 3,
+}: Program): Promise<Trial & { readonly environment: () => Variables }> {
   stopClock();
   let environment = file;
   const down = new Set<string>();
   const copies = new Map(['f1', 'f2', 'f3'].map((name) => [name, new Map<string, unknown>()]));
   const lead: Store = (request, data) => {
     if (request.call !== 'POST /write') return usual(request, data);
-    const { QUORUM_SIZE = '1', QUORUM_BUDGET = '9', NET_DELAY_MIN = '0' } = environment;
-    pass(Number(NET_DELAY_MIN));
+    const { QUORUM_SIZE = '1', QUORUM_BUDGET = '9', NET_DELAY_MIN = '0', NET_DELAY_MAX = '1' } = environment;
+    // `randomInt` throws for an empty range, as its relatives in Go, Java and Python do.
+    if (NET_DELAY_MIN === NET_DELAY_MAX) return [500];
+    pass(randomInt(Number(NET_DELAY_MIN), Number(NET_DELAY_MAX)));
     const up = [...copies].filter(([name]) => !down.has(name));
     for (const [, copy] of isCareless ? up.slice(0, Number(QUORUM_SIZE)) : up) void usual(request, copy);
     const isMet = isCareless || up.length >= Number(QUORUM_SIZE);
@@ -41,7 +51,7 @@ async function start({ file, sources = [], isCareless = false }: Program): Promi
     restart: async (leaderOnly, shared) => {
       environment = { ...file, ...leaderOnly, ...shared };
       down.clear();
-      return ok(null);
+      return Number(environment['QUORUM_SIZE'] ?? 1) > maxQuorum ? fail('the quorum is too high') : ok(null);
     },
   };
   const servers = { leader, followers, mapping: USUAL, timeoutMs: 60_000 };
@@ -57,6 +67,11 @@ test.for([
   const { settings, unconfirmed } = await confirmSettings(trial);
   expect(settings).toMatchObject({ quorum: { name: 'QUORUM_SIZE', value: 2 }, guessed: [] });
   expect([unconfirmed.quorum, trial.environment()]).toEqual([null, file]);
+});
+
+test('the quorum is tried at the highest value that the leader takes, which may be below the number of followers', async () => {
+  const { settings } = await confirmSettings(await start({ file: { QUORUM_BUDGET: '3', QUORUM_SIZE: '2' }, maxQuorum: 2 }));
+  expect(settings.quorum).toMatchObject({ name: 'QUORUM_SIZE' });
 });
 
 test('if no candidate has an effect, none is set, and the result names them and the line of the mapping file', async () => {
