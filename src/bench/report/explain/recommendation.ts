@@ -90,7 +90,8 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   const possibleQuorums = Array.from({ length: quorumLimit(answer.store, followers).most }, (_, index) => index + 1);
   // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
   const safest = possibleQuorums.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
-  if (survivableFailures(safest) === 0) return 'No quorum is recommended: surviving any one failed node takes 2 followers.';
+  if (survivableFailures(safest) === 0)
+    return 'Recommended: quorum 1, which keeps every write if the leader fails. Writes stop while the only follower is down.';
 
   const failures = survivableFailures(safest) === 1 ? 'any one failed node' : `any ${survivableFailures(safest)} failed nodes`;
   const wasFollowerUnreachable = rows.some((row) => row.parity_at_last_ack.unreachable > 0);
