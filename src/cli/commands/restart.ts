@@ -69,7 +69,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;
     return removed === null ? line : `${line}; its data was removed, ${removed}, and a leader will fill it again`;
   });
-  const nothing = `no node is down or has failed; to restart one that runs, name it: ${suggest('restart n2', nameOption(name))}`;
+  const nothing = `no node is down or has failed; to restart one that runs, name it: ${suggest('restart NODE', nameOption(name))}`;
   context.out.result({
     table: () => [...lines, ...leaderLines].join('\n') || nothing,
     json: { name, nodes: rows },

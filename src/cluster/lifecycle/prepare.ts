@@ -14,6 +14,7 @@ import { thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { PROTOCOL } from '../../store/api/protocol.ts';
+import { STORES } from '../../store/api/store.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
@@ -45,7 +46,10 @@ export function resolveSpec(input: ClusterSpecInput & { readonly name: string },
   const { quorum, delay, ...others } = existing;
   const hasSameSize = (input.followers ?? existing.followers) === existing.followers;
   const kept = hasSameSize ? { quorum, delay, ...others } : others;
-  return parseSpec({ ...kept, ...input, settings: { ...existing.settings, ...input.settings } });
+  // Only kvctl's own nodes have settings, so a database that is asked for in their place gets none of them.
+  const store = STORES.find((each) => each === input.store) ?? existing.store;
+  const keptSettings = traitsOf(store).hasGateway ? {} : existing.settings;
+  return parseSpec({ ...kept, ...input, settings: { ...keptSettings, ...input.settings } });
 }
 
 /** Returns the simulated loss for a new start. It stays when the delays stay, even if the data are gone, as those of the memory store are. */

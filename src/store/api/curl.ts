@@ -7,10 +7,10 @@ export function tokenExpression(cluster: string | null): string {
 }
 
 /**
- * Returns the line that reads the quorum, or sets it to 2. The body is in `$'…'`, in which bash and zsh read `\"` as `"`. So the line also
- * works if it is copied from the JSON text of an error.
+ * Returns the line that reads the quorum, or the example that sets it to 2. The first has no quotes, so it also works if it is copied from
+ * the JSON text of an error.
  */
 export function quorumCurl(origin: string, cluster: string | null, method: 'GET' | 'POST'): string {
   const read = `echo Authorization: Bearer ${tokenExpression(cluster)} | curl -H @- ${origin}/admin/quorum`;
-  return method === 'GET' ? read : `${read} -H 'Content-Type: application/json' -d $'{"write_quorum":2}'`;
+  return method === 'GET' ? read : `${read} -H 'Content-Type: application/json' -d '{"write_quorum":2}'`;
 }

@@ -71,8 +71,9 @@ function adviceFor({ url = '', method, headers, socket }: IncomingMessage, clust
   if (!/^\/admin\/quorum(\?|$)/.test(url)) return `In a shell, the token is ${tokenExpression(cluster)}`;
   // Only characters without a meaning to a shell are repeated.
   const host = /^[\w.-]+(:\d+)?$/.test(headers.host ?? '') ? headers.host : `127.0.0.1:${socket.localPort}`;
-  if (method !== 'POST') return `To read the quorum, run: ${quorumCurl(`http://${host}`, cluster, 'GET')}`;
-  return `To set quorum 2, run: ${quorumCurl(`http://${host}`, cluster, 'POST')}`;
+  const line = quorumCurl(`http://${host}`, cluster, 'GET');
+  // The body has not been read, so the advice cannot repeat the quorum that the caller has asked for.
+  return method === 'POST' ? `To send the token, add your options -H and -d to this: ${line}` : `To read the quorum, run: ${line}`;
 }
 
 /** Returns the response to `GET /proof`; `prover` is null for a node without a token. */

@@ -32,13 +32,14 @@ async function paste(shell: string, line: string, { home, variables }: Target): 
   return JSON.parse((await promisify(execFile)(shell, ['-c', `${SHELL_GUARDS}\n${line}`], options)).stdout);
 }
 
-/** Returns the line of the 401 as curl prints it, and as a program decodes it. */
+/** Returns the line of the 401 as curl prints it, and as a program decodes it. For a POST, it gets the options that set quorum 2. */
 async function linesOfRefusal({ url, token }: Target, method: 'GET' | 'POST'): Promise<string[]> {
   const response = await fetch(`${url}/admin/quorum`, { method });
   const text = await response.text();
   expect(response.status).toBe(401);
   expect(text).not.toContain(token);
-  return [/run: (.*)","definite"/.exec(text)?.[1] ?? '', JSON.parse(text).message.split('run: ')[1]];
+  const options = method === 'POST' ? ` -H 'Content-Type: application/json' -d '{"write_quorum":2}'` : '';
+  return [/echo .*(?=","definite")/.exec(text), /echo .*/.exec(JSON.parse(text).message)].map((line) => `${line?.[0]}${options}`);
 }
 
 /** Returns the lines of the help and the manual with this source of the token. Tests cannot use the default port. */
