@@ -1,4 +1,5 @@
 /** Says if the simulated delays of a running cluster make writes time out, although enough followers are available. */
+
 import { describeLongDelay, MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING, quorumTimeoutMs } from '../bench/analysis/quorums/quorum-timeout.ts';
 import { cdfKth } from '../bench/stats/order-statistic.ts';
 import { conditionsOf } from '../cluster/inspect/advice.ts';
@@ -9,6 +10,7 @@ import { reachableFollowers } from '../cluster/model/diagnosis.ts';
 import { delayInForce, type SettingsInForce } from '../cluster/model/settings-in-force.ts';
 import { traitsOf } from '../databases/traits.ts';
 import { parseDistribution } from '../lib/distribution.ts';
+import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { StoreName } from '../store/api/store.ts';
 import type { Context } from './context.ts';
@@ -25,8 +27,18 @@ export interface LongDelay {
   readonly isEveryWrite: boolean;
 }
 
+/** Lets the error of a write that has missed its quorum name the delays, if they explain it. Returns any other error as it is. */
+export async function withLongDelay(error: KvctlError, cluster: Cluster): Promise<KvctlError> {
+  const { code, finding, outline, detail, isDiagnosed } = error;
+  if (isDiagnosed || code !== 'quorum_not_met' || outline?.write === undefined) return error;
+  const longDelay = await findLongDelay(cluster, outline.write).catch(() => null);
+  if (longDelay === null) return error;
+  const message = `${outline.failure}: ${longDelay.cause}\ngive the next write a longer --timeout\n${outline.afterwards}`;
+  return new KvctlError(code, { message, finding, isDiagnosed: true }, detail, error);
+}
+
 /** Returns null unless the delays of the available followers can make a write time out. */
-export async function findLongDelay(cluster: Cluster, own: OwnLimits = {}): Promise<LongDelay | null> {
+async function findLongDelay(cluster: Cluster, own: OwnLimits = {}): Promise<LongDelay | null> {
   const status = await clusterStatus(cluster, { isBrief: true });
   const settings = await readSettings(cluster, status);
   const followers = reachableFollowers({ nodes: conditionsOf(cluster, status), leader: status.leader });

@@ -98,7 +98,9 @@ async function explainError(error: KvctlError, context: Context, command: Comman
     return new KvctlError(error.code, otherProtocolWarning(context.usedCluster) ?? error.message, error.detail, error);
   }
   const { withDiagnosis } = await import('../cluster/inspect/diagnosed-error.ts');
-  return withDiagnosis(error, context.usedCluster);
+  const diagnosed = await withDiagnosis(error, context.usedCluster);
+  if (diagnosed.code !== 'quorum_not_met') return diagnosed;
+  return (await import('./long-delays.ts')).withLongDelay(diagnosed, context.usedCluster);
 }
 
 /** @param context undefined if the command failed before it began to run */

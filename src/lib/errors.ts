@@ -218,6 +218,8 @@ export interface ErrorOutline {
   readonly lacks?: 'leader' | 'followers';
   /** What has failed. By default the node that did not respond, if any. */
   readonly failure?: string;
+  /** The quorum and the timeout that the failed write had in place of the cluster's. */
+  readonly write?: { readonly quorum?: number | undefined; readonly timeout?: number | undefined };
   /** A more exact cause than that of the diagnosis. */
   readonly cause?: string;
   /** The last line, after the next step. */

@@ -50,14 +50,15 @@ The version, for \`kvctl put --if-version\`, is shown on a terminal and by -o js
 
 export async function run(context: Context, options: GetOptions, key: string): Promise<number> {
   const { node: selector, read, minVersion, timeout } = options;
+  // The node must end such a wait itself, because only it can say what it has waited for.
+  const mayWait = minVersion !== undefined || read === 'linearizable';
   const get = (client: KvClient, url: string): Promise<ReadResponse> =>
-    client.get(url, key, { read, minVersion, timeoutMs: minVersion === undefined ? undefined : timeout });
+    client.get(url, key, { read, minVersion, timeoutMs: mayWait ? timeout : undefined });
   const isList = namesGroup(selector) || listItems(selector).length > 1;
   const cluster = await clusterOf(context, { timeoutMs: timeout, needs: isList ? 'leader' : neededFor(selector) });
   warnOfMemberChange(context, cluster);
   const ids = selector === 'leader' ? [] : await resolveWithLastLeader(cluster, selector, { timeoutMs: timeout });
   if (ids.length > 1) {
-    const mayWait = minVersion !== undefined || read === 'linearizable';
     const timeoutMs = timeout ?? (mayWait ? DEFAULT_TIMEOUT_MS : SILENT_NODE_MS);
     const client = new KvClient({ ...accessTo(cluster), timeoutMs });
     const copies = await readCopies(cluster, ids, timeoutMs, (url) => get(client, url));

@@ -16,7 +16,6 @@ import type { Ms } from '../../lib/units.ts';
 import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
-import type { LongDelay } from '../long-delays.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
 import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
@@ -181,16 +180,8 @@ class Writer {
     const failure = outline?.failure ?? this.#source.name;
     const caveat = 'this write and others that had begun may still be committed';
     const afterwards = definite ? this.#progress() : `${caveat}\n${this.#progress()}`;
-    const longDelay = code === 'quorum_not_met' ? await this.#findLongDelay() : null;
-    const explained = longDelay && `${failure}: ${longDelay.cause}\ngive the import a longer --timeout\n${afterwards}`;
-    const text = { message: explained ?? `${message}\n${this.#progress()}`, outline: { failure, afterwards } };
+    const text = { message: `${message}\n${this.#progress()}`, outline: { failure, afterwards, write: this.#options } };
     throw new KvctlError(code, text, { ...detail, keys_written: this.written }, this.#error);
-  }
-
-  async #findLongDelay(): Promise<LongDelay | null> {
-    // Only a failed write loads the diagnosis.
-    const { findLongDelay } = await import('../long-delays.ts');
-    return findLongDelay(this.#cluster, this.#options).catch(() => null);
   }
 
   #progress(): string {

@@ -1,11 +1,12 @@
 /** What `put` and `del` share: their options, the call itself, and the text about its outcome. */
 
 import type { Command } from 'commander';
-import { type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS } from '../../cluster/inspect/cluster-ref.ts';
+import { type Cluster, failoverMsOf, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { requireLeader } from '../../cluster/inspect/leader.ts';
 import { type RetryOptions, retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import { host } from '../../io/host/host.ts';
-import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
+import { type ErrorOutline, KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { formatMs } from '../../lib/units.ts';
 import type { WriteResponse } from '../../store/api/api.ts';
@@ -85,10 +86,19 @@ export async function timedWrite(
         error,
       );
     }
-    // Only a failed write loads the diagnosis.
-    const { explainMissedQuorum } = await import('./missed-quorum.ts');
-    throw await explainMissedQuorum(error, cluster, { quorum, timeout, read });
+    throw missedQuorumError(error, cluster, { quorum, timeout }, read);
   }
+}
+
+/** Returns the error with what a diagnosis needs. `read` is the command that shows what the key holds. */
+function missedQuorumError(error: KvctlError, cluster: Cluster, write: NonNullable<ErrorOutline['write']>, read: string): KvctlError {
+  const { code, message, finding, detail } = error;
+  const failure = `${typeof detail.version === 'string' ? `write ${detail.version}` : 'the write'} was not acknowledged`;
+  const check = `\`${read}\` shows what the key holds`;
+  // The primary of a database has committed the write before it waits for its replicas.
+  const fate = traitsOf(storeOf(cluster)).hasGateway ? 'is not undone, and may still reach the followers' : 'may still be committed';
+  const outline = { failure, write, afterwards: `the write ${fate}: ${check}` };
+  return new KvctlError(code, { message: `${message}\n${check}`, finding, outline }, detail, error);
 }
 
 /** A write is sent to the next leader only if a failover can elect one, and if the write certainly did not happen. */

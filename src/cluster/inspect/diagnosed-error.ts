@@ -46,10 +46,10 @@ async function explain(error: KvctlError, given: Cluster): Promise<Explanation |
   const silentNode = error.code === 'unreachable' ? (cluster.nodes.find(({ url }) => url === error.detail.url)?.id ?? null) : null;
   if (error.code === 'unreachable' && silentNode === null) return null;
   const status = await clusterStatus(cluster);
-  const trouble = await diagnoseStatus(cluster, status);
+  const trouble = await diagnoseStatus(cluster, status, error.outline?.write?.quorum);
   if (trouble === null) return null;
   // Without a leader, no follower stores a write either.
-  const isExplained = trouble.kind === 'no leader' || (whatLacks(error) === 'followers' && trouble.kind === 'too few');
+  const isExplained = trouble.kind === 'no leader' || (whatLacks(error) === 'followers' && trouble.kind !== 'connecting');
   // A missing leader does not explain why a follower is silent.
   const isFollowerSilent = silentNode !== null && status.last_leader !== null && silentNode !== status.last_leader;
   if (!isExplained || isFollowerSilent) return null;

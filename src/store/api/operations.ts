@@ -68,7 +68,7 @@ export const OPERATIONS = {
     query: {
       read: oneOf(['committed', 'local', 'linearizable'], 'The guarantee; by default committed at the leader, and local at a follower'),
       min_version: version('Wait until the node has this write, or a newer one of the key'),
-      timeout_ms: withDefault(5_000, integer(1, MAX_TIMEOUT_MS, 'How long the read waits for min_version, or for a database')),
+      timeout_ms: withDefault(5_000, integer(1, MAX_TIMEOUT_MS, 'How long the read waits for min_version, a majority or a database')),
     },
     isStrict: true,
     response: 'readResponse',

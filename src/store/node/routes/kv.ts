@@ -2,6 +2,7 @@
 
 import type { ServerResponse } from 'node:http';
 import type Koa from 'koa';
+import { within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { entityTag, type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
@@ -42,11 +43,26 @@ async function readKey(node: NodeContext, { key, query }: Input<'getKey'>, conte
   const isLocal = query.read === null ? !isLeading(runtime) : query.read === 'local';
   if (!isLocal) runtime.assertServingLeader();
   if (query.min_version !== null) await waitForVersion(node, { key, version: query.min_version, isLocal }, query.timeout_ms, context.res);
-  const record = isLocal ? runtime.store.get(key) : await runtime.readCommitted(key, query.read === 'linearizable');
+  const isLinearizable = query.read === 'linearizable';
+  const reading = isLocal ? runtime.store.get(key) : runtime.readCommitted(key, isLinearizable);
+  // Without a timeout of the client, the leader waits for its majority as long as a write waits for its quorum.
+  const hasOwnTimeout = isLinearizable && 'timeout_ms' in context.query;
+  const record = hasOwnTimeout ? await confirmedWithin(query.timeout_ms, Promise.resolve(reading)) : await reading;
   const freshness = isLocal ? localFreshness(runtime, record) : committedFreshness(runtime, key, record);
   if (record === null || record.value === null) throw notFoundError(key, nodeName(), freshness);
   context.set('etag', entityTag(formatVersion(record.version)));
   return readResponseJson(record, key, nodeName(), freshness);
+}
+
+/** Throws `not_caught_up` if a linearizable read does not end in time. */
+async function confirmedWithin<Row>(timeoutMs: number, reading: Promise<Row>): Promise<Row> {
+  const confirmed = await within(
+    timeoutMs,
+    reading.then((row) => ({ row })),
+  );
+  if (confirmed) return confirmed.row;
+  const expected = `expected a majority to confirm within ${timeoutMs} ms that there is no other leader`;
+  throw new KvctlError('not_caught_up', `${expected}, but too few nodes have responded: read=committed answers without asking`);
 }
 
 async function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey' | 'deleteKey'>, context: Koa.Context): Promise<string> {
