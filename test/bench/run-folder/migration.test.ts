@@ -52,3 +52,9 @@ test('the requests of a load get the quorum that its action had set', async () =
   const { samples } = await readRun(join(packageRoot, 'test/released/testdata/runs/108c129-scenario'));
   expect([...samples.values()].flat().map(({ quorum }) => quorum)).toEqual([1, 1, 1, 1, 1, 2, 2, 2, 2, 2]);
 });
+
+test('a mean that the rule `mean_not_needed` has accepted stays accepted', () => {
+  const finding = { kind: 'unreliable_mean', step: 'a', row: 'a', count: 1, text: 'busy' };
+  const stored = format3Schema.parse({ ...makeRun().result, findings: [{ ...finding, accepted_by: 'mean_not_needed' }] });
+  expect(migrateSummary(stored).findings).toEqual([{ ...finding, accepted_by: 'no_latency_threshold' }]);
+});

@@ -37,7 +37,7 @@ export function mainChartName(result: BenchResult): string {
 }
 
 /** Returns true if the leader was replaced during a load. The charts then show the outage, because a mean latency would hide it. */
-export function wasLeaderReplaced({ results }: BenchResult): boolean {
+function wasLeaderReplaced({ results }: BenchResult): boolean {
   return results.some(({ load }) => load.has_new_leader);
 }
 
