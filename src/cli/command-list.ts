@@ -75,8 +75,8 @@ export const COMMAND_LIST = {
   logs: { group: CLUSTER, summary: 'show the logs of the nodes', ...LOCAL, ...ANY_PROTOCOL },
 
   kill: { group: FAULTS, summary: 'kill nodes (SIGKILL)', ...LOCAL, ...DESTRUCTIVE, ...ANY_PROTOCOL },
-  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', feature: 'pause', ...LOCAL, ...DESTRUCTIVE, ...ANY_PROTOCOL },
-  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', feature: 'pause', ...LOCAL, ...ANY_PROTOCOL },
+  pause: { group: FAULTS, summary: 'pause nodes (SIGSTOP)', ...LOCAL, ...DESTRUCTIVE, ...ANY_PROTOCOL },
+  resume: { group: FAULTS, summary: 'resume paused nodes (SIGCONT)', ...LOCAL, ...ANY_PROTOCOL },
   partition: { group: FAULTS, summary: 'cut the network between nodes', ...DESTRUCTIVE },
   heal: { group: FAULTS, summary: 'undo partitions' },
 

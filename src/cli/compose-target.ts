@@ -1,53 +1,74 @@
 /** Finds the containers of the Compose file for a command, and says on stderr that it uses them, or why Docker does not list them. */
 
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
-import type { RemoteCluster } from '../cluster/inspect/cluster-ref.ts';
+import { commandsFor, type ProjectCluster } from '../cluster/inspect/cluster-ref.ts';
 import {
   type ComposeQuery,
   composeFileOfKvctl,
   findComposeCluster,
   findComposeProjects,
-  runningIn,
+  onlyProject,
 } from '../cluster/inspect/compose-cluster.ts';
+import { aliveIn, recordedCluster, runningIn } from '../cluster/inspect/project-cluster.ts';
 import { workingDirectory } from '../io/working-directory.ts';
-import type { KvctlError } from '../lib/errors.ts';
+import { KvctlError } from '../lib/errors.ts';
+import { setCurrentCluster, suggest } from '../lib/suggested-command.ts';
+import { list } from '../lib/text.ts';
 import type { Context } from './context.ts';
 
 /** A command that only names the containers does not wait longer for each call of Docker. */
 const LOOK_TIMEOUT_MS = 3_000;
 
-/** Waits until the selected containers respond. Returns null if they have ended meanwhile. */
+/** Says that the command uses the selected containers, and returns them without waiting for a node. Throws `usage` for several projects. */
+export function useContainers(context: Context, projects: readonly UserProject[]): ProjectCluster {
+  const project = onlyProject(projects) as UserProject;
+  const { name, otherDirectories } = project;
+  const origin = otherDirectories.length === 0 ? '' : `, which was started in ${list(otherDirectories)}`;
+  context.out.once('note', `using the containers of Compose project "${name}"${origin}`);
+  const cluster = recordedCluster(project);
+  setCurrentCluster(commandsFor(cluster));
+  return cluster;
+}
+
+/** Like `useContainers`, and waits until they respond. Returns null if none runs, or if they have ended meanwhile. */
 export async function connectToContainers(
   context: Context,
   projects: readonly UserProject[],
   query: Pick<ComposeQuery, 'timeoutMs' | 'needs'> = {},
-): Promise<RemoteCluster | null> {
+): Promise<ProjectCluster | null> {
   const { out, signal } = context;
-  const cluster = await findComposeCluster(workingDirectory(), {
+  useContainers(context, projects);
+  return findComposeCluster(workingDirectory(), {
     ...query,
     projects,
     signal,
     onRefusal: (error) => warnOfRefusal(context, error),
     onWait: (progress) => out.once('note', `waiting for the containers to start: ${progress}`),
   });
-  if (cluster !== null) noteUsedContainers(context, cluster.name);
-  return cluster;
 }
 
-export function noteUsedContainers({ out }: Context, project: string): void {
-  out.once('note', `using the containers of Compose project "${project}"`);
+/** Returns the error of a command that needs a node, although no container runs. */
+export async function noContainerRunsError(project: UserProject): Promise<KvctlError> {
+  const { explainFailure } = await import('../cluster/inspect/compose-trouble.ts');
+  const isPaused = aliveIn(project).length > 0;
+  const state = isPaused ? `paused: ${suggest('resume all')} resumes them` : `stopped: ${suggest('restart')} starts them again`;
+  const failure = isPaused ? null : await explainFailure(project);
+  return new KvctlError('no_cluster', {
+    message: failure ?? `the containers of Compose project "${project.name}" are ${state}`,
+    isDiagnosed: true,
+  });
+}
+
+export function mayHaveContainers({ isClusterNamed }: Context): boolean {
+  return !isClusterNamed && composeFileOfKvctl(workingDirectory()) !== null;
 }
 
 /** Returns the running projects of the Compose file, or else one that is stopped; none if the user has named another cluster. */
-export async function composeProjectsOf(context: Context): Promise<UserProject[]> {
-  if (context.isClusterNamed) return [];
-  return findComposeProjects(workingDirectory(), { onRefusal: (error) => warnOfRefusal(context, error) });
-}
-
-/** Returns the running projects. Warns if Docker does not list them although they could be selected. */
-export async function findRunningProjects(context: Context): Promise<UserProject[]> {
-  if (context.isClusterNamed) return lookForRunningProjects(context);
-  return (await composeProjectsOf(context)).filter(isRunning);
+export async function composeProjectsOf(
+  context: Context,
+  onRefusal = (error: KvctlError): void => warnOfRefusal(context, error),
+): Promise<UserProject[]> {
+  return context.isClusterNamed ? [] : findComposeProjects(workingDirectory(), { onRefusal });
 }
 
 /** Returns the running projects, for a command that does not need them. Does not throw, and prints a note if Docker is too slow. */

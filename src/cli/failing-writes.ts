@@ -2,6 +2,7 @@
 
 import { diagnoseChange, type EffectOfChange } from '../cluster/inspect/advice.ts';
 import { type Cluster, optionOf } from '../cluster/inspect/cluster-ref.ts';
+import { refreshCluster } from '../cluster/inspect/project-cluster.ts';
 import { loadState } from '../cluster/state/state-file.ts';
 import type { Recovery } from '../lib/next-step.ts';
 import { commandsOf } from '../lib/next-step-text.ts';
@@ -34,7 +35,7 @@ export async function reportFault(context: Context, before: Cluster, result: Com
 async function effectOf({ out }: Context, before: Cluster, undo?: Recovery): Promise<EffectOfChange> {
   if (out.isQuiet) return {};
   try {
-    return await diagnoseChange(before.target === 'remote' ? before : loadState(before.name), undo);
+    return await diagnoseChange(before.target === 'remote' ? await refreshCluster(before) : loadState(before.name), undo);
   } catch {
     return {};
   }

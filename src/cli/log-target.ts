@@ -9,25 +9,25 @@ import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { noClusterError, readableStates } from '../cluster/state/state-file.ts';
 import { sleep } from '../io/wait.ts';
 import { KvctlError } from '../lib/errors.ts';
-import { composeProjectsOf, noteUsedContainers } from './compose-target.ts';
+import { useContainers } from './compose-target.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
-import { selectCluster, stoppedIn } from './select-cluster.ts';
+import { selectCluster } from './select-cluster.ts';
 import { clusterOf } from './target.ts';
 
 const STATE_POLL_MS = 200;
 
 /** @param count the number of lines per node */
 export async function logsOf(context: Context, selector: string, count: number): Promise<LogView> {
-  const source = await sourceOf(context);
-  if ('state' in source) {
-    const { state } = source;
+  const selection = await selectCluster(context);
+  if (selection.kind === 'running' || selection.kind === 'stopped') {
+    const { state } = selection;
     const ids = await resolveWithLastLeader(state, selector);
     const view = await (await driverOf(state)).logs(state, ids, count);
     return namesGroup(selector) ? withAddedNodes(view, state) : view;
   }
-  const { project } = source;
-  noteUsedContainers(context, project.name);
+  if (selection.kind !== 'containers') throw noLogsError(context.clusterName);
+  const { compose: project } = useContainers(context, selection.projects);
   const { viewProjectLogs } = await import('../cluster/drivers/compose/logs.ts');
   return viewProjectLogs(project, await selectContainers(context, project, selector), count);
 }
@@ -54,27 +54,6 @@ function withAddedNodes(view: LogView, { name, nodes }: ClusterState): LogView {
       await Promise.all([view.follow(onLines, ended), followAdded(onLines, ended)]).finally(() => failed.abort());
     },
   };
-}
-
-type LogSource = { readonly state: ClusterState } | { readonly project: UserProject };
-
-/** If no cluster is selected, containers that have ended still have their logs. */
-async function sourceOf(context: Context): Promise<LogSource> {
-  const selection = await selectCluster(context, { containers: true });
-  if (selection.kind === 'running') return selection;
-  const projects = selection.kind === 'containers' ? selection.projects : await composeProjectsOf(context);
-  const [project, ...others] = projects;
-  const stopped = stoppedIn(selection);
-  const isUsable = selection.kind === 'containers' || stopped === null;
-  if (project !== undefined && others.length === 0 && isUsable) return { project };
-  const commands = projects.map(({ command }) => `\`${command} logs\``).join(', or ');
-  if (stopped === null)
-    throw project === undefined
-      ? noLogsError(context.clusterName)
-      : usage(`${projects.length} projects of the Compose file run: use ${commands}`);
-  if (project !== undefined)
-    context.out.note(`these are the logs of the stopped cluster "${stopped.name}"; for the containers, use ${commands}`);
-  return { state: stopped };
 }
 
 async function selectContainers(context: Context, { containers }: UserProject, selector: string): Promise<string[]> {

@@ -62,7 +62,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
       try {
         exitCode = (await run(ready, options, ...(chosen.processedArgs as never[]))) ?? EXIT.ok;
       } catch (error) {
-        throw error instanceof KvctlError ? await explainError(error, ready, chosen) : error;
+        throw error instanceof KvctlError ? await explainError(error, ready) : error;
       }
     });
   });
@@ -83,14 +83,14 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
 }
 
 /** Returns a more helpful error for a port that is taken, and for a cluster that does not run, is broken or is old. Any other error stays. */
-async function explainError(error: KvctlError, context: Context, command: Command): Promise<KvctlError> {
+async function explainError(error: KvctlError, context: Context): Promise<KvctlError> {
   if (error.code === 'port_taken') {
     const { explainTakenPort } = await import('./taken-port.ts');
-    return explainTakenPort(error);
+    return explainTakenPort(error, context);
   }
   if (error.code === 'no_cluster' || error.detail.is_stopped) {
     const { explainNoCluster } = await import('./no-cluster.ts');
-    return explainNoCluster(error, context, command);
+    return explainNoCluster(error, context);
   }
   if (context.usedCluster === null || context.signal.aborted) return error;
   if (error.code === 'other_protocol') {

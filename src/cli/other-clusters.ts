@@ -1,8 +1,8 @@
 /** Names the running clusters that a command does not use, in one note. The command does not need them, so nothing here throws. */
 
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
-import { runningIn } from '../cluster/inspect/compose-cluster.ts';
 import { isRunning } from '../cluster/inspect/liveness.ts';
+import { runningIn } from '../cluster/inspect/project-cluster.ts';
 import { DEFAULT_NAME } from '../cluster/spec/names.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { isOwnerAlive } from '../cluster/state/observe.ts';
@@ -39,8 +39,8 @@ export async function findRunningClusters(): Promise<ClusterState[]> {
 function describeProject({ isLocal }: Context, project: UserProject, lead = 'not using'): string {
   // A command that needs the processes of the nodes refuses --leader.
   const ways = isLocal
-    ? `\`${project.command}\` controls them, and \`${project.command} down\` stops them`
-    : `\`${project.command}\` controls them, and \`--leader ${runningIn(project)[0]?.url}\` selects them`;
+    ? 'commands use them if no cluster is named, and "default" is stopped'
+    : `\`--leader ${runningIn(project)[0]?.url}\` selects them`;
   return `${lead} the running containers of Compose project "${project.name}": ${ways}`;
 }
 

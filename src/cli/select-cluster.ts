@@ -1,98 +1,112 @@
 /**
- * The one rule by which every command selects its cluster. A command only declares what it can work on.
- *
- * The first of these is selected:
+ * The one rule by which every command selects its cluster. The first of these is selected:
  *
  * 1. the cluster of --leader;
- * 2. the named cluster, or else `default`, if it runs;
- * 3. that cluster although it is stopped, if the command can work on a stopped cluster;
- * 4. the running containers of the Compose file, unless a cluster is named;
- * 5. the stopped cluster.
- *
- * A stopped `default` does not count while the containers have its ports, because its nodes would be looked for at their addresses.
+ * 2. the named cluster, running or not;
+ * 3. the cluster `default`, if it runs;
+ * 4. the containers of the Compose file, if they run;
+ * 5. of the stopped `default` and the stopped containers, the one that was used last. So `restart` starts what `down` has just stopped.
  */
 
+import { statSync } from 'node:fs';
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
 import type { RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
-import type { ComposeShape } from '../cluster/inspect/compose-cluster.ts';
 import { requireProtocol } from '../cluster/inspect/other-protocol.ts';
+import { aliveIn, type ComposeShape, runningIn, shapeOf } from '../cluster/inspect/project-cluster.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../cluster/state/paths.ts';
 import { noClusterError, readState } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
+import { suggest } from '../lib/suggested-command.ts';
 import type { Context } from './context.ts';
 
-/** What a command can work on, besides a running cluster of `kvctl up`. */
-export interface WorksOn {
-  /** True for any containers of the Compose file, or a test of those that fit the options of the command. */
-  readonly containers: boolean | ((shape: ComposeShape) => boolean);
-  /** True if the command has a result for a stopped cluster. */
-  readonly stopped?: boolean;
-  /** True if the command starts a temporary cluster unless a running one is selected. */
-  readonly temporary?: boolean;
+/** For a command that starts a temporary cluster unless a running one is selected. */
+export interface OrTemporary {
+  /** Returns true for containers that fit the options of the command. */
+  readonly fits: (shape: ComposeShape) => boolean;
 }
 
 export type Selection =
   | { readonly kind: 'remote'; readonly address: RemoteAddress }
   | { readonly kind: 'running' | 'stopped'; readonly state: ClusterState }
-  /** `stopped` is the cluster that is selected instead if the containers end while they start. */
-  | { readonly kind: 'containers'; readonly projects: readonly UserProject[]; readonly stopped: ClusterState | null }
+  /** The containers may be stopped. Several projects are an error, but only for a command that needs one of them. */
+  | { readonly kind: 'containers'; readonly projects: readonly UserProject[] }
   | { readonly kind: 'none' };
 
 /** Also names the running clusters that the user may have meant instead. Throws the errors of `readState`. */
-export async function selectCluster(context: Context, worksOn: WorksOn): Promise<Selection> {
+export async function selectCluster(context: Context, temporary?: OrTemporary): Promise<Selection> {
   if (context.remote !== null) return { kind: 'remote', address: context.remote };
   const state = readState(clusterPaths(context.clusterName));
-  if (state !== null && (await countsAsRunning(state, worksOn))) {
+  if (state !== null && (await countsAsRunning(state, temporary))) {
     if (!context.acceptsAnyProtocol) requireProtocol(state);
     if (!context.mustBeQuick) await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
     context.usedCluster = state;
     return { kind: 'running', state };
   }
+  const withoutContainers: Selection = state === null ? { kind: 'none' } : { kind: 'stopped', state };
   // A name that no running cluster has is the documented way to get a temporary cluster, so no other cluster was meant.
-  if (worksOn.temporary && context.isNameTyped) return withoutRunning(state);
-  const { findRunningProjects } = await import('./compose-target.ts');
-  const { filterProjects, usesPortOf } = await import('../cluster/inspect/compose-cluster.ts');
+  if (temporary !== undefined && context.isNameTyped) return withoutContainers;
+  const { composeProjectsOf, lookForRunningProjects } = await import('./compose-target.ts');
   const { noteRunningClusters } = await import('./other-clusters.ts');
-  const projects = await findRunningProjects(context);
-  const candidates = context.isClusterNamed ? [] : projects;
-  const stopped = state === null || candidates.some((project) => usesPortOf(project, state)) ? null : state;
-  const usable = filterProjects(candidates, worksOn.containers);
-  const keepsStopped = stopped !== null && worksOn.stopped === true;
-  if (usable.length > 0 && !keepsStopped) return { kind: 'containers', projects: usable, stopped };
-
-  // Without a cluster, the command fails with an error that names the containers (no-cluster.ts).
-  const areNamedByError = stopped === null && !worksOn.temporary && !context.isClusterNamed;
-  await noteRunningClusters(context, areNamedByError ? [] : projects);
-  return withoutRunning(stopped);
+  const found = await composeProjectsOf(context);
+  const projects = found.filter((project) =>
+    temporary === undefined ? outranks(project, state) : isRunning(project) && temporary.fits(shapeOf(project)),
+  );
+  if (!projects.some(isRunning))
+    await noteRunningClusters(context, context.isClusterNamed ? await lookForRunningProjects(context) : found.filter(isRunning));
+  return projects.length > 0 ? { kind: 'containers', projects } : withoutContainers;
 }
 
-function withoutRunning(stopped: ClusterState | null): Selection {
-  return stopped === null ? { kind: 'none' } : { kind: 'stopped', state: stopped };
+/**
+ * Returns the containers that `selectCluster` selects, without its notes. It does not throw for a state file that cannot be read.
+ * @param onRefusal called if Docker does not list containers that might be selected
+ */
+export async function selectContainers(context: Context, onRefusal?: (error: KvctlError) => void): Promise<UserProject[]> {
+  const { composeProjectsOf, mayHaveContainers } = await import('./compose-target.ts');
+  if (!mayHaveContainers(context)) return [];
+  let state: ClusterState | null;
+  try {
+    state = readState(clusterPaths(context.clusterName));
+  } catch {
+    return [];
+  }
+  if (state !== null && (await countsAsRunning(state))) return [];
+  return (await composeProjectsOf(context, onRefusal)).filter((project) => outranks(project, state));
 }
 
-/** Returns the stopped cluster that counts; null if there is none. */
-export function stoppedIn(selection: Selection): ClusterState | null {
-  if (selection.kind === 'containers') return selection.stopped;
-  return selection.kind === 'stopped' ? selection.state : null;
+/** Every command that starts, stops or changes a cluster writes its state file. */
+function outranks(project: UserProject, stopped: ClusterState | null): boolean {
+  if (stopped === null || aliveIn(project).length > 0) return true;
+  return project.changedAt > (statSync(clusterPaths(stopped.name).stateFile, { throwIfNoEntry: false })?.mtimeMs ?? 0);
 }
 
-/** Returns the cluster of a command that needs the processes or the files of the nodes. Throws `no_cluster`. */
-export async function selectLocalCluster(context: Context): Promise<LocalCluster> {
-  const selection = await selectCluster(context, { containers: false, stopped: true });
-  if (selection.kind !== 'running' && selection.kind !== 'stopped') throw noClusterError(context.clusterName);
-  context.usedCluster = selection.state;
-  return { state: selection.state, isStopped: selection.kind === 'stopped' };
+function isRunning(project: UserProject): boolean {
+  return runningIn(project).length > 0;
 }
 
-export interface LocalCluster {
-  readonly state: ClusterState;
-  readonly isStopped: boolean;
+/**
+ * Returns the cluster of a command that needs a state file. Throws `no_cluster`.
+ * @param advice says what to do for the containers of the Compose file
+ */
+export async function selectLocalCluster(context: Context, advice?: string): Promise<ClusterState> {
+  const selection = await selectCluster(context);
+  if (selection.kind === 'running' || selection.kind === 'stopped') {
+    context.usedCluster = selection.state;
+    return selection.state;
+  }
+  const [project] = selection.kind === 'containers' ? selection.projects : [];
+  if (project === undefined) throw noClusterError(context.clusterName);
+  // A stopped `default` may have the ports of the containers, or another target, so the advice is a new name.
+  const needsOwnCluster = `this command needs a cluster of ${suggest('up --name NAME')}`;
+  throw new KvctlError('no_cluster', {
+    message: `Compose has started cluster "${project.name}": ${advice ?? needsOwnCluster}`,
+    isDiagnosed: true,
+  });
 }
 
 /** Nodes that were started on another machine may be running. A command that can start a temporary cluster does not rely on them. */
-async function countsAsRunning(state: ClusterState, { temporary }: WorksOn): Promise<boolean> {
+async function countsAsRunning(state: ClusterState, temporary?: OrTemporary): Promise<boolean> {
   const observed = await observeNodes(state).catch((error: unknown) => {
     if (error instanceof KvctlError) return null;
     throw error;

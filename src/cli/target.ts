@@ -4,6 +4,7 @@
  */
 
 import { observeNodes } from '../cluster/drivers/select-driver.ts';
+import type { OperatedCluster } from '../cluster/faults/node-control.ts';
 import {
   accessTo,
   type Cluster,
@@ -19,16 +20,17 @@ import type { NeededNodes } from '../cluster/inspect/compose-cluster.ts';
 import { type LeaderQuery, requireLeader, waitForLeader } from '../cluster/inspect/leader.ts';
 import { askNodes, type LeaderSearch, mostAdvancedOf } from '../cluster/inspect/leader-rules.ts';
 import { requireProtocol } from '../cluster/inspect/other-protocol.ts';
+import { refreshProject } from '../cluster/inspect/project-cluster.ts';
 import { resolveNodes } from '../cluster/inspect/resolve-nodes.ts';
 import { describeTooFewFollowers } from '../cluster/model/quorum-limit.ts';
-import { selectNodes } from '../cluster/spec/selector.ts';
+import { namesRole, selectNodes } from '../cluster/spec/selector.ts';
 import { loadState, noClusterError } from '../cluster/state/state-file.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { setCurrentCluster } from '../lib/suggested-command.ts';
 import { KvClient } from '../store/client/kv-client.ts';
 import type { Context } from './context.ts';
 import { usage } from './options/parsers.ts';
-import { type Selection, selectCluster, stoppedIn, type WorksOn } from './select-cluster.ts';
+import { type Selection, selectCluster } from './select-cluster.ts';
 
 const POLL_MS = 100;
 /** On a busy machine, a node may need this long from its decision to lead until it accepts writes. */
@@ -57,17 +59,43 @@ interface Wanted {
   readonly readFrom?: (id: string) => string;
 }
 
-interface ClusterQuery extends Pick<Wanted, 'timeoutMs' | 'needs'>, Pick<WorksOn, 'stopped'> {}
+interface ClusterQuery extends Pick<Wanted, 'timeoutMs' | 'needs'> {
+  /** True if the command has a result for containers of which none runs. */
+  readonly acceptsStopped?: boolean;
+}
 
 /** Returns the selected cluster, for a command that sends requests to nodes. Throws `no_cluster`, and the errors of `discover`. */
 export async function clusterOf(context: Context, query: ClusterQuery = {}): Promise<Cluster> {
-  const selection = await selectCluster(context, { containers: true, stopped: query.stopped ?? false });
+  const selection = await selectCluster(context);
   const running = await openRunning(context, selection, query);
   if (running !== null) return running;
-  const stopped = stoppedIn(selection);
-  if (stopped === null) throw noClusterError(context.clusterName);
-  await (await import('./compose-target.ts')).warnOfMissedContainers(context);
-  return stopped;
+  if (selection.kind !== 'stopped' && selection.kind !== 'containers') throw noClusterError(context.clusterName);
+  const { noContainerRunsError, useContainers, warnOfMissedContainers } = await import('./compose-target.ts');
+  await warnOfMissedContainers(context);
+  if (selection.kind !== 'containers') return selection.state;
+  // The containers may have ended while the command waited for them.
+  const cluster = await refreshProject(useContainers(context, selection.projects));
+  if (query.acceptsStopped) return cluster;
+  throw await noContainerRunsError(cluster.compose);
+}
+
+/**
+ * Returns the selected cluster, for a command that kills, pauses or starts nodes. It waits for containers only to find their leader.
+ * Throws `no_cluster`.
+ */
+export async function operatedClusterOf(context: Context, selector: string): Promise<OperatedCluster> {
+  const selection = await selectCluster(context);
+  let cluster: OperatedCluster;
+  if (selection.kind === 'running' || selection.kind === 'stopped') cluster = selection.state;
+  else if (selection.kind === 'containers') {
+    const { connectToContainers, noContainerRunsError, useContainers } = await import('./compose-target.ts');
+    const recorded = useContainers(context, selection.projects);
+    const connected = namesRole(selector) ? await connectToContainers(context, selection.projects) : recorded;
+    if (connected === null) throw await noContainerRunsError(recorded.compose);
+    cluster = connected;
+  } else throw noClusterError(context.clusterName);
+  context.usedCluster = cluster;
+  return cluster;
 }
 
 /** Returns the running cluster of a selection, after its containers have started; null if none runs. */

@@ -109,14 +109,18 @@ function meansOf(step: NextStep, place: Place): string | null {
 
 function terminalMeans(
   step: NextStep,
-  { option, hasProcesses, compose, removedNodes = [], misconfiguredNodes = [] }: CommandsFor,
+  { option, hasProcesses, compose, removedNodes = [], misconfiguredNodes = [], nodesWithoutContainer = [] }: CommandsFor,
 ): string | null {
   const ids = idsOfStep(step);
-  if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'up', 'renew'].includes(step.kind)) {
-    const commands = commandsOf(step).map((words) => suggest(words, option));
-    return `with ${commands.join(' and ')}`;
-  }
+  const withKvctl = `with ${commandsOf(step)
+    .map((words) => suggest(words, option))
+    .join(' and ')}`;
+  if (hasProcesses || !['restart', 'resume', 'reseed', 'purge', 'accept', 'up', 'renew'].includes(step.kind)) return withKvctl;
   if (step.kind === 'accept') return null;
+  if (step.kind === 'up' && compose !== undefined) {
+    const needsNewContainers = misconfiguredNodes.length > 0 || nodesWithoutContainer.length > 0;
+    return `with ${needsNewContainers ? `\`${compose} up -d\`` : suggest('restart', option)}`;
+  }
   if (step.kind === 'reseed' || step.kind === 'purge' || step.kind === 'up' || step.kind === 'renew') return 'where it runs';
   if (ids.some((id) => removedNodes.includes(id))) return `by restoring the ${compose === undefined ? 'configuration' : 'Compose file'}`;
   const misconfigured = ids.filter((id) => misconfiguredNodes.includes(id));
@@ -125,7 +129,8 @@ function terminalMeans(
     const logs = suggest(`logs ${misconfigured.join()}`, option);
     return `with \`${compose} up -d ${ids.join(' ')}\`, after correcting the setting that ${logs} names`;
   }
-  if (compose !== undefined) return `with \`${compose} ${step.kind === 'resume' ? 'unpause' : 'restart'} ${ids.join(' ')}\``;
+  if (ids.some((id) => nodesWithoutContainer.includes(id))) return `with \`${compose} up -d ${ids.join(' ')}\``;
+  if (compose !== undefined) return withKvctl;
   // Without their processes, kvctl cannot tell nodes that are down from nodes that are cut off.
   return `if ${ids.length > 1 ? 'they are' : 'it is'} down`;
 }

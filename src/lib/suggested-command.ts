@@ -9,7 +9,7 @@
 export interface CommandsFor {
   /** Selects it, with a space before it, like ` -n two`; empty if no option is needed. */
   readonly option: string;
-  /** False for a cluster that kvctl did not start: it can send requests to the nodes, but not start them. */
+  /** False for a cluster that kvctl did not create. kvctl can then start nodes only in the containers of `compose`. */
   readonly hasProcesses: boolean;
   /** The command of Compose, if the user has started the nodes with it. */
   readonly compose?: string | undefined;
@@ -17,6 +17,8 @@ export interface CommandsFor {
   readonly removedNodes?: readonly string[] | undefined;
   /** The nodes whose containers of `compose` have refused their variables. */
   readonly misconfiguredNodes?: readonly string[] | undefined;
+  /** The nodes whose containers of `compose` were removed. Only Compose creates them again. */
+  readonly nodesWithoutContainer?: readonly string[] | undefined;
 }
 
 export interface Invocation {

@@ -41,10 +41,10 @@ function reporting(home: Home, containers: readonly Reported[], lastLogLine = ''
 }
 
 test.each([
-  ['two projects', ['one', 'two'], 'choose one with --leader'],
+  ['two projects', ['one', 'two'], 'choose one with COMPOSE_PROJECT_NAME=one, or COMPOSE_PROJECT_NAME=two'],
   ['a project on another machine', ['one'], 'if Docker runs on another machine'],
 ])(
-  'with %s, down names the command of Compose, and a bench of another cluster gets a temporary one',
+  'with %s, down --purge is refused, and a bench of another cluster gets a temporary one',
   { timeout: 180_000 },
   async (_, names, refusal) => {
     using home = new Home();
@@ -60,8 +60,7 @@ test.each([
     const options = install(home, Number(published.HostPort), reporting(home, containers));
     const kvctl = (line: string) => runHere(home, line.split(' '), options);
 
-    const { exitCode, stdout } = await kvctl('down');
-    expect([exitCode, stdout.match(/(?<=compose -p )\w+(?= down)/g)]).toEqual([0, names]);
+    expect(await kvctl('down --purge')).toMatchObject({ exitCode: 2 });
     for (const option of ['--followers 2', '--store memory'])
       expect(await kvctl(`bench ${option} --dry-run`)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('temporary') });
     expect((await kvctl('bench --followers 1 --dry-run')).stderr).toContain(refusal);
@@ -109,7 +108,7 @@ test('a new container that is silent delays no command that does not need it, an
 test.each([
   [2, {}, /n1 .* has failed: WRITE_QUORUM: too high\s+Correct the setting, and run `docker compose -p one up -d`/],
   [2, { 'io.podman.compose.version': '1.3.0' }, /podman-compose 1.3.0 is too old/],
-  [137, {}, /continue with `docker compose -p one start`/],
+  [137, {}, /are stopped: `[^`]*kvctl restart` starts them again/],
 ])('the advice for a container that has ended with %i and the labels %j helps', async (exitCode, labels, advice) => {
   const home = homeOfTest();
   const container = {
@@ -129,8 +128,8 @@ test('a node that has reached its memory limit is reported so', async () => {
     Config: { Env: ['NODE_ID=n1'], Labels: { 'com.docker.compose.project': 'one', 'com.docker.compose.service': 'n1' } },
     NetworkSettings: {},
   };
-  const { stderr } = await runHere(home, ['status'], install(home, await freePorts(1), reporting(home, [container])));
-  expect(stderr).toMatch(/n1 .* has failed: its container reached the memory limit of 1024 MiB\s+Increase NODE_MEMORY/);
+  const { stdout } = await runHere(home, ['status'], install(home, await freePorts(1), reporting(home, [container])));
+  expect(stdout).toMatch(/n1 .* has failed: its container reached the memory limit of 1024 MiB\s+Increase NODE_MEMORY/);
 });
 
 test('a container of another project that Docker lists, but cannot inspect, does not hide the others', async () => {

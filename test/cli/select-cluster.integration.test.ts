@@ -1,13 +1,13 @@
 /** Runs every command that uses a cluster in every state of the clusters, and checks which cluster it selects and which ones it names. */
 
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { COMMAND_LIST, type CommandTraits } from '../../src/cli/command-list.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { removeState } from '../../src/cluster/state/state-file.ts';
+import { hasState, removeState } from '../../src/cluster/state/state-file.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { DockerStandIn } from '../support/docker-stand-in.ts';
@@ -15,90 +15,93 @@ import { TOKEN } from '../support/real-node.ts';
 import { changeClusterState, writeClusterState } from './cluster-state.ts';
 import { type RanHere, runHere } from './here.ts';
 
-/** What a command can work on. `up` and `down` always mean the named cluster. */
-type Kind = 'requests' | 'status' | 'processes' | 'bench' | 'dashboard' | 'lifecycle';
+/** `state file` is for the commands that cannot use containers. `up` always means the named cluster. */
+type Kind = 'usual' | 'state file' | 'or temporary' | 'up';
 
 /** In this order, each command undoes what the previous one did to a running cluster. Only the last two start or stop a whole cluster. */
 const COMMANDS: readonly (readonly [line: string, kind: Kind])[] = [
-  ['put a 1', 'requests'],
-  ['get a', 'requests'],
-  ['list', 'requests'],
-  ['del a', 'requests'],
-  ['quorum', 'requests'],
-  ['network', 'requests'],
-  ['parity --wait 50s', 'requests'],
-  ['promote n2 --dry-run', 'requests'],
-  ['partition n2', 'requests'],
-  ['heal', 'requests'],
-  ['logs', 'requests'],
-  ['status', 'status'],
-  ['bench --dry-run', 'bench'],
-  ['dashboard --rate 0', 'dashboard'],
-  ['token', 'processes'],
-  ['env', 'processes'],
-  ['pause n2', 'processes'],
-  ['resume n2', 'processes'],
-  ['kill n2', 'processes'],
-  ['up --dry-run', 'lifecycle'],
-  ['restart', 'processes'],
-  ['down', 'lifecycle'],
+  ['put a 1', 'usual'],
+  ['get a', 'usual'],
+  ['list', 'usual'],
+  ['del a', 'usual'],
+  ['quorum', 'usual'],
+  ['network', 'usual'],
+  ['parity --wait 50s', 'usual'],
+  ['promote n2 --dry-run', 'usual'],
+  ['partition n2', 'usual'],
+  ['heal', 'usual'],
+  ['logs', 'usual'],
+  ['status', 'usual'],
+  ['bench --dry-run', 'or temporary'],
+  ['dashboard --rate 0', 'or temporary'],
+  ['token', 'state file'],
+  ['env', 'state file'],
+  ['pause n2', 'usual'],
+  ['resume n2', 'usual'],
+  ['kill n2', 'usual'],
+  ['up --dry-run', 'up'],
+  ['restart', 'usual'],
+  ['down', 'usual'],
 ];
-const SUCCEED_ON_STOPPED = ['heal', 'logs', 'status', 'token', 'kill', 'up', 'restart', 'down'];
+const SUCCEED_ON_STOPPED = {
+  default: ['heal', 'logs', 'status', 'token', 'kill', 'restart', 'down'],
+  containers: ['logs', 'status', 'kill', 'restart', 'down'],
+};
 
-/** `advice` is the error of a command that needs processes, which names the command of Compose. */
-type Selected = 'default' | 'containers' | 'temporary' | 'advice' | 'unknown';
+/** `refusal` is the error of a command that cannot use the containers. */
+type Selected = 'default' | 'containers' | 'temporary' | 'refusal' | 'unknown';
 
-interface State {
-  readonly title: string;
+interface Situation {
   readonly default: 'running' | 'stopped' | 'unknown';
   readonly containers?: 'on its ports' | 'on other ports';
+  /** When the containers were stopped; by default they are running. */
+  readonly stopped?: 'before default' | 'last';
   readonly hasSecond?: boolean;
   readonly env?: Readonly<Record<string, string>>;
-  readonly selected: Readonly<Record<Exclude<Kind, 'lifecycle'>, Selected>>;
 }
 
-const DEFAULT = { requests: 'default', status: 'default', processes: 'default', bench: 'default', dashboard: 'default' } as const;
-const STOPPED = { ...DEFAULT, bench: 'temporary', dashboard: 'temporary' } as const;
-const UNKNOWN = { ...STOPPED, requests: 'unknown', status: 'unknown', processes: 'unknown' } as const;
-const CONTAINERS = {
-  requests: 'containers',
-  status: 'containers',
-  processes: 'advice',
-  bench: 'containers',
-  dashboard: 'containers',
-} as const;
-
-const STATES: readonly State[] = [
-  { title: 'only the containers', default: 'unknown', containers: 'on its ports', selected: CONTAINERS },
-  { title: 'the containers on the ports of a stopped cluster', default: 'stopped', containers: 'on its ports', selected: CONTAINERS },
+/** `shown` is the cluster that `status` shows. */
+const STATES: readonly (Situation & { readonly title: string; readonly shown: 'default' | 'containers' | 'unknown' })[] = [
+  { title: 'only the containers', default: 'unknown', containers: 'on its ports', shown: 'containers' },
+  { title: 'the containers on the ports of a stopped cluster', default: 'stopped', containers: 'on its ports', shown: 'containers' },
+  { title: 'the containers beside a stopped cluster', default: 'stopped', containers: 'on other ports', shown: 'containers' },
+  { title: 'the containers beside a running cluster', default: 'running', containers: 'on other ports', shown: 'default' },
+  { title: 'only stopped containers', default: 'unknown', containers: 'on its ports', stopped: 'last', shown: 'containers' },
   {
-    title: 'the containers beside a stopped cluster',
+    title: 'containers that stopped after the cluster',
     default: 'stopped',
-    containers: 'on other ports',
-    selected: { ...STOPPED, requests: 'containers', bench: 'containers' },
+    containers: 'on its ports',
+    stopped: 'last',
+    shown: 'containers',
   },
-  { title: 'the containers beside a running cluster', default: 'running', containers: 'on other ports', selected: DEFAULT },
-  { title: 'a stopped cluster beside a second one', default: 'stopped', hasSecond: true, selected: STOPPED },
+  {
+    title: 'containers that stopped before the cluster',
+    default: 'stopped',
+    containers: 'on its ports',
+    stopped: 'before default',
+    shown: 'default',
+  },
+  { title: 'a stopped cluster beside a second one', default: 'stopped', hasSecond: true, shown: 'default' },
   {
     title: 'the containers and KVCTL_NAME',
     default: 'unknown',
     containers: 'on its ports',
     env: { KVCTL_NAME: 'default' },
-    selected: UNKNOWN,
+    shown: 'unknown',
   },
 ];
 
 const nameOf = (line: string): string => line.split(' ')[0] ?? '';
 
 function selectedBy({ marked }: RanHere): Selected {
-  if (marked.includes('! using the containers of Compose project "lab"')) return 'containers';
-  if (marked.includes('Compose has started cluster "lab"')) return 'advice';
+  if (marked.startsWith('! using the containers of Compose project "lab"')) return 'containers';
+  if (marked.includes('Compose has started cluster "lab"')) return 'refusal';
   if (marked.includes('no cluster "default" is known')) return 'unknown';
   return /temporary, removed|removing the temporary|starting cluster/.test(marked) ? 'temporary' : 'default';
 }
 
 /** Makes a state in a new home, whose directory has a Compose file for a leader and one follower. */
-async function prepare(state: Omit<State, 'title' | 'selected'>, variables: Readonly<Record<string, string>> = {}) {
+async function prepare(state: Situation, variables: Readonly<Record<string, string>> = {}) {
   const home = homeOfTest();
   const docker = await DockerStandIn.start();
   onTestFinished(() => docker[Symbol.asyncDispose]());
@@ -108,8 +111,11 @@ async function prepare(state: Omit<State, 'title' | 'selected'>, variables: Read
   const kvctl = (line: string, more = state.env): Promise<RanHere> =>
     runHere(home, line.split(' '), { env: { ...env, ...more }, lines: line.startsWith('dashboard') ? 1 : undefined });
   const succeed = async (line: string): Promise<void> => expect(await kvctl(line, {})).toMatchObject({ exitCode: 0 });
-  if (state.default !== 'unknown') await succeed(`up --followers 1 --quorum 0 --delay 0 --port ${port}`);
-  if (state.default === 'stopped') await succeed('down');
+  const prepareDefault = async (): Promise<void> => {
+    if (state.default !== 'unknown') await succeed(`up --followers 1 --quorum 0 --delay 0 --port ${port}`);
+    if (state.default === 'stopped') await succeed('down');
+  };
+  if (state.stopped !== 'before default') await prepareDefault();
   if (state.hasSecond) await succeed(`up -n two --followers 0 --port ${port + 2}`);
 
   const file = join(home.path, 'compose.yaml');
@@ -125,6 +131,11 @@ async function prepare(state: Omit<State, 'title' | 'selected'>, variables: Read
   writeFileSync(file, stringify({ services: { n1: serviceOf('n1', 'leader', first), n2: serviceOf('n2', 'follower', first + 1) } }));
   if (state.containers !== undefined)
     await execa('docker', ['compose', '--project-name', 'lab', '--file', file, 'up', '--detach'], { env });
+  if (state.stopped !== undefined) {
+    await succeed('put ready 1');
+    await execa('docker', ['stop', ...docker.engine.containers.keys()], { env });
+  }
+  if (state.stopped === 'before default') await prepareDefault();
   return { home, docker, port, kvctl };
 }
 
@@ -133,37 +144,100 @@ test('the table has every command that uses a cluster', () => {
   expect(COMMANDS.map(([line]) => nameOf(line)).toSorted()).toEqual(withCluster.map(([name]) => name).toSorted());
 });
 
-test.each(STATES)('with $title, every command selects its cluster, and names the running ones that it passes over', async (state) => {
+test.each(STATES)('with $title, every command uses the cluster that status shows, or says which other one it uses', async (state) => {
   const { kvctl, docker, port } = await prepare(state);
+  const containerStates = (): string[] => [...docker.engine.containers.values()].map((container) => `${container.id} ${container.state}`);
+  const ids = [...docker.engine.containers.keys()];
+  const isStopped = state.shown === 'containers' ? state.stopped !== undefined : state.default === 'stopped';
+  const expectedFor = (kind: Kind): Selected => {
+    if (kind === 'or temporary') return isStopped || state.shown === 'unknown' ? 'temporary' : state.shown;
+    return kind === 'state file' && state.shown === 'containers' ? 'refusal' : state.shown;
+  };
   for (const [typed, kind] of COMMANDS) {
     const name = nameOf(typed);
+    const selected = expectedFor(kind);
     // With a port, the dashboard would never select the containers.
-    const hasPort = name === 'dashboard' && state.containers === undefined;
-    const line = hasPort ? `${typed} --node-port ${port + 6}` : typed;
+    const line = name === 'dashboard' && selected === 'temporary' ? `${typed} --node-port ${port + 6}` : typed;
     const callsBefore = docker.calls.length;
+    const before = containerStates();
     const ran = await kvctl(line);
     const said = `kvctl ${line}\n${ran.marked}`;
-    if (kind === 'lifecycle') {
+    if (selected !== 'containers' || kind === 'up') expect(containerStates(), said).toEqual(before);
+    if (kind === 'up') {
       expect(ran.marked, said).not.toContain('using the containers');
       continue;
     }
-    const selected = state.selected[kind];
     expect(selectedBy(ran), said).toBe(selected);
+    expect(ran.marked, said).not.toMatch(/compose[^`]* (?:start|stop|restart|kill|pause|unpause)\b/);
 
-    const isOnStopped = selected === 'default' && state.default === 'stopped';
-    const succeeds = isOnStopped ? SUCCEED_ON_STOPPED.includes(name) : selected !== 'advice' && selected !== 'unknown';
-    expect(ran.exitCode, said).toBe(succeeds ? 0 : 1);
-    if (isOnStopped && !['logs', 'token', 'restart'].includes(name))
-      expect(ran.marked, said).toMatch(/stopped: `[^`]*kvctl up` starts it again|start the cluster again with `[^`]*kvctl up`/);
-    if (isOnStopped) expect(ran.marked, said).not.toMatch(/kvctl restart|healed/);
+    if (isStopped && (selected === 'default' || selected === 'containers')) {
+      expect(ran.exitCode, said).toBe(SUCCEED_ON_STOPPED[selected].includes(name) ? 0 : 1);
+      const [advised, other] = selected === 'default' ? ['up', 'restart'] : ['restart', 'up'];
+      if (!['logs', 'token', 'restart'].includes(name)) expect(ran.marked, said).toMatch(new RegExp(`kvctl ${advised}( n2)?\``));
+      expect(ran.marked, said).not.toMatch(new RegExp(`kvctl ${other}|healed`));
+    } else expect(ran.exitCode, said).toBe(selected === 'refusal' || (selected === 'unknown' && name !== 'down') ? 1 : 0);
+    if (name === 'down') break;
 
     const isQuick = state.default === 'running' && (name === 'put' || name === 'get');
     if (isQuick) expect(docker.calls.length, said).toBe(callsBefore);
-    const passesContainers = state.containers !== undefined && selected !== 'containers' && selected !== 'advice' && !isQuick;
+    const passesContainers = state.containers !== undefined && state.stopped === undefined && state.shown !== 'containers' && !isQuick;
     expect(ran.stderr.split('not using the running containers of Compose project "lab"').length - 1, said).toBe(Number(passesContainers));
     expect(ran.stderr.includes('not using the running cluster "two"'), said).toBe(state.hasSecond === true);
     expect(ran.stderr.includes('KVCTL_NAME selects'), said).toBe(state.env !== undefined);
   }
+  expect([...docker.engine.containers.keys()]).toEqual(ids);
+  if (state.shown === 'containers') expect(containerStates()).toEqual(ids.map((id) => `${id} exited`));
+});
+
+test('while put would use the containers, running or stopped, down --purge deletes nothing', async () => {
+  const { kvctl, home, docker } = await prepare({ default: 'stopped', containers: 'on other ports' });
+  const advice = /`docker compose -p lab down --volumes`.*kvctl down -n default --purge`/s;
+  for (const state of ['running', 'exited']) {
+    expect(await kvctl('down --purge')).toMatchObject({ exitCode: 2, stderr: expect.stringMatching(advice) });
+    expect(await kvctl('restart n2 --purge --force')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('down --volumes') });
+    expect([...docker.engine.containers.values()].map((container) => container.state)).toEqual([state, state]);
+    await kvctl('down');
+  }
+  docker.intercept = () => ({ fails: true, output: 'permission denied while trying to connect to the Docker daemon socket' });
+  expect(await kvctl('down --purge')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('kvctl down -n default --purge') });
+  expect(hasState(clusterPaths('default', home.path))).toBe(true);
+  expect(await kvctl('down -n default --purge')).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('its data is deleted') });
+});
+
+test('down --all leaves the containers running, and restart does not empty a leader that has its data in memory', async () => {
+  const { kvctl } = await prepare({ default: 'unknown', containers: 'on its ports' });
+  expect(await kvctl('put a kept')).toMatchObject({ exitCode: 0 });
+  expect((await kvctl('down --all --purge')).stderr).toMatch(
+    /the running containers of Compose project "lab": `[^`]*kvctl down` stops them/,
+  );
+  expect(await kvctl('restart n1')).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the data is in memory') });
+  expect((await kvctl('get a')).stdout).toBe('kept\n');
+});
+
+test('restart creates no container, and names the command of Compose for one that was removed', async () => {
+  const { kvctl, docker } = await prepare({ default: 'unknown', containers: 'on its ports' });
+  expect(await kvctl('put a 1')).toMatchObject({ exitCode: 0 });
+  const [, n2] = docker.engine.containers.values();
+  await docker.engine.remove(n2 ?? expect.fail());
+  for (const line of ['restart', 'restart n2', 'status'])
+    expect((await kvctl(line)).marked, line).toContain('`docker compose -p lab up -d n2`');
+  expect(docker.engine.containers.size).toBe(1);
+});
+
+test("the project is the one that Compose would use here, with all its containers, and another clone's directory is named", async () => {
+  const { kvctl, home, docker } = await prepare({ default: 'unknown', containers: 'on its ports' });
+  const [n1, n2] = docker.engine.containers.values();
+  const createdIn = (container: typeof n1, directory: string): void =>
+    void Object.assign(container?.labels ?? {}, { 'com.docker.compose.project.working_dir': directory });
+  createdIn(n2, join(home.path, 'moved'));
+  expect((await kvctl('put a 1')).marked).toMatch(/^! using the containers of Compose project "lab"\n.*on n1 and 1 follower/s);
+  expect((await kvctl('get a', { COMPOSE_PROJECT_NAME: 'other' })).stderr).toContain('no cluster "default" is known');
+  createdIn(n1, join(home.path, 'moved'));
+  expect((await kvctl('get a')).stderr).toContain('no cluster "default" is known');
+  writeFileSync(join(home.path, '.env'), 'COMPOSE_PROJECT_NAME=lab\n');
+  expect((await kvctl('get a')).stdout).toBe('1\n');
+  mkdirSync(join(home.path, 'moved'));
+  expect((await kvctl('kill n2')).marked.split('\n')[0]).toContain(`"lab", which was started in ${join(home.path, 'moved')}`);
 });
 
 test('a stopped cluster whose ports the containers have keeps its name, its row of ls, and its meaning for -n and up', async () => {
@@ -216,9 +290,11 @@ test('beside a stopped cluster, put names the setting that the containers have r
   const variables = { WRITE_QUORUM: '6', NODE_NO_WARNINGS: '1' };
   const { kvctl, docker } = await prepare({ default: 'stopped', containers: 'on its ports' }, variables);
   await expect.poll(() => [...docker.engine.containers.values()].map(({ state }) => state)).toEqual(['exited', 'exited']);
+  expect(await kvctl('restart')).toMatchObject({ exitCode: 4, stderr: expect.stringMatching(/has failed: .*WRITE_QUORUM.*up -d`/s) });
+  await expect.poll(() => [...docker.engine.containers.values()].map(({ state }) => state)).toEqual(['exited', 'exited']);
   expect(await kvctl('put a 1')).toMatchObject({
     exitCode: 1,
-    stderr: expect.stringMatching(/is stopped; .*has failed: .*WRITE_QUORUM.*up -d`.\n$/s),
+    stderr: expect.stringMatching(/has failed: .*WRITE_QUORUM.*up -d`.\n$/s),
   });
 });
 

@@ -2,7 +2,8 @@
  * Keeps the tests of `npm test` away from the machine's Docker, Podman and databases, so that their result is the same on every machine.
  *
  * PATH begins with a trap under the name of each program. A trap records its call, so the test fails even if kvctl handles the error.
- * A stand-in comes before the traps in PATH. Windows gets no traps, because they are shell scripts.
+ * A stand-in comes before the traps in PATH. Windows gets no traps, because they are shell scripts. There, the name of a project that does
+ * not exist keeps commands such as `kvctl down` away from the containers of the developer's clone.
  */
 import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -55,4 +56,5 @@ function setTraps(): void {
   });
 }
 
-if (!isWindows) setTraps();
+if (isWindows) process.env['COMPOSE_PROJECT_NAME'] = 'kvctl-without-containers';
+else setTraps();

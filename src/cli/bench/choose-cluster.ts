@@ -7,8 +7,8 @@ import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../.
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import type { ComposeShape } from '../../cluster/inspect/compose-cluster.ts';
 import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
+import type { ComposeShape } from '../../cluster/inspect/project-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, followersNamed, parseDelayOption, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -120,7 +120,7 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
 /** Returns the selected cluster if it runs, the one elsewhere, or that of Compose if the options fit it; null if a cluster has to be made. */
 async function runningCluster(context: Context, options: ClusterChoiceOptions): Promise<Cluster | null> {
   const fits = (shape: ComposeShape): boolean => differencesOf({ ...shape, target: 'remote' }, options).length === 0;
-  const selection = await selectCluster(context, { containers: fits, temporary: true });
+  const selection = await selectCluster(context, { fits });
   const cluster = await openRunning(context, selection, { needs: 'all' });
   if (cluster !== null) return cluster;
   await warnOfMissedContainers(context);

@@ -1,7 +1,8 @@
-/** `kvctl down`: stops a cluster, or all of this machine. It is not an error if nothing runs. */
+/** `kvctl down`: stops the selected cluster, or all clusters of `kvctl up`. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
 import { isClusterAddress } from '../../cluster/admin/application.ts';
+import type { UserProject } from '../../cluster/drivers/compose/user-project.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
 import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
@@ -16,9 +17,11 @@ import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { lookForRunningProjects, useContainers } from '../compose-target.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { findRunningClusters, noteContainersBesideDefault } from '../other-clusters.ts';
+import { selectContainers } from '../select-cluster.ts';
 import { describeTemporary } from '../views/temporary.ts';
 
 interface DownOptions {
@@ -46,12 +49,53 @@ export async function run(context: Context, options: DownOptions): Promise<void>
   const owner = watchedOwner();
   if (owner !== null) return void (await purgeOwned(context.clusterName, owner));
   if (options.all) return stopAll(context, options);
+  const projects = await selectContainers(context, options.purge ? refuseToGuess : undefined);
+  const ended = projects.length > 0 ? await stopContainers(context, projects, options) : await stopOne(context, options);
+  if (ended.length === 0) await noteRunningClusters(context);
+}
+
+/** Returns the nodes that were running. */
+async function stopOne(context: Context, options: DownOptions): Promise<readonly string[]> {
   const name = context.clusterName;
   const outcome = await stop(context, name, options);
-  const advice = outcome.store === null ? await (await import('../no-cluster.ts')).composeAdvice(context, 'down', options) : null;
-  if (advice === null) await noteContainersBesideDefault(context);
-  context.out.result({ table: () => advice ?? sentence(name, outcome), json: toResultRow(name, outcome) });
-  if (outcome.ended.length === 0) await noteRunningClusters(context);
+  context.out.result({ table: () => sentence(name, outcome), json: toResultRow(name, outcome) });
+  await noteRunningContainers(context);
+  return outcome.ended;
+}
+
+/** Returns the nodes that were running. */
+async function stopContainers(context: Context, projects: readonly UserProject[], { purge }: DownOptions): Promise<readonly string[]> {
+  const { purgeRefusal, stopProject } = await import('../../cluster/lifecycle/user-containers.ts');
+  const { name, store, compose: project } = useContainers(context, projects);
+  if (purge) throw purgeRefusal(project, hasState(clusterPaths(DEFAULT_NAME)));
+  const ended = await context.out.change(
+    'stopping the containers',
+    () => stopProject(project),
+    ({ length }) => length > 0,
+  );
+  const stopped = ended.length === 0 ? 'were stopped already' : `are stopped (${ended.join(', ')})`;
+  const data =
+    store === 'memory'
+      ? `their data was in memory, and ${suggest('restart')} starts them again without any`
+      : `their data is kept: ${suggest('restart')} starts them again, \`${project.command} down --volumes\` deletes the data`;
+  context.out.result({
+    table: () => `the containers of Compose project "${name}" ${stopped}; ${data}`,
+    json: toResultRow(name, { store, ended, isPurged: false, leftPaths: [] }),
+  });
+  return ended;
+}
+
+/** Without Docker's list, it is unknown whether the user means the containers or the stopped cluster. */
+function refuseToGuess({ finding }: KvctlError): never {
+  const advice = `to delete the cluster "default", run ${suggest('down --purge', ' -n default')}`;
+  throw usage(`--purge: nothing was deleted, because kvctl cannot look for the containers of the Compose file: ${finding}\n${advice}`);
+}
+
+/** After `default` has stopped, the next command uses the containers. */
+async function noteRunningContainers(context: Context): Promise<void> {
+  if (context.isClusterNamed) return noteContainersBesideDefault(context);
+  for (const { name } of await lookForRunningProjects(context))
+    context.out.note(`commands now use the running containers of Compose project "${name}": ${suggest('down')} stops them`);
 }
 
 /** A user who has stopped nothing has probably forgotten or mistyped a name. */
@@ -84,7 +128,7 @@ async function stopAll(context: Context, options: DownOptions): Promise<void> {
     rows,
     columns: ['name', 'was_known', 'ended', 'is_purged', 'left_paths', 'without_data'],
   });
-  await noteContainersBesideDefault(context);
+  await noteRunningContainers(context);
   const orphans = await findOrphans(stateHome());
   for (const { finding, advice } of orphans.found) out.warn(`${finding}: ${advice}`);
   if (stopped.length === 0) for (const doubt of orphans.doubts) out.note(doubt);

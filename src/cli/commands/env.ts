@@ -34,7 +34,7 @@ On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
 
 export async function run(context: Context, { admin: isAdmin = false }: EnvOptions): Promise<void> {
   const { out } = context;
-  const { state } = await selectLocalCluster(context);
+  const state = await selectLocalCluster(context);
   const access = accessOf(state.spec.store);
   if (isAdmin && access === null)
     throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);

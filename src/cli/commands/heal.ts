@@ -8,14 +8,13 @@ import { endHold } from '../../cluster/admin/end-hold.ts';
 import { observeNodes } from '../../cluster/drivers/select-driver.ts';
 import { heal, type PartitionOutcome, readCuts } from '../../cluster/faults/partitions.ts';
 import { type Cluster, nodeUrlAdvice } from '../../cluster/inspect/cluster-ref.ts';
-import { isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
+import { describeStopped, isClusterStopped, stoppedError } from '../../cluster/inspect/liveness.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { idsIn } from '../../cluster/state/observe.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { examples, usage } from '../options/parsers.ts';
-import { describeStoppedCluster } from '../stopped-containers.ts';
 import { clusterOf, resolveGroups } from '../target.ts';
 import { hasHealedAny, healedPairs, healResult } from '../views/faults.ts';
 
@@ -56,7 +55,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
     context.out.warn(`${finding}: ${nodeUrlAdvice(stillCutAt)}; then heal again`);
   }
   const result = healResult(cluster.name, outcome, cuts, stillCutAt);
-  const stopped = isStopped ? await describeStoppedCluster(context) : null;
+  const stopped = isStopped ? describeStopped(cluster.name) : null;
   context.out.result(stopped === null ? result : { ...result, table: () => stopped });
   for (const id of await pausedEnds(cluster, outcome, cuts)) context.out.note(`${id} is paused, and keeps its cuts until kvctl resumes it`);
   for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);

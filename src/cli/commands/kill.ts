@@ -1,14 +1,15 @@
 /** `kvctl kill NODES`: ends processes at once, as a crash does. Their data stays. */
 import type { Command } from 'commander';
 import { fallbackNotice } from '../../cluster/admin/application.ts';
-import { KILL_SIGNALS, type KillSignal, kill } from '../../cluster/faults/process-faults.ts';
+import { killNodes } from '../../cluster/faults/node-control.ts';
+import { KILL_SIGNALS, type KillSignal } from '../../cluster/faults/process-faults.ts';
+import { describeStopped, isClusterStopped } from '../../cluster/inspect/liveness.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Context } from '../context.ts';
 import { reportFault } from '../failing-writes.ts';
 import { examples, parsedBy } from '../options/parsers.ts';
-import { selectLocalCluster } from '../select-cluster.ts';
-import { describeStoppedCluster } from '../stopped-containers.ts';
+import { operatedClusterOf } from '../target.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 interface KillOptions {
@@ -23,14 +24,16 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: KillOptions, selectors: readonly string[]): Promise<void> {
-  const name = context.clusterName;
-  const { state, isStopped } = await selectLocalCluster(context);
-  const ids = await resolveNodes(state, selectors.join(','));
+  const selector = selectors.join(',');
+  const cluster = await operatedClusterOf(context, selector);
+  const { name } = cluster;
+  const wasStopped = await isClusterStopped(cluster);
+  const ids = await resolveNodes(cluster, selector);
   const signal = options.signal ?? 'SIGKILL';
-  const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => kill(name, ids, signal), hasChangedAny);
-  const fallback = await fallbackNotice(state, ids);
-  if (isStopped) return context.out.result(faultResult(name, outcomes, fallback, await describeStoppedCluster(context)));
-  await reportFault(context, state, faultResult(name, outcomes, fallback), { kind: 'restart', nodes: ids });
+  const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => killNodes(cluster, ids, signal), hasChangedAny);
+  const fallback = cluster.target === 'remote' ? null : await fallbackNotice(cluster, ids);
+  if (wasStopped) return context.out.result(faultResult(name, outcomes, fallback, describeStopped(name)));
+  await reportFault(context, cluster, faultResult(name, outcomes, fallback), { kind: 'restart', nodes: ids });
 }
 
 /** Accepts `TERM`, `term` and `SIGTERM`. */

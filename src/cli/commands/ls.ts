@@ -1,7 +1,7 @@
 /** `kvctl ls`: lists the clusters that were started on this machine and not purged, and the running containers of the Compose file. */
 import type { Command } from 'commander';
 import type { UserProject } from '../../cluster/drivers/compose/user-project.ts';
-import { runningIn } from '../../cluster/inspect/compose-cluster.ts';
+import { runningIn } from '../../cluster/inspect/project-cluster.ts';
 import { listClusters } from '../../cluster/inspect/status.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { lookForRunningProjects } from '../compose-target.ts';

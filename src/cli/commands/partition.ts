@@ -40,7 +40,7 @@ export async function run(context: Context, options: PartitionOptions, selectors
   if (options.disconnect) {
     if (context.remote !== null)
       throw usage('--disconnect cannot be used with --leader, because it needs the containers of a cluster that kvctl started');
-    const { state } = await selectLocalCluster(context);
+    const state = await selectLocalCluster(context);
     const ids = await resolveNodes(state, selectors.join(','));
     const outcomes = await context.out.change(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids), hasChangedAny);
     return reportFault(context, state, faultResult(name, outcomes), HEAL);

@@ -1,12 +1,12 @@
 /** `kvctl pause NODES`: stops processes with SIGSTOP. Unlike after a crash, their connections stay open. */
 import type { Command } from 'commander';
-import { pause } from '../../cluster/faults/process-faults.ts';
+import { pauseNodes } from '../../cluster/faults/node-control.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites, reportFault } from '../failing-writes.ts';
 import { examples } from '../options/parsers.ts';
-import { selectLocalCluster } from '../select-cluster.ts';
+import { operatedClusterOf } from '../target.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 export function describe(command: Command): void {
@@ -16,14 +16,14 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
-  const name = context.clusterName;
-  const { state } = await selectLocalCluster(context);
-  const ids = await resolveNodes(state, selectors.join(','));
-  const skipsStopped = namesGroup(selectors.join(','));
-  const outcomes = await context.out.change(`pausing ${ids.join(', ')}`, () => pause(name, ids, { skipsStopped }), hasChangedAny);
+  const selector = selectors.join(',');
+  const cluster = await operatedClusterOf(context, selector);
+  const ids = await resolveNodes(cluster, selector);
+  const skipsStopped = namesGroup(selector);
+  const outcomes = await context.out.change(`pausing ${ids.join(', ')}`, () => pauseNodes(cluster, ids, { skipsStopped }), hasChangedAny);
   const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
-  const result = faultResult(name, outcomes);
-  if (paused.length > 0) return reportFault(context, state, result, { kind: 'resume', nodes: paused });
+  const result = faultResult(cluster.name, outcomes);
+  if (paused.length > 0) return reportFault(context, cluster, result, { kind: 'resume', nodes: paused });
   context.out.result(result);
-  await noteFailingWrites(context, state);
+  await noteFailingWrites(context, cluster);
 }

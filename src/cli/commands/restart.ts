@@ -4,16 +4,15 @@
  */
 
 import type { Command } from 'commander';
-import { failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
+import { type OperatedCluster, type RestartedNode, restartNodes } from '../../cluster/faults/node-control.ts';
+import { failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
+import { refreshCluster } from '../../cluster/inspect/project-cluster.ts';
 import { resolveWithLastLeader } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
-import { restart } from '../../cluster/lifecycle/restart.ts';
 import { ownWritesWarnings } from '../../cluster/model/drift-text.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
-import type { ClusterState, NodeState } from '../../cluster/state/cluster-state.ts';
-import { loadState } from '../../cluster/state/state-file.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { suggest } from '../../lib/suggested-command.ts';
@@ -21,7 +20,7 @@ import { list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { duration, examples } from '../options/parsers.ts';
-import { selectLocalCluster } from '../select-cluster.ts';
+import { operatedClusterOf } from '../target.ts';
 
 interface RestartFlags {
   readonly waitTimeout?: number;
@@ -45,25 +44,25 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: RestartFlags, selectors: readonly string[]): Promise<void> {
   const name = context.clusterName;
   context.setCleanUpMessage(`some nodes may have been restarted; see ${suggest('status', nameOption(name))}`);
-  const { state } = await selectLocalCluster(context);
-  const ids = selectors.length === 0 ? null : await resolveWithLastLeader(state, selectors.join(','));
+  const cluster = await operatedClusterOf(context, selectors.join(','));
+  const ids = selectors.length === 0 ? null : await resolveWithLastLeader(cluster, selectors.join(','));
   const { waitTimeout: waitTimeoutMs, purge = false, force = false } = options;
   const leaderLines: string[] = [];
-  const drifts = (await readGatewayStatus(state))?.drifts ?? [];
-  const restartNodes = (progress: ProgressText): Promise<readonly NodeState[]> =>
-    restart(name, ids, {
+  const drifts = cluster.target === 'remote' ? [] : ((await readGatewayStatus(cluster))?.drifts ?? []);
+  const restart = (progress: ProgressText): Promise<readonly RestartedNode[]> =>
+    restartNodes(cluster, ids, {
       waitTimeoutMs,
       purge,
       force,
       signal: context.signal,
-      onLeader: (id) => void (mayBeNewLeader(state, id) && leaderLines.push(`${id} is the leader`)),
+      onLeader: (id) => void (mayBeNewLeader(cluster, id) && leaderLines.push(`${id} is the leader`)),
       onCutOff: (cutOff) => context.out.warn(cutOffWarning(name, cutOff)),
       onWait: (text) => context.out.note(text),
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
     });
   const title = `restarting ${ids?.join(', ') ?? 'the nodes that are down or have failed'}`;
-  const nodes = await context.out.change(title, restartNodes, (restarted) => restarted.length > 0);
+  const nodes = await context.out.change(title, restart, (restarted) => restarted.length > 0);
   const rows = nodes.map(({ id, url, pid, data_dir }) => ({ node: id, url, pid, removed: purge ? data_dir : null }));
   const lines = rows.map(({ node, url, pid, removed }) => {
     const line = `${node} runs again at ${url}${pid === null ? '' : ` (pid ${pid})`}`;
@@ -72,14 +71,14 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   const nothing = `no node is down or has failed; to restart one that runs, name it: ${suggest('restart NODE', nameOption(name))}`;
   context.out.result({
     table: () => [...lines, ...leaderLines].join('\n') || nothing,
-    json: { name, nodes: rows },
+    json: { name: cluster.name, nodes: rows },
     rows,
     columns: ['node', 'url', 'pid', 'removed'],
   });
   const restarted = nodes.map(({ id }) => id);
   for (const warning of ownWritesWarnings(drifts, restarted)) context.out.warn(warning);
-  for (const warning of await rollbackWarnings(loadState(name), context.signal)) context.out.warn(warning);
-  await noteFailingWrites(context, state);
+  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context.signal)) context.out.warn(warning);
+  await noteFailingWrites(context, cluster);
 }
 
 function cutOffWarning(name: string, ids: readonly string[]): string {
@@ -88,7 +87,7 @@ function cutOffWarning(name: string, ids: readonly string[]): string {
 }
 
 /** The state file has the leader of the last promotion, but not that of a failover. */
-function mayBeNewLeader(state: ClusterState, leader: string): boolean {
-  const hasFailover = failoverMsOf(state) > 0 || traitsOf(state.spec.store).successor === 'elected';
-  return hasFailover || state.nodes.some(({ id, role }) => id === leader && role !== 'leader');
+function mayBeNewLeader(cluster: OperatedCluster, leader: string): boolean {
+  const hasFailover = failoverMsOf(cluster) > 0 || traitsOf(storeOf(cluster)).successor === 'elected';
+  return hasFailover || (cluster.target !== 'remote' && cluster.nodes.some(({ id, role }) => id === leader && role !== 'leader'));
 }

@@ -1,13 +1,14 @@
 /** `kvctl resume NODES`: continues paused processes with SIGCONT. */
 import type { Command } from 'commander';
-import { resume } from '../../cluster/faults/process-faults.ts';
+import { resumeNodes } from '../../cluster/faults/node-control.ts';
+import { refreshCluster } from '../../cluster/inspect/project-cluster.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { namesGroup } from '../../cluster/spec/selector.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites, reportFault } from '../failing-writes.ts';
 import { examples } from '../options/parsers.ts';
-import { selectLocalCluster } from '../select-cluster.ts';
+import { operatedClusterOf } from '../target.ts';
 import { faultResult, hasChangedAny } from '../views/faults.ts';
 
 export function describe(command: Command): void {
@@ -17,15 +18,15 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, _options: object, selectors: readonly string[]): Promise<void> {
-  const name = context.clusterName;
-  const { state } = await selectLocalCluster(context);
-  const ids = await resolveNodes(state, selectors.join(','));
-  const skipsStopped = namesGroup(selectors.join(','));
-  const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resume(name, ids, { skipsStopped }), hasChangedAny);
+  const selector = selectors.join(',');
+  const cluster = await operatedClusterOf(context, selector);
+  const ids = await resolveNodes(cluster, selector);
+  const skipsStopped = namesGroup(selector);
+  const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resumeNodes(cluster, ids, { skipsStopped }), hasChangedAny);
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
-  const result = faultResult(name, outcomes);
-  if (stopped.length > 0) await reportFault(context, state, result, { kind: 'restart', nodes: stopped });
+  const result = faultResult(cluster.name, outcomes);
+  if (stopped.length > 0) await reportFault(context, cluster, result, { kind: 'restart', nodes: stopped });
   else context.out.result(result);
-  for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
-  if (stopped.length === 0) await noteFailingWrites(context, state);
+  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context.signal)) context.out.warn(warning);
+  if (stopped.length === 0) await noteFailingWrites(context, cluster);
 }

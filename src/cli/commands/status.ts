@@ -7,6 +7,7 @@ import {
   type Cluster,
   commandsFor,
   describeUnusedQuorumVariable,
+  isOfProject,
   memberWarnings,
   nodeUrlAdvice,
   storeOf,
@@ -101,10 +102,10 @@ export async function run(context: Context, options: StatusOptions): Promise<voi
 }
 
 async function fetchStatus(context: Context, { wide: isWide = false, watch }: StatusOptions): Promise<CommandResult> {
-  const cluster = await clusterOf(context, { stopped: true });
+  const cluster = await clusterOf(context, { acceptsStopped: true });
   const status = await clusterStatus(cluster);
   const [diagnosis, leftovers, settings] = await Promise.all([
-    diagnoseWithContainers(context, cluster, status),
+    diagnoseWithContainers(cluster, status),
     killedRunLeftovers(cluster),
     readSettings(cluster, status),
   ]);
@@ -180,12 +181,12 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   };
 }
 
-/** The next step for a stopped cluster also names the containers of Compose, if the user may mean them. */
-async function diagnoseWithContainers(context: Context, cluster: Cluster, status: ClusterStatus): Promise<DiagnosisText | null> {
+/** If a container has failed, the next step depends on its error. */
+async function diagnoseWithContainers(cluster: Cluster, status: ClusterStatus): Promise<DiagnosisText | null> {
   const diagnosis = await diagnoseStatus(cluster, status);
-  if (diagnosis === null || cluster.target === 'remote' || !isStopped(status)) return diagnosis;
-  const { adviseBesideContainers } = await import('../stopped-containers.ts');
-  return { ...diagnosis, advice: (await adviseBesideContainers(context)) ?? diagnosis.advice };
+  if (diagnosis === null || !isOfProject(cluster) || !isStopped(status)) return diagnosis;
+  const { explainFailure } = await import('../../cluster/inspect/compose-trouble.ts');
+  return { ...diagnosis, advice: (await explainFailure(cluster.compose)) ?? diagnosis.advice };
 }
 
 interface StatusView {
@@ -346,7 +347,7 @@ function networkRemarks({ target, nodes }: ClusterStatus, diagnosis: DiagnosisTe
   if (isHeld) lines.push(`held: the followers apply writes only during POST /catch-up; ${suggest('heal --hold')} ends the hold`);
   const connecting = nodesNeedingCommand(nodes, 'connecting', view).join(',');
   if (connecting !== '' && !view.isStarting) {
-    const logs = target === 'remote' ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
+    const logs = target === 'remote' && view.commands.compose === undefined ? `the log of ${connecting}` : suggest(`logs ${connecting}`);
     lines.push(`connecting: if that lasts, see ${suggest('network')} and ${logs}`);
   }
   return lines;

@@ -14,6 +14,6 @@ Keep it secret: it allows changes of the leader, the quorum and the network. \`k
 }
 
 export async function run(context: Context): Promise<void> {
-  const { name, token } = (await selectLocalCluster(context)).state;
+  const { name, token } = await selectLocalCluster(context, 'its token is the CLUSTER_TOKEN with which you started the containers');
   context.out.result({ table: () => token, json: { name, token }, content: 'data' });
 }

@@ -66,7 +66,7 @@ export function continueProcesses(name: string, ids: readonly string[], options:
 
 function setPaused(name: string, ids: readonly string[], isPaused: boolean, options: PauseOptions): Promise<FaultOutcome[]> {
   const command = isPaused ? 'pause' : 'resume';
-  if (isPaused) requireFeature('pause', command);
+  requireFeature('pause', command);
   return withNodesLocked(name, ids, { ...options, doing: `kvctl ${command}` }, async ({ driver, observed, all }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     if (!options.skipsStopped || living.length === 0) requireRunning(name, stoppedOf(observed), all);

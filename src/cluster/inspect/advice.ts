@@ -70,7 +70,7 @@ export async function diagnoseNodes(cluster: Cluster, requestedQuorum?: number):
 
 /** Like `diagnoseNodes`, with a status that the caller has just fetched. */
 export async function diagnoseStatus(cluster: Cluster, status: ClusterStatus, requestedQuorum?: number): Promise<DiagnosisText | null> {
-  if (isStopped(status)) return diagnoseStopped(cluster, status);
+  if (isStopped(status)) return diagnoseStopped(cluster);
   return diagnoseFromFacts(cluster, status, () => inspectCluster(cluster, status), { requestedQuorum });
 }
 
@@ -78,10 +78,8 @@ export function isStopped({ nodes }: ClusterStatus): boolean {
   return nodes.every(({ state }) => state === 'stopped');
 }
 
-function diagnoseStopped(cluster: Cluster, status: ClusterStatus): DiagnosisText {
-  // `kvctl up` starts only the clusters that kvctl has created.
-  const next: Plans = [cluster.target === 'remote' ? recoveryOf(cluster, status) : [{ kind: 'up' }]];
-  return withoutAnyLeader(cluster, 'all nodes are down', next);
+function diagnoseStopped(cluster: Cluster): DiagnosisText {
+  return withoutAnyLeader(cluster, 'all nodes are down', [[{ kind: 'up' }]]);
 }
 
 function withoutAnyLeader(cluster: Cluster, cause: string, next: Plans): DiagnosisText {
@@ -104,6 +102,7 @@ export interface EffectOfChange {
 export async function diagnoseChange(cluster: Cluster, undo?: Recovery): Promise<EffectOfChange> {
   const fetchStatus = (): Promise<ClusterStatus> => clusterStatus(cluster, { isBrief: true });
   const status = await pollFor(fetchStatus, (current) => !isOpening(cluster, current), { withinMs: RETRY_MS, everyMs: POLL_MS });
+  if (cluster.target === 'remote' && isStopped(status)) return { trouble: diagnoseStopped(cluster) };
   const collectFacts = async (options: InspectOptions): Promise<SeenCluster> => {
     const facts = await inspectCluster(cluster, status, options);
     // `hasSuccessor` says that automatic failover can replace the leader. It is computed here, because the reasons that the nodes report
@@ -353,8 +352,7 @@ export function isStarting(cluster: Cluster, { nodes }: ClusterStatus): boolean 
 
 function isNewCluster(cluster: Cluster): boolean {
   if (cluster.target !== 'remote') return cluster.born_at === null;
-  const startedAt = cluster.compose?.startedAt ?? 0;
-  return Date.now() - startedAt < SLOW_START_MS;
+  return cluster.compose?.containers.every(({ startedAt }) => Date.now() - startedAt < SLOW_START_MS) ?? false;
 }
 
 async function askCandidates(cluster: Cluster, nodes: readonly NodeRow[]): Promise<Map<string, PromotionDryRun>> {

@@ -19,7 +19,7 @@ import { protocolOf } from '../../store/api/protocol.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
-import type { NodeContainer } from '../drivers/compose/user-project.ts';
+import type { UserProject } from '../drivers/compose/user-project.ts';
 import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import { specFailoverMs } from '../spec/spec.ts';
@@ -62,21 +62,21 @@ export interface RemoteCluster {
   /** Set if the configuration names other nodes than `nodes`. */
   readonly memberChange?: MemberChange | undefined;
   /** Set for the containers of the Compose file in the current directory (compose-cluster.ts). */
-  readonly compose?: {
-    readonly command: string;
-    /** When the oldest running container was started, by Date.now(). */
-    readonly startedAt: number;
-    readonly processes: ReadonlyMap<string, ProcessState>;
-    /** The value of WRITE_QUORUM; null if it is unknown. */
-    readonly configuredQuorum: number | null;
-    /** The containers that have ended with an error. */
-    readonly failed: readonly Pick<NodeContainer, 'id' | 'containerId' | 'hasRefusedSetting' | 'exceededMemoryBytes'>[];
-  };
+  readonly compose?: UserProject;
+}
+
+/** The containers of `docker compose up`. kvctl starts and stops them, but never creates or removes one. */
+export type ProjectCluster = RemoteCluster & { readonly compose: UserProject };
+
+export function isOfProject(cluster: Cluster): cluster is ProjectCluster {
+  return cluster.target === 'remote' && cluster.compose !== undefined;
 }
 
 /** Unless Docker reports its state, a node counts as running until it does not respond. */
 export function remoteProcessOf({ compose }: RemoteCluster, id: string): ProcessState {
-  return compose === undefined ? 'running' : (compose.processes.get(id) ?? 'stopped');
+  if (compose === undefined) return 'running';
+  const container = compose.containers.find((each) => each.id === id);
+  return container === undefined || container.url === null ? 'stopped' : container.process;
 }
 
 /** A cluster that kvctl started or a remote one, for commands that only send requests to nodes. */
@@ -184,9 +184,12 @@ export function optionOf(cluster: Cluster): string {
 export function commandsFor(cluster: Cluster): CommandsFor {
   const option = optionOf(cluster);
   if (cluster.target !== 'remote') return { option, hasProcesses: true };
-  const { compose, memberChange } = cluster;
-  const misconfiguredNodes = compose?.failed.filter(({ hasRefusedSetting }) => hasRefusedSetting).map(({ id }) => id);
-  return { option, hasProcesses: false, compose: compose?.command, removedNodes: memberChange?.removed, misconfiguredNodes };
+  const { compose, memberChange, nodes } = cluster;
+  const commands = { option, hasProcesses: false, removedNodes: memberChange?.removed };
+  if (compose === undefined) return commands;
+  const misconfiguredNodes = compose.containers.filter(({ hasRefusedSetting }) => hasRefusedSetting).map(({ id }) => id);
+  const nodesWithoutContainer = nodes.map(({ id }) => id).filter((id) => !compose.containers.some((container) => container.id === id));
+  return { ...commands, compose: compose.command, misconfiguredNodes, nodesWithoutContainer };
 }
 
 /** Returns a warning if the configured members differ from the stored ones. kvctl itself never changes those of a cluster. */
@@ -197,10 +200,18 @@ export function memberWarnings(cluster: Cluster): string[] {
 
 /** Returns a sentence if WRITE_QUORUM of the containers differs from the quorum in force; otherwise null. */
 export function describeUnusedQuorumVariable(cluster: Cluster, quorum: number | null): string | null {
-  const configured = cluster.target === 'remote' ? (cluster.compose?.configuredQuorum ?? null) : null;
+  const configured = isOfProject(cluster) ? configuredQuorumOf(cluster.compose) : null;
   if (configured === null || quorum === null || configured === quorum) return null;
   const finding = `WRITE_QUORUM is ${configured}, but quorum ${quorum} is in force, because the variable applies only when its value changes`;
   return `${finding}: ${suggest(`quorum ${configured}`)} returns to it`;
+}
+
+/** Returns null if WRITE_QUORUM is not set, or if the running containers disagree. */
+function configuredQuorumOf({ containers }: UserProject): number | null {
+  const running = containers.filter(({ process }) => process === 'running');
+  const values = new Set(running.map(({ environment }) => environment.get('WRITE_QUORUM')?.trim()));
+  const [text = ''] = values;
+  return values.size === 1 && /^\d+$/.test(text) ? Number(text) : null;
 }
 
 /** Returns what a client needs to recognise the nodes of the cluster. */

@@ -22,11 +22,10 @@ import { protocolOf } from '../../store/api/protocol.ts';
 import { DEFAULT_TIMEOUT_MS } from '../../store/client/kv-client.ts';
 import { containerProgram } from '../drivers/compose/program.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
-import { portCount } from '../spec/spec.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
-import { REMOTE_RESPONSE_TIMEOUT_MS, type RemoteCluster } from './cluster-ref.ts';
+import { type ProjectCluster, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import { findsOtherData, whyStuck } from './leader.ts';
 import { askNodes, newestOf } from './leader-rules.ts';
+import { aliveIn, type RunningContainer, recordedCluster, runningIn } from './project-cluster.ts';
 
 /** The names that Compose looks for. */
 const FILES = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
@@ -60,7 +59,7 @@ interface ProjectQuery {
   readonly timeoutMs?: number;
 }
 
-/** Returns the projects that run, or else one that is stopped; none without that file, without containers of it, or without Docker. */
+/** Returns the projects that run, or else the one that ran last; none without that file, without containers of it, or without Docker. */
 export async function findComposeProjects(directory: string | null, { onRefusal, timeoutMs }: ProjectQuery = {}): Promise<UserProject[]> {
   const file = composeFileOfKvctl(directory);
   if (file === null || containerProgram() === null) return [];
@@ -71,43 +70,15 @@ export async function findComposeProjects(directory: string | null, { onRefusal,
     if (!isEngineDown(error)) onRefusal?.(error);
     return [];
   });
-  const running = projects.filter((project) => runningIn(project).length > 0);
-  return running.length > 0 ? running : projects.slice(0, 1);
+  const alive = projects.filter((project) => aliveIn(project).length > 0);
+  return alive.length > 0 ? alive : projects.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, 1);
 }
 
-/** What Docker's records say about a cluster, without a request to a node. */
-export interface ComposeShape {
-  readonly followers: number;
-  readonly store: string;
-  readonly failoverMs: number;
-}
-
-function shapeOf({ containers }: UserProject): ComposeShape {
-  const variable = (name: string): string => containers[0]?.environment.get(name)?.trim() ?? '';
-  return {
-    followers: variable('NODES').split(',').length - 1,
-    store: variable('STORE') || 'sqlite',
-    failoverMs: Number(variable('FAILOVER_MS')),
-  };
-}
-
-/** Returns the projects that pass the test; all for true, and none for false. */
-export function filterProjects(projects: readonly UserProject[], fits: boolean | ((shape: ComposeShape) => boolean)): UserProject[] {
-  return projects.filter((project) => (typeof fits === 'boolean' ? fits : fits(shapeOf(project))));
-}
-
-/** Returns true if a container has published a port that the cluster needs. */
-export function usesPortOf({ containers }: UserProject, { nodes, spec }: ClusterState): boolean {
-  const firstPort = nodes[0]?.port ?? 0;
-  const urls = containers.map(({ url }) => url).filter((url) => url !== null);
-  const published = urls.map((url) => Number(new URL(url).port));
-  return published.some((port) => port >= firstPort && port < firstPort + portCount(spec));
-}
-
-type RunningContainer = NodeContainer & { readonly url: string };
-
-export function runningIn({ containers }: UserProject): RunningContainer[] {
-  return containers.filter((container): container is RunningContainer => container.process === 'running' && container.url !== null);
+/** Throws `usage` if there are several, which were all started with `-p`. */
+export function onlyProject(projects: readonly UserProject[]): UserProject | undefined {
+  if (projects.length <= 1) return projects[0];
+  const choices = projects.map(({ name }) => `COMPOSE_PROJECT_NAME=${name}`);
+  throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
 }
 
 /** The nodes that a command waits for: the leader, all nodes, one node, or those of a write, by default with the cluster's quorum. */
@@ -144,11 +115,7 @@ function projectLister(directory: string | null, { projects: chosen, onRefusal }
 
 async function observeProject(projects: readonly UserProject[], query: ComposeQuery): Promise<ProjectResponses | null> {
   const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = query;
-  if (projects.length > 1) {
-    const choices = projects.map((project) => `--leader ${runningIn(project)[0]?.url} for ${project.name}`);
-    throw new KvctlError('usage', `${projects.length} projects of the Compose file run: choose one with ${choices.join(', or ')}`);
-  }
-  const [project] = projects;
+  const project = onlyProject(projects);
   if (project === undefined || runningIn(project).length === 0) return null;
   const areEnough = (answers: readonly NodeStatus[]): boolean => hasNeededNodes({ project, answers }, query);
   const ask = (withinMs: number): Promise<NodeStatus[]> => askNodes(runningIn(project), { timeoutMs: withinMs, signal }, areEnough);
@@ -206,7 +173,7 @@ async function waitForNodes(directory: string | null, query: ComposeQuery): Prom
  * Waits for nodes that are starting, because `docker compose up -d` returns before they listen. Returns null if no project
  * runs. Throws `usage` if several do, and `unreachable` if the containers do not respond at their ports.
  */
-export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<RemoteCluster | null> {
+export async function findComposeCluster(directory: string | null, query: ComposeQuery): Promise<ProjectCluster | null> {
   const observed = await waitForNodes(directory, query);
   query.signal.throwIfAborted();
   if (observed === null) return null;
@@ -224,22 +191,16 @@ export async function findComposeCluster(directory: string | null, query: Compos
     const finding = `the containers of Compose project "${name}" run, but ${entry ? 'other nodes' : 'they do not'} respond at their ports on 127.0.0.1`;
     throw new KvctlError('unreachable', `${finding}: see ${suggest('logs')}, or give --leader URL if Docker runs on another machine`);
   }
-  return toRemoteCluster(observed, entry);
+  return toProjectCluster(observed, entry);
 }
 
 /** @param entry the status of the node that responded first */
-function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteCluster {
+function toProjectCluster(observed: ProjectResponses, entry: NodeStatus): ProjectCluster {
   const { project, answers } = observed;
-  const { name, command, containers } = project;
-  const running = runningIn(project);
   const members = storedMembersIn(observed) ?? entry.members;
-  const urlOf = (id: string): string | null | undefined => containers.find((container) => container.id === id)?.url;
+  const urlOf = (id: string): string | null | undefined => project.containers.find((container) => container.id === id)?.url;
   return {
-    name,
-    target: 'remote',
-    // Suggested commands find this cluster by its Compose file, so they need no option.
-    option: '',
-    token: running[0]?.environment.get('CLUSTER_TOKEN')?.trim() || null,
+    ...recordedCluster(project),
     store: entry.store,
     protocol: protocolOf(entry),
     memberChange: answers.find(({ member_change: change }) => change !== undefined)?.member_change,
@@ -247,22 +208,7 @@ function toRemoteCluster(observed: ProjectResponses, entry: NodeStatus): RemoteC
     entry: entry.node,
     lineage: answers.find(({ lineage }) => lineage !== null)?.lineage ?? null,
     failoverMs: entry.failover?.timeout_ms ?? 0,
-    compose: {
-      command,
-      startedAt: Math.min(...running.map(({ startedAt }) => startedAt)),
-      processes: new Map(containers.map(({ id, url, process }) => [id, url === null ? 'stopped' : process])),
-      configuredQuorum: configuredQuorumOf(running),
-      failed: containers.filter(({ hasFailed }) => hasFailed),
-    },
   };
-}
-
-/** Returns null if the variable is not set, or if the containers disagree. */
-function configuredQuorumOf(containers: readonly NodeContainer[]): number | null {
-  const values = new Set(containers.map(({ environment }) => environment.get('WRITE_QUORUM')?.trim()));
-  if (values.size !== 1) return null;
-  const [text = ''] = values;
-  return /^\d+$/.test(text) ? Number(text) : null;
 }
 
 /** Returns true if the command need not wait for more responses, because the nodes that it needs have responded or are down. */
@@ -301,8 +247,10 @@ function isStarting({ project, answers }: ProjectResponses): boolean {
   const awaited = silent.length > 0 ? silent : running;
   const ageMs = Date.now() - Math.max(...awaited.map(({ startedAt }) => startedAt));
   if (silent.length > 0) return ageMs < START_MS;
-  // A known fault is a simulated partition, or a failure after which a node needs a restart.
-  const isFaultKnown = answers.some(({ cut_from: cut = [], failure }) => cut.length > 0 || failure);
+  // A known fault is a simulated partition, a stuck follower, or a failure after which a node needs a restart.
+  const isFaultKnown = answers.some(
+    ({ cut_from: cut = [], failure, replicas }) => cut.length > 0 || failure || replicas.some(({ stuck }) => stuck),
+  );
   if (isFaultKnown) return false;
   const isConnecting = (leader: NodeStatus): boolean => {
     const { phase, members, replicas } = leader;
@@ -325,6 +273,6 @@ function leadsWithEnoughFollowers({ phase, replicas, write_quorum: clusterQuorum
 }
 
 /** Returns true if the status comes from this container. If Docker runs on another machine, another node may listen at the same port here. */
-function isFrom({ id, hostname }: NodeContainer, answer: NodeStatus): boolean {
+export function isFrom({ id, hostname }: NodeContainer, answer: NodeStatus): boolean {
   return answer.node === id && answer.hostname === hostname;
 }

@@ -2,12 +2,11 @@
  * Finds out why Docker lists no running container of kvctl's Compose file. Either the nodes have failed, or they run in another container
  * engine, such as Podman or the Docker of another DOCKER_HOST.
  */
-import { dirname, join } from 'node:path';
-import { parseEnv } from 'node:util';
 import { readText } from '../../io/read-text.ts';
 import { isAtLeast } from '../../lib/program-version.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { readLastError } from '../drivers/compose/logs.ts';
+import { composeVariablesOf } from '../drivers/compose/project-name.ts';
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import { readableStates } from '../state/state-file.ts';
 import { REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
@@ -56,7 +55,7 @@ export async function findUnlistedNode(file: string, signal: AbortSignal): Promi
  * address is on 127.0.0.1.
  */
 function firstUrlOf(file: string): string | null {
-  const variables = { ...parseEnv(readText(join(dirname(file), '.env'))), ...process.env };
+  const variables = composeVariablesOf(file);
   const [, template = ''] = /\bPUBLIC_URLS: "?n1=([^,"\s]{1,200})/.exec(readText(file)) ?? [];
   const url = template.replace(/\$\{(\w+):-(\d*)\}/g, (_, name: string, byDefault: string) => variables[name] || byDefault);
   return /^http:\/\/127\.0\.0\.1:\d+$/.test(url) && URL.canParse(url) ? url : null;

@@ -15,14 +15,11 @@ import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
 import { DATA_FILE } from '../../store/node/store/sqlite-format.ts';
-import { observeNodes } from '../drivers/select-driver.ts';
-import { nameOption } from '../spec/names.ts';
-import type { ClusterState } from '../state/cluster-state.ts';
-import type { ObservedNode } from '../state/observe.ts';
 import { plansForLeader } from './advice.ts';
-import { commandsFor, responseTimeoutOf } from './cluster-ref.ts';
+import { type Cluster, commandsFor, optionOf, responseTimeoutOf, storeOf } from './cluster-ref.ts';
+import { findLeader } from './leader.ts';
 import { askNodes } from './leader-rules.ts';
-import { findOpenLeader } from './preconditions.ts';
+import { type InspectedNode, inspectNodes } from './node-reports.ts';
 
 interface OtherNodes {
   /** The nodes that keep their data. */
@@ -39,38 +36,32 @@ export interface Risk {
 }
 
 /** Returns null if a leader can fill the nodes again, and a majority keeps its data meanwhile. */
-export async function dataLossRisk(
-  state: ClusterState,
-  ids: readonly string[],
-  timeoutMs = responseTimeoutOf(state),
-): Promise<Risk | null> {
+export async function dataLossRisk(cluster: Cluster, ids: readonly string[], timeoutMs = responseTimeoutOf(cluster)): Promise<Risk | null> {
   const risk = (expected: string, loss = `loses writes that only ${ids.join(', ')} had`): Risk => ({ expected, loss });
-  const leader = await findOpenLeader(state, timeoutMs);
-  if (leader === null) {
-    const advice = formatPlans(await plansForLeader(state), commandsFor(state));
+  const { leader } = await findLeader(cluster, { timeoutMs });
+  if (leader?.phase !== 'open') {
+    const advice = formatPlans(await plansForLeader(cluster), commandsFor(cluster));
     return risk(`a leader that fills ${ids.join(', ')} again, but there is no leader: ${advice}`);
   }
   if (ids.includes(leader.node)) {
-    return risk(
-      `followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', nameOption(state.name))}`,
-    );
+    return risk(`followers, but ${leader.node} leads: make another node lead first, with ${suggest('promote NODE', optionOf(cluster))}`);
   }
-  const { keepingData, silent } = await inspectOtherNodes(state, ids, leader, timeoutMs);
-  const majority = majorityOf(state.nodes.length);
+  const { keepingData, silent } = await inspectOtherNodes(cluster, ids, leader, timeoutMs);
+  const majority = majorityOf(cluster.nodes.length);
   // Of two nodes, the leader alone is no majority. Its only follower may be emptied all the same, because nothing else could refill it.
-  const hasOnlyOneFollower = state.nodes.length <= 2;
+  const hasOnlyOneFollower = cluster.nodes.length <= 2;
   if (keepingData.length < majority && !hasOnlyOneFollower) {
     return risk(
-      `${majority} of ${state.nodes.length} nodes to keep their data, but only ${keepingData.join(', ')} would: ` +
+      `${majority} of ${cluster.nodes.length} nodes to keep their data, but only ${keepingData.join(', ')} would: ` +
         'name fewer, or let the others be filled first',
     );
   }
   // An emptied node is filled again only after a majority of the other nodes has responded to it.
   const answering = keepingData.filter((id) => !silent.includes(id));
-  if (silent.length === 0 || answering.length >= majorityOf(state.nodes.length - 1)) return null;
-  const restart = (nodes: readonly string[]) => commandLine(`restart ${nodes.join(',')}`, nameOption(state.name));
+  if (silent.length === 0 || answering.length >= majorityOf(cluster.nodes.length - 1)) return null;
+  const restart = (nodes: readonly string[]) => commandLine(`restart ${nodes.join(',')}`, optionOf(cluster));
   const names = silent.join(', ');
-  const all = state.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id));
+  const all = cluster.nodes.map(({ id }) => id).filter((id) => ids.includes(id) || silent.includes(id));
   const damaged = `if the data of ${names} are damaged, too, fill all of them again with \`${restart(all)} --purge --force\``;
   return risk(
     `${names} to run, because ${ids.join(', ')} could not be filled again before: use \`${restart(silent)}\`; ${damaged}`,
@@ -78,22 +69,22 @@ export async function dataLossRisk(
   );
 }
 
-async function inspectOtherNodes(state: ClusterState, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<OtherNodes> {
+async function inspectOtherNodes(cluster: Cluster, ids: readonly string[], leader: NodeStatus, timeoutMs: number): Promise<OtherNodes> {
   // One process answers for all nodes of a database, and knows which of them have data.
-  if (traitsOf(state.spec.store).hasGateway) {
+  if (traitsOf(storeOf(cluster)).hasGateway) {
     // A blank node has lost its data, and no leader has filled it again.
     const replicas = leader.replicas.filter((replica) => !replica.is_blank).map(({ node }) => node);
     return { keepingData: [leader.node, ...replicas].filter((id) => !ids.includes(id)), silent: [] };
   }
-  const others = (await observeNodes(state)).filter(({ node }) => !ids.includes(node.id));
-  const running = others.filter((item) => item.state === 'running' && item.container?.isConnected !== false).map(({ node }) => node);
+  const others = (await inspectNodes(cluster)).filter(({ id }) => !ids.includes(id));
+  const running = others.filter(({ process, isDisconnected }) => process === 'running' && !isDisconnected);
   const answers = await askNodes(running, { timeoutMs });
   const hasFiles = await Promise.all(others.map(isStoppedWithData));
-  const stoppedWithData = others.filter((_, index) => hasFiles[index]).map(({ node }) => node.id);
+  const stoppedWithData = others.filter((_, index) => hasFiles[index]).map(({ id }) => id);
   const runningWithData = answers.filter(({ is_blank: isBlank }) => !isBlank).map(({ node }) => node);
   return {
-    keepingData: state.nodes.map(({ id }) => id).filter((id) => runningWithData.includes(id) || stoppedWithData.includes(id)),
-    silent: others.map(({ node }) => node.id).filter((id) => !answers.some(({ node }) => node === id)),
+    keepingData: cluster.nodes.map(({ id }) => id).filter((id) => runningWithData.includes(id) || stoppedWithData.includes(id)),
+    silent: others.map(({ id }) => id).filter((id) => !answers.some(({ node }) => node === id)),
   };
 }
 
@@ -101,9 +92,8 @@ async function inspectOtherNodes(state: ClusterState, ids: readonly string[], le
  * Returns true for a stopped node that has its data file, and is not still waiting to be refilled by a leader. It is false for a container,
  * whose files cannot be seen from here.
  */
-async function isStoppedWithData({ node, state }: ObservedNode): Promise<boolean> {
-  const { data_dir: directory } = node;
-  if (state !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;
+async function isStoppedWithData({ process, data_dir: directory }: InspectedNode): Promise<boolean> {
+  if (process !== 'stopped' || directory === null || !existsSync(join(directory, DATA_FILE))) return false;
   const hard = await new HardStateFile(directory).load().catch(() => null);
   return hard !== null && !hard.blank;
 }

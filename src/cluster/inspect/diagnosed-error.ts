@@ -5,7 +5,8 @@
  */
 import { type ErrorOutline, KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { DiagnosisText } from '../model/diagnosis.ts';
-import { type Cluster, reloadCluster } from './cluster-ref.ts';
+import type { Cluster } from './cluster-ref.ts';
+import { refreshCluster } from './project-cluster.ts';
 
 /** Returns any other error as it is, and never throws. */
 export async function withDiagnosis(error: KvctlError, cluster: Cluster): Promise<KvctlError> {
@@ -42,7 +43,7 @@ interface Explanation {
 async function explain(error: KvctlError, given: Cluster): Promise<Explanation | null> {
   // Only a command that fails loads the diagnosis.
   const [{ diagnoseStatus }, { clusterStatus }] = await Promise.all([import('./advice.ts'), import('./status.ts')]);
-  const cluster = reloadCluster(given);
+  const cluster = await refreshCluster(given);
   const silentNode = error.code === 'unreachable' ? (cluster.nodes.find(({ url }) => url === error.detail.url)?.id ?? null) : null;
   if (error.code === 'unreachable' && silentNode === null) return null;
   const status = await clusterStatus(cluster);

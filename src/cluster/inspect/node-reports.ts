@@ -38,7 +38,7 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
       process: remoteProcessOf(cluster, node.id),
       pid: null,
       isDisconnected: false,
-      failedContainer: cluster.compose?.failed.find(({ id }) => id === node.id) ?? null,
+      failedContainer: cluster.compose?.containers.find(({ id, hasFailed }) => id === node.id && hasFailed) ?? null,
       data_dir: null,
     }));
   const observed = await observeNodes(cluster);

@@ -9,12 +9,10 @@ import { dirname } from 'node:path';
 import { traitsOf } from '../../databases/traits.ts';
 import { isThisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import type { NodeStatus } from '../../store/api/api.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { findDataHolder } from '../state/lock.ts';
 import { type ObservedNode, ON_OTHER_ENGINE } from '../state/observe.ts';
-import { findLeader } from './leader.ts';
 
 /** Returns each node as running, paused or stopped. Throws `node_failed` if a node may run where this kvctl cannot control it. */
 export async function observeForChange(state: ClusterState): Promise<ObservedNode[]> {
@@ -61,14 +59,4 @@ function mayStillRunError({ name, machine }: ClusterState, { id, log }: NodeStat
       `run this command on ${host}; if that machine is gone, remove ${clusterDirectory}`;
   }
   return new KvctlError('node_failed', `expected ${id} of cluster "${name}" to run here or not at all, but ${found}`, { node: id, host });
-}
-
-/**
- * Returns the status of the leader that now accepts writes, or null if there is none. Throws
- * `node_failed` if the nodes run on another machine.
- */
-export async function findOpenLeader(state: ClusterState, timeoutMs?: number): Promise<NodeStatus | null> {
-  await observeForChange(state);
-  const { leader } = await findLeader(state, { timeoutMs });
-  return leader?.phase === 'open' ? leader : null;
 }

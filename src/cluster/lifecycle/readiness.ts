@@ -277,7 +277,7 @@ async function reportMissingMajority({ state, onWait }: ReadinessOptions): Promi
 }
 
 /** @param why a reason that the diagnosis does not give; null if there is none */
-function noLeaderError(wanted: readonly string[], why: string | null, detail: ErrorDetail): KvctlError {
+export function noLeaderError(wanted: readonly string[], why: string | null, detail: ErrorDetail): KvctlError {
   const failure = notReadyText(wanted);
   const cause = why === null ? undefined : `there is no leader, because ${why}`;
   const text = {

@@ -11,6 +11,7 @@ import { count } from '../../lib/text.ts';
 import { sendTableIfBehind } from '../admin/update-network.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
+import type { Cluster } from '../inspect/cluster-ref.ts';
 import { linkedPaths } from '../inspect/data-files.ts';
 import { waitForLeader } from '../inspect/leader.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
@@ -158,12 +159,12 @@ async function purgeNodes(state: ClusterState, ids: readonly string[], { onLoss 
 }
 
 /** Throws `node_failed` if the cluster cannot do without the data of these nodes, unless that is forced. */
-async function checkDataLoss(state: ClusterState, ids: readonly string[], options: RestartOptions): Promise<void> {
+export async function checkDataLoss(cluster: Cluster, ids: readonly string[], options: RestartOptions): Promise<void> {
   const { purge, force, onLoss } = options;
   // With `force`, the check could only warn, and without `onLoss` the warning has no receiver.
   if (force && onLoss === undefined) return;
   const { dataLossRisk } = await import('../inspect/data-loss-check.ts');
-  const risk = await dataLossRisk(state, ids, stepTimeoutOf(options));
+  const risk = await dataLossRisk(cluster, ids, stepTimeoutOf(options));
   if (risk === null) return;
   if (force) return onLoss?.(`--force continues, and ${risk.loss}`);
   const message = `${purge ? '--purge' : 'the data is in memory'}: expected ${risk.expected}; --force continues anyway, and ${risk.loss}`;

@@ -2,13 +2,12 @@
 
 import { z } from 'zod';
 import { type ChangeTarget, changeNetwork, changeQuorum, promote, type RecordedChange } from '../../cluster/admin/change-settings.ts';
+import { killNodes, pauseNodes, restartNodes, resumeNodes } from '../../cluster/faults/node-control.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
-import { kill, pause, resume } from '../../cluster/faults/process-faults.ts';
-import { accessTo, type Cluster, optionOf } from '../../cluster/inspect/cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, isOfProject, optionOf } from '../../cluster/inspect/cluster-ref.ts';
 import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
 import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
-import { restart } from '../../cluster/lifecycle/restart.ts';
 import { namedNodes, nodesOf, type PageAction } from '../../cluster/model/action.ts';
 import { formatAction, parseAction } from '../../cluster/model/action-text.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
@@ -62,8 +61,8 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
     if (lacksOnlyLeader) await options.look();
     const cluster = options.find();
     const explained = cluster === null ? error : await withDiagnosis(error, cluster);
-    // The page has no buttons for the processes of a cluster that kvctl did not start.
-    const { message } = cluster?.target === 'remote' ? explained : explained.shownAt('page');
+    // The page has no buttons for the processes of a cluster of --leader.
+    const { message } = cluster !== null && !areProcessesKnown(cluster) ? explained : explained.shownAt('page');
     return { ok: false, command, error: error.code, message, ...(lacksOnlyLeader && { lacksOnlyLeader }) };
   }
 }
@@ -135,17 +134,17 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
   }
   if (action.kind === 'partition') return partition(cluster, [ids], { signal });
   if (action.kind === 'heal') return heal(cluster, [ids], { signal });
-  if (cluster.target === 'remote') {
+  if (cluster.target === 'remote' && !isOfProject(cluster)) {
     throw new KvctlError('usage', `expected a cluster of this machine to ${action.kind} a node, got one at ${cluster.name}`);
   }
   switch (action.kind) {
     case 'kill':
-      return kill(cluster.name, ids, 'SIGKILL', { signal });
+      return killNodes(cluster, ids, 'SIGKILL', { signal });
     case 'restart':
-      return restart(cluster.name, ids, { signal, entry, onLoss: warn });
+      return restartNodes(cluster, ids, { signal, entry, onLoss: warn });
     case 'pause':
-      return pause(cluster.name, ids, { signal });
+      return pauseNodes(cluster, ids, { signal });
     case 'resume':
-      return resume(cluster.name, ids, { signal });
+      return resumeNodes(cluster, ids, { signal });
   }
 }

@@ -5,8 +5,9 @@ import { failoverSetting } from '../../cli/options/failover.ts';
 import { usage } from '../../cli/options/parsers.ts';
 import { selectCluster } from '../../cli/select-cluster.ts';
 import { openRunning } from '../../cli/target.ts';
-import { type Cluster, failoverMsOf } from '../../cluster/inspect/cluster-ref.ts';
-import { type ComposeShape, findComposeCluster, findComposeProjects } from '../../cluster/inspect/compose-cluster.ts';
+import { type Cluster, failoverMsOf, isOfProject, type ProjectCluster } from '../../cluster/inspect/cluster-ref.ts';
+import { findComposeCluster } from '../../cluster/inspect/compose-cluster.ts';
+import { type ComposeShape, refreshProject } from '../../cluster/inspect/project-cluster.ts';
 import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { nameOption } from '../../cluster/spec/names.ts';
 import { type ClusterSpecInput, parseTemporarySpec } from '../../cluster/spec/spec.ts';
@@ -35,6 +36,8 @@ export interface ChosenCluster {
   readonly remove?: TemporaryCluster['remove'];
   /** Returns the cluster as it is known now; null if there is none. */
   readonly find: () => Cluster | null;
+  /** Present if `find` may return an older state: brings that up to date. */
+  readonly refresh?: () => Promise<void>;
 }
 
 interface Wanted {
@@ -55,10 +58,10 @@ export async function chooseCluster(context: Context, wanted: Wanted): Promise<C
 async function findRunning(context: Context, { failoverMs, port }: Wanted): Promise<ChosenCluster | null> {
   const { clusterName: name, signal } = context;
   const fits = (shape: ComposeShape): boolean => port === undefined && (failoverMs ?? shape.failoverMs) === shape.failoverMs;
-  const selection = await selectCluster(context, { containers: fits, stopped: true, temporary: true });
+  const selection = await selectCluster(context, { fits });
   const cluster = await openRunning(context, selection);
   if (cluster === null) return null;
-  if (selection.kind === 'containers') return { name: cluster.name, find: followContainers(cluster, signal) };
+  if (isOfProject(cluster)) return followContainers(cluster, signal);
   if (cluster.target === 'remote') return { name, find: () => cluster };
   requireSuitable(cluster, failoverMs);
   return { name, find: () => readState(clusterPaths(name)) };
@@ -96,20 +99,28 @@ async function startOwn(context: Context, wanted: Wanted): Promise<ChosenCluster
 }
 
 /** Returns the cluster as Docker last reported it, and asks again in the background, because containers are stopped and started. */
-function followContainers(first: Cluster, signal: AbortSignal): () => Cluster | null {
-  let latest: Cluster | null = first;
+function followContainers(first: ProjectCluster, signal: AbortSignal): ChosenCluster {
+  let latest: ProjectCluster | null = first;
   let dueMs = 0;
-  const findProject = async (): Promise<Cluster | null> => {
-    const projects = (await findComposeProjects(process.cwd())).filter(({ name }) => name === first.name);
-    return findComposeCluster(process.cwd(), { signal, projects });
+  let queue = Promise.resolve();
+  const inspect = async (): Promise<ProjectCluster | null> => {
+    const listed = await refreshProject(latest ?? first);
+    if (listed.compose.containers.length === 0) return null;
+    // While no node responds, the page still shows the containers, so that their buttons can start them.
+    const query = { signal, projects: [listed.compose], timeoutMs: CONTAINER_POLL_MS };
+    return (await findComposeCluster(process.cwd(), query).catch(() => null)) ?? listed;
   };
-  const refresh = async (): Promise<void> => {
+  const refresh = (): Promise<void> => {
     dueMs = Number.POSITIVE_INFINITY;
-    latest = await findProject().catch(() => null);
-    dueMs = performance.now() + CONTAINER_POLL_MS;
+    queue = queue.then(async () => {
+      latest = await inspect().catch(() => null);
+      dueMs = performance.now() + CONTAINER_POLL_MS;
+    });
+    return queue;
   };
-  return () => {
+  const find = (): Cluster | null => {
     if (performance.now() >= dueMs) void refresh();
     return latest;
   };
+  return { name: first.name, find, refresh };
 }

@@ -59,7 +59,10 @@ export class Dashboard {
       name: setup.cluster.name,
       find: setup.cluster.find,
       load: this.load,
-      look: () => this.observer.refresh(),
+      look: async () => {
+        await setup.cluster.refresh?.();
+        await this.observer.refresh();
+      },
       warn: setup.warn,
       signal: this.#signal,
       entry: nodeEntry(),

@@ -7,7 +7,7 @@
  */
 
 import { observeNodes } from '../../cluster/drivers/select-driver.ts';
-import { accessTo, type Cluster, failoverMsOf, recordedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { accessTo, areProcessesKnown, type Cluster, failoverMsOf, recordedLeaderOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { explainMissingFailover, leaderOf, newestOf, reportedLeaderOf } from '../../cluster/inspect/leader-rules.ts';
 import { dryRunAt, fetchFailures, type InspectedNode, inspectNodes } from '../../cluster/inspect/node-reports.ts';
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
@@ -204,17 +204,17 @@ export class Observer {
         watermark: isRecent ? (status?.watermark ?? null) : null,
       };
     });
-    const hasProcesses = cluster.target !== 'remote';
+    const isManaged = cluster.target !== 'remote';
     const reported = this.#reported(cluster);
-    const isOwn = hasProcesses && cluster.owner?.pid === process.pid;
+    const isOwn = isManaged && cluster.owner?.pid === process.pid;
     return {
       name: cluster.name,
       store: storeOf(cluster),
       isOwn,
-      hasProcesses,
+      hasProcesses: areProcessesKnown(cluster),
       ...(this.#reportedLeader !== null && { reportedLeader: this.#reportedLeader }),
       ...(this.#replacedMs !== null && { replacedMs: this.#replacedMs }),
-      ...(hasProcesses && cluster.forced?.leader === (this.#leader?.node ?? reported?.lastLeader ?? null) && { hasForcedQuorum: true }),
+      ...(isManaged && cluster.forced?.leader === (this.#leader?.node ?? reported?.lastLeader ?? null) && { hasForcedQuorum: true }),
       reported,
       failoverMs: failoverMsOf(cluster),
       hasSuccessor: this.#hasSuccessor,
@@ -316,9 +316,8 @@ export class Observer {
 
 /** Returns true if stopped nodes can be restarted one by one. `down` forgets their processes, and removes their containers. */
 async function wasKilled(cluster: Cluster): Promise<boolean> {
-  return (
-    cluster.target !== 'remote' && (await observeNodes(cluster)).some(({ node, container }) => node.pid !== null || container !== null)
-  );
+  if (cluster.target === 'remote') return cluster.compose !== undefined;
+  return (await observeNodes(cluster)).some(({ node, container }) => node.pid !== null || container !== null);
 }
 
 /** Returns the followers from which the leader has an answer to its last request. */

@@ -52,10 +52,24 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
     option: '',
     compose: {
       command: 'docker compose',
-      startedAt: Date.now() - ageMs,
-      processes: new Map(IDS.map((id) => [id, 'running'])),
-      configuredQuorum: null,
-      failed: [],
+      name: 'lab',
+      file: 'compose.yaml',
+      podmanComposeVersion: null,
+      otherDirectories: [],
+      changedAt: Date.now() - ageMs,
+      containers: urls.map((url, index) => ({
+        id: `n${index + 1}`,
+        containerId: `${index}`,
+        process: 'running',
+        exitCode: 0,
+        hasFailed: false,
+        hasRefusedSetting: false,
+        exceededMemoryBytes: null,
+        hostname: '',
+        startedAt: Date.now() - ageMs,
+        url,
+        environment: new Map(),
+      })),
     },
   };
 }

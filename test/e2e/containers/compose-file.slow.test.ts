@@ -28,10 +28,12 @@ async function shell(line: string, env: Readonly<Record<string, string>> = {}): 
   return (await execa(file, words, { cwd: home.path, all: true, env })).all;
 }
 
-/** Runs the command of Compose that a command of kvctl prints. */
+/** Runs the first command that a command of kvctl prints. */
 async function followAdviceOf(line: string): Promise<void> {
   const { marked } = await kvctl(line);
-  await shell(/`(docker[ -]compose [^`]+)`/.exec(marked)?.[1] ?? expect.fail(marked));
+  const [, ofCompose, ofKvctl] = /`(?:(docker[ -]compose [^`]+)|[^`]*kvctl (restart))`/.exec(marked) ?? expect.fail(marked);
+  if (ofCompose !== undefined) await shell(ofCompose);
+  else expect(await kvctl(`${ofKvctl}`)).toMatchObject({ exitCode: 0 });
 }
 
 beforeEach((context) => requireDocker(context));
@@ -60,30 +62,35 @@ test('no file of the image has the setuid or the setgid bit', () => {
   expect(find(project)).toMatchObject({ exitCode: 0, stdout: '' });
 });
 
-test('a name, options of another cluster, and a copy of the file in another directory do not select the containers', async () => {
+test('a name and options of another cluster do not select the containers', async () => {
   expect((await kvctl('put -n default a 1')).stderr).toContain('no cluster "default" is known');
   expect((await kvctl('bench --followers 2 --dry-run')).stdout).toContain('temporary');
-  const cwd = join(home.path, 'copy');
-  mkdirSync(cwd);
-  for (const file of ['docker-compose.yml', '.env']) cpSync(join(home.path, file), join(cwd, file));
-  expect((await home.kvctl(['put', 'a', '1'], { cwd })).stderr).toMatch(/^kvctl: no cluster "default" is known.*--leader/);
 });
 
-test('in a subdirectory, the containers come before a stopped cluster, and commands that work on that cluster name them', async () => {
+test('a copy of the file selects the containers only with the name of their project, and then names their directory', async () => {
+  const cwd = join(home.path, 'copy');
+  mkdirSync(cwd);
+  cpSync(join(home.path, 'docker-compose.yml'), join(cwd, 'docker-compose.yml'));
+  writeFileSync(join(cwd, '.env'), `PORT_PREFIX=${firstPort / 10}`);
+  expect((await home.kvctl(['put', 'a', '1'], { cwd })).stderr).toMatch(/^kvctl: no cluster "default" is known.*--leader/);
+  cpSync(join(home.path, '.env'), join(cwd, '.env'));
+  expect(await home.kvctl(['put', 'a', '1'], { cwd })).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining(`started in ${home.path}\n`),
+  });
+});
+
+test('in a subdirectory, the containers come before a stopped cluster', async () => {
   writeClusterState(home.path, 'default', ['n1']);
-  const inSubdirectory = (line: string) => home.kvctl(line.split(' '), { cwd: join(home.path, 'docs') });
-  for (const line of ['put a 1', 'bench --dry-run'])
-    expect(await inSubdirectory(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
-  // Docker can be too slow for this note while other tests start and stop containers.
-  for (const line of ['status', 'kill n1', 'down --purge'])
-    expect(await inSubdirectory(line), line).toMatchObject({
+  for (const line of ['put a 1', 'bench --dry-run', 'status', 'pause n6', 'resume n6'])
+    expect(await home.kvctl(line.split(' '), { cwd: join(home.path, 'docs') }), line).toMatchObject({
       exitCode: 0,
-      stderr: expect.stringMatching(/not using the running containers|cannot look for the containers.* within 3 s/),
+      stderr: expect.stringContaining(note),
     });
 });
 
 test('while n1 is down, the other containers are used, and a program on its port gets no write and no token', async () => {
-  await followAdviceOf('kill leader');
+  expect((await kvctl('kill leader')).stdout).toContain('n1: running → down');
   const requests: string[] = [];
   const stranger = createServer(({ method, url, headers }, response) => {
     requests.push(`${method} ${url} ${headers.authorization ?? 'without a token'}`);
@@ -92,7 +99,7 @@ test('while n1 is down, the other containers are used, and a program on its port
   await expect.poll(() => isPortFree(firstPort)).toBe(true);
   await once(stranger.listen(firstPort, '127.0.0.1'), 'listening');
   onTestFinished(() => void stranger.close());
-  expect((await kvctl('put a 1')).stderr).toMatch(/`docker[ -]compose -p \S+ restart n1`/);
+  expect((await kvctl('put a 1')).stderr).toMatch(/kvctl restart n1`/);
   for (const line of ['status', 'promote n2', 'put a 1', 'del a', 'list', 'network --delay 5', 'quorum 3'])
     expect(await kvctl(line), line).toMatchObject({ exitCode: 0, stderr: expect.stringContaining(note) });
   expect((await kvctl('parity')).stdout).toMatch(/^n1 +down/m);
@@ -112,14 +119,14 @@ test.for([
     await expect
       .poll(() => docker('ps', '--quiet', '--filter', `label=com.docker.compose.project=${project}`).stdout, { timeout: 120_000 })
       .toBe('');
-    const advice = state === 'failed' ? /`docker[ -]compose -p \S+ up -d`\.$/ : /`docker[ -]compose -p \S+ start`/;
-    // These start the stopped cluster, or a temporary one.
+    const advice = state === 'failed' ? /`docker[ -]compose -p \S+ up -d`\.$/ : /kvctl restart[^`]*`/;
+    // These start a cluster.
     const lines = Object.values(USES)
       .flat()
       .filter((line) => !/^(up|restart|bench)/.test(line));
     for (const line of lines) {
       const { exitCode, stdout, stderr } = await kvctl(line.replace('keys.csv', join(home.path, 'keys.csv')));
-      if (exitCode !== 0) expect(stderr.trimEnd(), line).toMatch(advice);
+      if (exitCode !== 0 && !/^(env|token|pause|resume)|--disconnect/.test(line)) expect(stderr.trimEnd(), line).toMatch(advice);
       if (line === 'status') expect(stdout.trimEnd()).toMatch(advice);
     }
     if (state === 'failed') expect((await kvctl('bench --dry-run')).stderr).toMatch(/warning: [\s\S]*WRITE_QUORUM/);
@@ -129,14 +136,7 @@ test.for([
   },
 );
 
-test('beside a stopped cluster, down names the command that stops the containers, and not --leader', async () => {
-  const { marked } = await kvctl('down');
-  expect(marked).toMatch(/`docker[ -]compose -p \S+ down` stops them|cannot look for the containers.* within 3 s/);
-  expect(marked).not.toContain('--leader');
-  await kvctl('down --purge');
-});
-
-test('down prints the command that removes the containers', async () => {
+test('down --purge prints the command that removes the containers', async () => {
   await followAdviceOf('down --purge');
   expect(belongingsOf(project)).toEqual([]);
 });

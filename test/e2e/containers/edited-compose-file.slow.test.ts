@@ -92,9 +92,9 @@ test('logs shows a write in the containers, also beside a stopped cluster', SLOW
   expect(await succeed(home, 'logs', '--lines', '100')).toMatch(steps);
   const { lines } = JSON.parse(await succeed(home, 'logs', 'followers', '--lines', '1', '-o', 'json'));
   expect(lines.map(({ node }: { node: string }) => node).sort()).toEqual(['n2', 'n3']);
-  await type('docker compose stop');
-  expect((await kvctl('logs')).stderr).toContain('these are the logs of the stopped cluster "default"; for the containers');
-  await succeed(home, 'down', '--purge');
+  await succeed(home, 'down');
+  expect(await succeed(home, 'logs', '--lines', '100')).toMatch(steps);
+  await succeed(home, 'down', '-n', 'default', '--purge');
 });
 
 test('a leader with an empty volume does not count as starting, and the advised promotion keeps all keys', SLOW, async () => {

@@ -108,7 +108,7 @@ test('the commands of README.md work in their order, and all mean the same clust
 
   const { stdout: refusal } = await type('kvctl up');
   expect(refusal.replace(/\s+/g, ' ')).toContain(`the containers of Compose project "${PROJECT}" have it`);
-  const [, advised = ''] = /`([^`]+ stop)`/.exec(refusal) ?? [];
+  const [, advised = ''] = /`(kvctl\s+down)`/.exec(refusal) ?? [];
   expect(await shell(advised.replace(/\s+/g, ' '))).toMatchObject({ exitCode: 0 });
   expect(await type('kvctl up')).toMatchObject({ exitCode: 0 });
 });

@@ -55,7 +55,13 @@ function inspected(container: Container): object {
   return {
     Id: id,
     Name: `/${id}`,
-    State: { Status: state, ExitCode: exitCode, OOMKilled: program?.isOutOfMemory ?? false, StartedAt: startedAt },
+    State: {
+      Status: state,
+      ExitCode: exitCode,
+      OOMKilled: program?.isOutOfMemory ?? false,
+      StartedAt: startedAt,
+      FinishedAt: container.finishedAt ?? '0001-01-01T00:00:00Z',
+    },
     Config: { Labels: labels, Hostname: hostname(), Env: Object.entries(launch.environment).map((pair) => pair.join('=')) },
     NetworkSettings: { Networks: Object.fromEntries([...networks].map((name) => [name, {}])), Ports: ports },
   };
@@ -179,6 +185,7 @@ export const DOCKER_COMMANDS: Readonly<Record<string, Handler<Engine>>> = {
       container.state = 'running';
     }),
   ),
+  start: change({}, (engine, _, ids) => onEach(engine, ids, (container) => engine.start(container))),
   stop: change({ time: { ...VALUE, short: 't' } }, (engine, { time = '10' }, ids) =>
     onEach(engine, ids, (container) => engine.stop(container, 'SIGTERM', 1_000 * Number(time))),
   ),

@@ -49,6 +49,7 @@ export interface Container {
   state: 'created' | 'running' | 'paused' | 'exited';
   exitCode: number;
   startedAt: string;
+  finishedAt?: string;
   program: Program | null;
 }
 
@@ -97,7 +98,7 @@ export class Engine {
     const print = (text: string) => void container.log.push({ at: new Date().toISOString().replace('Z', '000000Z'), text });
     const program = await this.#runtime(container.launch, print);
     Object.assign(container, { program, state: 'running', exitCode: 0, startedAt: new Date().toISOString() });
-    void program.ended.then((exitCode) => Object.assign(container, { state: 'exited', exitCode }));
+    void program.ended.then((exitCode) => Object.assign(container, { state: 'exited', exitCode, finishedAt: new Date().toISOString() }));
   }
 
   /** Returns when the container has ended. As in Docker, it is killed if it takes longer than `graceMs`. */

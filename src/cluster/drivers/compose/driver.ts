@@ -1,8 +1,8 @@
 /**
  * The driver for clusters of containers. Each node's data is a volume, and Docker keeps its log while the container exists.
  *
- * Compose only creates and removes containers. Stopping, killing and pausing use Docker itself, because the versions of Compose differ in
- * what they print. A killed node's container is kept at least until its restart; volumes are removed only with `purge`.
+ * Compose only creates and removes containers. A killed node's container is kept at least until its restart; volumes are removed only with
+ * `purge`.
  */
 
 import { existsSync, readFileSync } from 'node:fs';
@@ -21,6 +21,7 @@ import type { ClusterPaths } from '../../state/paths.ts';
 import { renderEngineFile } from '../database/compose-file.ts';
 import type { Driver, DriverOptions, NodeExit, NodeStartOptions, StartedNode } from '../driver.ts';
 import { renderClusterFile } from './compose-file.ts';
+import { type ContainerOfNode, killContainers, setContainersPaused, stopContainers } from './container-signals.ts';
 import {
   CHANGE_TIMEOUT_MS,
   fetchEnvironment,
@@ -41,8 +42,6 @@ import { hasRespondingNode } from './other-engine.ts';
 
 /** Time limit of creating or removing all containers, in ms, enough for 32 on a slow machine. */
 const UP_TIMEOUT_MS = 5 * 60_000;
-/** How long a killed node may take to end, in ms. */
-const KILL_TIMEOUT_MS = 10_000;
 /** How often to check whether a started node has ended, in ms. Each check starts a process. */
 const EXIT_POLL_MS = 1_000;
 
@@ -55,19 +54,9 @@ export const composeDriver: Driver = {
   observe,
   hasData: async (state) => state.spec.store !== 'memory' && (await hasVolumes(state)),
   start,
-  stop: async (alive, graceMs) => {
-    if (alive.length === 0) return;
-    // Podman refuses to stop a paused container.
-    await composeDriver.setPaused(alive, false);
-    const seconds = Math.ceil(graceMs / 1000);
-    await docker(['stop', '-t', `${seconds}`, ...containerIds(alive)], { timeoutMs: graceMs + CHANGE_TIMEOUT_MS });
-  },
-  kill,
-  setPaused: async (alive, isPaused) => {
-    const needsChange = ({ state }: ObservedNode): boolean => (isPaused ? state !== 'paused' : state === 'paused');
-    const ids = containerIds(alive.filter(needsChange));
-    if (ids.length > 0) await docker([isPaused ? 'pause' : 'unpause', ...ids], { timeoutMs: CHANGE_TIMEOUT_MS });
-  },
+  stop: (alive, graceMs) => stopContainers(containersOf(alive), graceMs),
+  kill: (alive, signal) => killContainers(containersOf(alive), signal),
+  setPaused: (alive, isPaused) => setContainersPaused(containersOf(alive), isPaused),
   setConnected,
   adopt: copyVolumes,
   // Containers get their ports at each start.
@@ -147,24 +136,6 @@ function exitPoller(id: string | null): () => Promise<NodeExit | null> {
     const end = await fetchExit(id);
     return end === null ? null : { ...end, signal: null };
   };
-}
-
-async function kill(alive: readonly ObservedNode[], signal: NodeJS.Signals): Promise<void> {
-  const ids = containerIds(alive);
-  if (ids.length === 0) return;
-  try {
-    await docker(['kill', '--signal', signal, ...ids], { timeoutMs: CHANGE_TIMEOUT_MS });
-    await docker(['wait', ...ids], { timeoutMs: KILL_TIMEOUT_MS });
-  } catch (error) {
-    // Docker reports an error for a container that ended by itself meanwhile; here that is a success.
-    const ends = await Promise.all(ids.map(fetchExit));
-    const survivors = alive.filter((_, index) => ends[index] === null).map(({ node }) => node.id);
-    if (survivors.length === 0) return;
-    const are = survivors.length === 1 ? 'it is' : 'they are';
-    const them = survivors.length === 1 ? 'it' : 'them';
-    const message = `expected ${survivors.join(', ')} to end on ${signal}, but ${are} still there: omit -s to kill ${them} for certain`;
-    throw new KvctlError('node_failed', message, { nodes: survivors }, error);
-  }
 }
 
 /** Copies the volumes for a copied cluster directory, which does not contain them. Throws `node_failed` while the original runs. */
@@ -248,6 +219,12 @@ async function writeComposeFile(state: ClusterState, paths: ClusterPaths, image:
 
 function composeFilePath({ directory }: ClusterPaths): string {
   return join(directory, 'docker-compose.yml');
+}
+
+function containersOf(observed: readonly ObservedNode[]): ContainerOfNode[] {
+  return observed.flatMap(({ node, state, container }) =>
+    container === null ? [] : { id: node.id, containerId: container.id, process: state },
+  );
 }
 
 function containerIds(observed: readonly ObservedNode[]): string[] {

@@ -42,6 +42,8 @@ export interface ServiceContainer {
   readonly exceededMemoryBytes: number | null;
   /** In ms since 1970. */
   readonly startedAt: number;
+  /** When it was last started or has last ended, in ms since 1970. */
+  readonly changedAt: number;
   readonly isConnected: boolean;
   readonly hostname: string;
   readonly labels: Labels;
@@ -53,7 +55,13 @@ export interface ServiceContainer {
 interface InspectedContainer {
   readonly Id: string;
   readonly Name: string;
-  readonly State: { readonly Status: string; readonly ExitCode: number; readonly OOMKilled: boolean; readonly StartedAt: string };
+  readonly State: {
+    readonly Status: string;
+    readonly ExitCode: number;
+    readonly OOMKilled: boolean;
+    readonly StartedAt: string;
+    readonly FinishedAt: string;
+  };
   readonly Config: { readonly Hostname: string; readonly Env: readonly string[] | null; readonly Labels: Labels };
   readonly HostConfig?: { readonly Memory: number };
   readonly NetworkSettings: { readonly Ports: PublishedPorts | null; readonly Networks?: object | null };
@@ -113,6 +121,7 @@ function toServiceContainer({ Id, State, Config, HostConfig, NetworkSettings }: 
     isOutOfMemory: State.OOMKilled,
     exceededMemoryBytes: lackedMemory ? (HostConfig?.Memory ?? 0) : null,
     startedAt: Date.parse(State.StartedAt),
+    changedAt: Math.max(...[State.StartedAt, State.FinishedAt].map((time) => Date.parse(time) || 0)),
     isConnected: Object.keys(NetworkSettings.Networks ?? {}).length > 0,
     hostname: Config.Hostname,
     labels: Config.Labels,

@@ -1,20 +1,27 @@
 /** Finds the containers that a user has started from a Compose file, by the labels that every Compose sets. */
 
 import { existsSync, realpathSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { host } from '../../../io/host/host.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import type { ProcessState } from '../../state/observe.ts';
 import { PROCESS_STATES } from './containers.ts';
 import { type Labels, listContainers, PODMAN_COMPOSE_LABEL, PROJECT_LABEL, type ServiceContainer } from './list-containers.ts';
 import { containerProgram } from './program.ts';
+import { isDefaultProject, projectNameOf } from './project-name.ts';
 
 export interface UserProject {
   readonly name: string;
+  /** The Compose file through which kvctl has found the project. */
+  readonly file: string;
   /** The words that select the project in its directory, like `docker compose`. */
   readonly command: string;
   /** Null if another Compose has created the containers. */
   readonly podmanComposeVersion: string | null;
+  /** The directories other than that of `file` from which containers were created, if they still exist. */
+  readonly otherDirectories: readonly string[];
+  /** When a container was last started or has last ended, in ms since 1970. */
+  readonly changedAt: number;
   readonly containers: readonly NodeContainer[];
 }
 
@@ -49,16 +56,45 @@ export async function findContainerId(project: string, service: string): Promise
   return containers.find((container) => container.service === service)?.id;
 }
 
-/** Returns the projects that have nodes of this file, running or not. Throws what `docker` throws. */
+/**
+ * Returns the project that Compose would use for this file, running or not. Compose identifies it by its name alone, so its containers may
+ * come from other directories. If it has no containers, returns the projects that were started from this file with `-p`.
+ * Throws what `docker` throws.
+ */
 export async function listProjectsOfFile(file: string, timeoutMs?: number): Promise<UserProject[]> {
-  const all = await listContainers({ timeoutMs });
-  const nodes = all.filter(({ service, environment, labels }) => environment.get('NODE_ID') === service && isOfFile(labels, file));
-  nodes.sort((a, b) => compareNodeIds(a.service, b.service));
-  return [...Map.groupBy(nodes, ({ project }) => project)].map(([name, containers]) => {
-    const labels = containers[0]?.labels ?? {};
-    const podmanComposeVersion = labels[PODMAN_COMPOSE_LABEL] ?? null;
-    return { name, command: composeCommand(name, labels), podmanComposeVersion, containers: containers.map(toNodeContainer) };
-  });
+  const byProject = Map.groupBy((await listContainers({ timeoutMs })).filter(isNode), ({ project }) => project);
+  const name = projectNameOf(file);
+  const named = byProject.get(name);
+  if (named !== undefined) return [toProject(name, file, named)];
+  if (process.env['COMPOSE_PROJECT_NAME']) return [];
+  const ofFile = [...byProject].filter(([, containers]) => containers.some(({ labels }) => isOfFile(labels, file)));
+  return ofFile.map(([other, containers]) => toProject(other, file, containers));
+}
+
+/** Returns the project with its present containers, which may be none. Throws what `docker` throws. */
+export async function reloadProject(project: UserProject): Promise<UserProject> {
+  const containers = (await listContainers({ project: project.name })).filter(isNode);
+  return containers.length === 0 ? { ...project, containers: [] } : toProject(project.name, project.file, containers);
+}
+
+function isNode({ service, environment }: ServiceContainer): boolean {
+  return environment.get('NODE_ID') === service;
+}
+
+function toProject(name: string, file: string, listed: readonly ServiceContainer[]): UserProject {
+  const containers = listed.toSorted((a, b) => compareNodeIds(a.service, b.service));
+  const labels = containers[0]?.labels ?? {};
+  const program = composeProgram(labels);
+  const directories = new Set(containers.map((container) => container.labels[DIRECTORY_LABEL] ?? ''));
+  return {
+    name,
+    file,
+    command: isDefaultProject(name, file) ? program : `${program} -p ${host.quoteForShell(name)}`,
+    podmanComposeVersion: labels[PODMAN_COMPOSE_LABEL] ?? null,
+    otherDirectories: [...directories].filter((directory) => existsSync(directory) && !isSamePath(directory, dirname(file))),
+    changedAt: Math.max(...containers.map(({ changedAt }) => changedAt)),
+    containers: containers.map(toNodeContainer),
+  };
 }
 
 /** Returns the project of any Compose file that has published the port; null if none has. Throws what `docker` throws. */
@@ -74,8 +110,12 @@ function isOfFile({ [DIRECTORY_LABEL]: directory = '', [FILES_LABEL]: files = ''
   // docker-compose 1 records the files as they were typed, which may be relative paths, so only their names are looked up in the project's
   // directory. A comma separates the files, but may also be part of a path, so the whole label is tried as well as its parts.
   const paths = [files, ...files.split(',')].map((name) => resolve(directory, basename(name)));
-  // Only the native function corrects capitals, as in a drive letter.
-  return paths.some((path) => existsSync(path) && realpathSync.native(path) === realpathSync.native(file));
+  return paths.some((path) => existsSync(path) && isSamePath(path, file));
+}
+
+/** Only the native function corrects capitals, as in a drive letter. */
+function isSamePath(a: string, b: string): boolean {
+  return realpathSync.native(a) === realpathSync.native(b);
 }
 
 function toNodeContainer(container: ServiceContainer): NodeContainer {
@@ -97,13 +137,6 @@ function toNodeContainer(container: ServiceContainer): NodeContainer {
     url,
     environment,
   };
-}
-
-/** Returns the command that selects the project. Compose names a project after its directory, so only another name needs `-p`. */
-function composeCommand(project: string, labels: Labels): string {
-  const program = composeProgram(labels);
-  const directory = basename(labels[DIRECTORY_LABEL] ?? '').toLowerCase();
-  return project === directory.replace(/[^\w-]/g, '') ? program : `${program} -p ${host.quoteForShell(project)}`;
 }
 
 /** Returns the Compose that has created a container, because another one may not recognise it. */
