@@ -153,8 +153,7 @@ function endingOf({ step, text, result }: Extract<ExperimentEvent, { kind: 'fini
   const row = sweep?.results.find((each) => each.row === step.step);
   if (step.kind === 'measure' && row !== undefined) {
     const isUnexpected = unacceptedFindings(result.findings ?? []).some((each) => each.kind === 'failed_writes' && each.row === row.row);
-    const hasFailed = row.successes === 0 && isUnexpected;
-    return { title: summaryOf(sweepPrefix(step, plan) + step.label, row), status: hasFailed ? 'failed' : 'done' };
+    return { title: summaryOf(sweepPrefix(step, plan) + step.label, row), status: isUnexpected ? 'failed' : 'done' };
   }
   const ended = result.steps.find((each) => each.step === step.step);
   const remark = ended === undefined ? '' : remarkOn(ended, result);
