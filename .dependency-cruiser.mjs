@@ -182,6 +182,7 @@ const INTERFACES = {
     'faults/control.ts',
     'faults/injector.ts',
     'faults/partitions.ts',
+    'faults/node-control.ts',
     'faults/process-faults.ts',
   ],
   labs: [
