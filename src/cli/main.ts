@@ -17,7 +17,7 @@ import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
 import { selectRemote } from './options/remote.ts';
-import { watchRepeatedLists } from './options/repeated-lists.ts';
+import { joinRepeatedLists } from './options/repeated-lists.ts';
 import { printText, sanitize } from './output/terminal.ts';
 import { commandOptions, createProgram, type GlobalOptions, overview } from './program.ts';
 import { shortenHelp } from './short-help.ts';
@@ -48,12 +48,11 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     const { describe, run } = await entry.load();
     command = chosen;
     describe(chosen);
-    const repetitions = watchRepeatedLists(chosen);
+    joinRepeatedLists(chosen);
     if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
     chosen.action(async () => {
       const ready = await createContext(program, entry, interrupts);
       context = ready;
-      for (const warning of repetitions) ready.out.warn(warning);
       if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
       if (entry.cleansUp) keepModules(import.meta.dirname);

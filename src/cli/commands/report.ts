@@ -15,7 +15,6 @@ import { readLastMeasured, type SavedResult } from '../../bench/run-folder/resul
 import { reportPath, writeReport } from '../../bench/run-folder/write-report.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Context } from '../context.ts';
-import { warnOfEmptyOut } from '../experiment/out-folder.ts';
 import { reportSeries } from '../experiment/series-report.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
@@ -49,7 +48,6 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: ReportOptions, named: string | undefined): Promise<void> {
   const { out } = context;
   if (options.list) return printRuns(context, options, named);
-  warnOfEmptyOut(out, options.out);
   if (options.out !== undefined) requireNoUserFilesReplaced(options.out);
   const kept = await readLastMeasured(await findRun(named));
   const target =

@@ -35,8 +35,15 @@ export function orUsage<T>(result: Result<T>, where = ''): T {
   throw usage(`${where}${result.message}`);
 }
 
+/** A timer of Node holds 2^31 - 1 ms, and fires at once if it is set to more. */
+const MAX_HOURS = 596;
+
 /** Parses `500ms`, `30s` or `2m` into milliseconds. */
-export const duration = parsedBy(parseDuration);
+export const duration = parsedBy((text) => {
+  const parsed = parseDuration(text);
+  const isTooLong = parsed.ok && parsed.value > MAX_HOURS * 3_600_000;
+  return isTooLong ? fail(`expected a duration of at most ${MAX_HOURS}h, got ${JSON.stringify(text)}`) : parsed;
+});
 
 /** Returns an option for a duration, whose default the help shows in seconds. */
 export function durationOption(flags: string, description: string, defaultMs: number): Option {
@@ -47,8 +54,23 @@ export function repeatable<T>(flags: string, description: string, parse: Parser<
   return new Option(flags, description).argParser((text: string, before: readonly T[]) => [...before, parse(text)]).default([], 'none');
 }
 
-/** Parses the path of a file or directory. A shell leaves the `~` in `--out=~/x` as it is, which would name a directory `~`. */
-export const path: Parser<string> = (text) => (/^~(?:[/\\]|$)/.test(text) ? `${homedir()}${text.slice(1)}` : text);
+/**
+ * Parses the path of a file or directory. An empty one usually comes from a variable that is not set. A shell leaves the `~` in `--out=~/x`
+ * as it is, which would name a directory `~`.
+ */
+export const path: Parser<string> = parsedBy((text) => {
+  if (text === '') return fail('expected a path, got an empty text');
+  return ok(/^~(?:[/\\]|$)/.test(text) ? `${homedir()}${text.slice(1)}` : text);
+});
+
+/** Parses a name of the Encoding Standard, https://encoding.spec.whatwg.org/#names-and-labels. */
+export const encoding: Parser<string> = parsedBy((text) => {
+  try {
+    return ok(new TextDecoder(text).encoding);
+  } catch {
+    return fail(`expected an encoding like windows-1252 or utf-16le, got ${JSON.stringify(text)}`);
+  }
+});
 
 /** Returns a parser for the version of a write, like 1.42, and for what else may stand in its place. */
 export function writtenVersion(...others: readonly string[]): Parser<string> {
