@@ -29,9 +29,8 @@ export function describeFailure(thrown: unknown, command: Command, isRemote = fa
   }
   if (thrown instanceof KvctlError) {
     if (thrown.code === 'unauthorized' && isRemote) return { exitCode: thrown.exitCode, error: withTokenAdvice(thrown) };
-    const { feature, keys_written: written = 0 } = thrown.detail;
-    // The usage line does not help if the system lacks a feature, or if the command has already run in part.
-    if (thrown.code !== 'usage' || feature !== undefined || written > 0) return { exitCode: thrown.exitCode, error: thrown };
+    // The usage line does not help if the system lacks a feature.
+    if (thrown.code !== 'usage' || thrown.detail.feature !== undefined) return { exitCode: thrown.exitCode, error: thrown };
     const hints = thrown.detail.is_stray_word ? [usualUse(command)] : [];
     const message = [withoutPasswords(thrown.message), ...hints, usageOf(command)].join('\n');
     return { exitCode: EXIT.usage, error: new KvctlError('usage', message, thrown.detail, thrown) };

@@ -84,7 +84,8 @@ async function open(file: string): Promise<Readable> {
     const { isatty, ReadStream } = await import('node:tty');
     if (isatty(descriptor)) return new ReadStream(descriptor);
   }
-  return createReadStream('', { fd: descriptor });
+  // On macOS, /dev/stdin shares its position with every other descriptor of that file.
+  return createReadStream('', { fd: descriptor, ...(found.isFile() && { start: 0 }) });
 }
 
 function descriptorNamedBy(file: string): number | null {

@@ -1,10 +1,11 @@
 /** Decodes text from outside. Anything that is not text is refused, because a damaged text would be taken as if it were meant. */
 import { fail, ok, type Result } from './result.ts';
 
-/** Returns the encoding that a mark at the beginning names, and UTF-8 without one. */
-export function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
+/** Returns the encoding that a byte order mark at the beginning names, and `unmarked` without one. */
+export function encodingOf(bytes: Uint8Array, unmarked = 'utf-8'): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
-  return bytes[0] === 0xfe && bytes[1] === 0xff ? 'utf-16be' : 'utf-8';
+  if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';
+  return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? 'utf-8' : unmarked;
 }
 
 /** Reads UTF-8, with or without a mark, or UTF-16 with its mark, as PowerShell writes it. The message of a failure names what was got. */

@@ -1,21 +1,21 @@
 /** `kvctl put KEY VALUE`: writes a key. With --from it writes those of a file. */
 
 import { existsSync } from 'node:fs';
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError } from 'commander';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { host } from '../../io/host/host.ts';
 import { jsonText as compactJson } from '../../lib/deep-json.ts';
-import { digitsOf } from '../../lib/exact.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count, jsonStart, parseJson, visible } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
-import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { maxBodyBytes } from '../../store/api/value.ts';
 import type { Context } from '../context.ts';
-import { examples, path, usage } from '../options/parsers.ts';
+import { encoding, examples, path, usage } from '../options/parsers.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { clusterOf } from '../target.ts';
+import { maxValueBytesOf } from '../write/max-value-bytes.ts';
 import type { ReadOptions } from '../write/read-entries.ts';
+import { typedValueText } from '../write/typed-value.ts';
 import { addWriteOptions, describeWrite, timedWrite, type WriteCommandOptions } from '../write/write-one.ts';
 
 interface PutOptions extends WriteCommandOptions, ReadOptions {
@@ -26,9 +26,10 @@ export function describe(command: Command): void {
   command
     .usage('[options] <key> <value>')
     .argument('[key]', 'any text of 1 to 1,024 bytes')
-    .argument('[value]', 'JSON if it parses as JSON, else a string; - reads stdin, and removes a last line feed')
+    .argument('[value]', 'JSON or a string: 3.1 is a number, and 3.10 a string; - reads stdin, and removes a last line feed')
     .option('--string', 'the value is a string, whatever it looks like')
-    .option('--from <file>', 'write the keys of a JSON or CSV file; - reads stdin', path)
+    .option('--from <file>', 'write the keys of a JSON or CSV file; - reads stdin', onlyFile)
+    .option('--encoding <name>', 'with --from: the encoding of the file, for example windows-1252 (default: UTF-8)', encoding)
     .option('--key-field <name>', 'with --from: the field or column of the key')
     .option('--value-field <name>', 'the field of the value (default with --key-field: the whole record)');
   addWriteOptions(command).addHelpText(
@@ -36,7 +37,7 @@ export function describe(command: Command): void {
     examples(
       'kvctl put greeting hello',
       'kvctl put user:1 \'{"name":"Ada"}\'',
-      'kvctl put zip 01234 --string',
+      'kvctl put zip 10115 --string',
       'kvctl put -- options -Xmx2g',
       'kvctl put notes - < notes.txt',
       'kvctl put greeting bye --if-version 1.1',
@@ -46,9 +47,15 @@ export function describe(command: Command): void {
   );
 }
 
+function onlyFile(text: string, earlier: string | undefined): string {
+  if (earlier !== undefined) throw new InvalidArgumentError('expected one file, got a second one: run `put` once for each file');
+  return path(text);
+}
+
 export async function run(context: Context, options: PutOptions, key?: string, value?: string): Promise<void> {
   if (options.from !== undefined) return writeAll(context, options, options.from, key);
   if ((options.keyField ?? options.valueField) !== undefined) throw usage('--key-field and --value-field need --from FILE');
+  if (options.encoding !== undefined) throw usage('--encoding needs --from FILE');
   if (key === undefined) throw usage('expected <key> <value>, got nothing');
   if (value === undefined) {
     const fromStdin = suggest(`put ${key.startsWith('-') ? '-- ' : ''}${host.quoteForShell(key)} -`);
@@ -85,39 +92,16 @@ function mustBeText(name: string, text: string): void {
   throw usage(`${name}: expected text in UTF-8, got ${JSON.stringify(text)}, where U+FFFD stands for bytes of another encoding`);
 }
 
-/**
- * Returns the value as JSON. Text that is valid JSON is not changed. As in the HTTP API, a number with a point or an exponent is rounded,
- * and an integer that a double cannot hold throws `usage`. If only the notation would change, a remark says how to keep it: 1.10 may be a
- * version and 7e10 a commit, but 1.50 is hardly a text.
- */
-export function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: boolean): string {
+/** Returns the value as JSON, with a note if the user has probably meant something else. */
+function jsonText({ out }: Pick<Context, 'out'>, text: string, isString: boolean): string {
   if (isString) return JSON.stringify(text);
   if (text.startsWith('@') && existsSync(text.slice(1)))
     out.note(
       `the text ${text} is stored, not the file; \`${host.withInputFile(commandLine('put KEY -'), text.slice(1))}\` stores what is in it`,
     );
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    if (/^(?:\{.*\}|\[.*\])$/s.test(text))
-      out.note('the value is not JSON, so it is stored as a string; the shell may have removed quotes');
-    return JSON.stringify(text);
-  }
-  const number = text.trim();
-  if (typeof value !== 'number') return text;
-  if (digitsOf(number) === digitsOf(`${value}`)) {
-    if (number !== `${value}`) out.note(`${number} is stored as the number ${value}; --string keeps it as it was typed`);
-    return text;
-  }
-  if (Number.isFinite(value) && !/^-?\d+$/.test(number)) {
-    out.warn(`${number} is stored as the nearest double, ${value}; --string keeps it as it was typed`);
-    return text;
-  }
-  throw usage(
-    `expected a number that a double can hold, got ${number}, which would become ${value}: ` +
-      `write '"${number}"', or add --string, to keep it as a text`,
-  );
+  if (/^(?:\{.*\}|\[.*\])$/s.test(text) && parseJson(text) === undefined)
+    out.note('the value is not JSON, so it is stored as a string; the shell may have removed quotes');
+  return typedValueText(text);
 }
 
 /** Removes one line feed at the end, as a shell does for `$(…)`. */
@@ -125,19 +109,15 @@ async function readStdin({ stdin, out }: Context, cluster: Cluster): Promise<str
   promptForStdin({ stdin, out }, 'the value');
   const { readStream, textOf, tooLarge } = await import('../../io/incoming.ts');
   const what = 'the value from stdin';
-  const maxBytes = maxBytesOf(cluster);
+  const maxBytes = maxValueBytesOf(cluster);
   const bytes = await readStream(stdin, what, maxBytes, { besides: maxBodyBytes(maxBytes) - maxBytes });
-  const text = textOf(bytes, what).replace(/\r?\n$/, '');
-  if (text === '') out.warn('stdin was empty, so the value is the empty string');
+  const input = textOf(bytes, what);
+  // A program that fails before a pipe leaves the pipe empty.
+  if (input === '') throw usage(`stdin is empty, so nothing was written; ${suggest('put KEY ""')} stores an empty string`);
+  const text = input.replace(/\r?\n$/, '');
   // UTF-16 takes up to twice as much, with a byte order mark and a line feed. A longer input fits only if it is JSON with escapes or white
   // space. The node checks the rest.
   const isLong = bytes.length > 2 * maxBytes + 8;
   if (isLong && Buffer.byteLength(compactJson(parseJson(text) ?? text)) > maxBytes) throw tooLarge(what, maxBytes);
   return text;
-}
-
-/** A cluster elsewhere may be set to the most that there is. */
-function maxBytesOf(cluster: Cluster): number {
-  const { default: usual, max } = NUMBER_SETTINGS.MAX_VALUE_BYTES;
-  return cluster.target === 'remote' ? max : Number(cluster.spec.settings['MAX_VALUE_BYTES'] ?? usual);
 }

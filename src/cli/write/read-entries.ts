@@ -12,6 +12,7 @@ import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
+import { checkedKey } from '../../store/api/key.ts';
 import { usage } from '../options/parsers.ts';
 import { CommaNumbers } from './comma-numbers.ts';
 import {
@@ -51,6 +52,8 @@ export interface Entry {
 export interface ReadOptions extends FieldOptions {
   /** True if the cells of CSV are strings, whatever they look like. */
   readonly string?: boolean;
+  /** The encoding of a file without a byte order mark. */
+  readonly encoding?: string;
 }
 
 /** Limits the memory for finding a repeated key. Only a hash of each key is kept. */
@@ -67,6 +70,7 @@ const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
 export class EntryReader {
   readonly #keepsCellsAsStrings: boolean;
   readonly #file: string;
+  readonly #encoding: string | undefined;
   readonly #fields: Fields;
   readonly #keyHashes = new Set<string>();
   #repeatedKey: string | null = null;
@@ -94,6 +98,7 @@ export class EntryReader {
   /** @param file the argument of --from, for suggested commands */
   constructor(file: string, options: ReadOptions = {}) {
     this.#file = file;
+    this.#encoding = options.encoding;
     this.#fields = fieldsOf(options);
     this.#keepsCellsAsStrings = options.string ?? false;
   }
@@ -144,7 +149,7 @@ export class EntryReader {
 
   /** Throws `usage` with a message that names the line or the entry. */
   async *read(input: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
-    const lines = new Lines(input);
+    const lines = new Lines(input, this.#encoding);
     // The first line that is not blank shows the format. The lines up to it are read ahead, and then put back.
     const readAhead: string[] = [];
     while (!/\S/.test(readAhead.at(-1) ?? '')) {
@@ -379,7 +384,7 @@ export class EntryReader {
     try {
       const { key, value } = parseRecord();
       const valueText = valueTextOf(value);
-      this.#rememberKey(key);
+      this.#rememberKey(checkedKey(key));
       this.#entryCount = number;
       return { number, key, valueText };
     } catch (error) {

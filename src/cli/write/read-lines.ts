@@ -1,4 +1,5 @@
 /** Splits the input of `put --from` into lines. A line that never ends is refused without filling the memory. */
+import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { type FileHandle, open, rm } from 'node:fs/promises';
@@ -21,8 +22,8 @@ export class Lines {
   readonly #batches: AsyncGenerator<readonly string[]>;
   #batch: IterableIterator<string> = [].values();
 
-  constructor(input: AsyncIterable<Uint8Array>) {
-    this.#batches = readBatches(input);
+  constructor(input: AsyncIterable<Uint8Array>, encoding?: string) {
+    this.#batches = readBatches(input, encoding);
   }
 
   async next(): Promise<IteratorResult<string>> {
@@ -42,11 +43,17 @@ export class Lines {
   }
 }
 
-async function* readBatches(input: AsyncIterable<Uint8Array>): AsyncGenerator<readonly string[]> {
-  const lines = new LineSplitter({ isStrict: true });
+async function* readBatches(input: AsyncIterable<Uint8Array>, encoding?: string): AsyncGenerator<readonly string[]> {
+  const lines = new LineSplitter({ isStrict: true, encoding });
+  let lineNumber = 1;
+  let undecoded: Uint8Array | null = null;
   try {
     for await (const piece of spoolLongLines(input)) {
-      yield lines.push(piece);
+      undecoded = piece;
+      const batch = lines.push(piece);
+      undecoded = null;
+      lineNumber += batch.length;
+      yield batch;
       if (lines.pending > MAX_CHARACTERS) throw tooLongError();
       requireRoomForText(lines.pending);
     }
@@ -55,8 +62,22 @@ async function* readBatches(input: AsyncIterable<Uint8Array>): AsyncGenerator<re
     if (error instanceof KvctlError) throw error;
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA')
       throw new KvctlError('io', `cannot be read: ${(error as Error).message}`, {}, error);
-    throw usage('the file is not valid UTF-8: save or convert it as UTF-8');
+    if (lines.encoding !== 'utf-8') throw usage(`the file is not valid ${lines.encoding}`);
+    const advice = 'name its encoding, for example with --encoding windows-1252, or save the file as UTF-8, in Excel as "CSV UTF-8"';
+    throw usage(`line ${lineNumber + (undecoded === null ? 0 : validLinesOf(undecoded))} is not valid UTF-8: ${advice}`);
   }
+}
+
+/** Counts the lines before the first one that is not UTF-8. The piece may begin with the last bytes of a character. */
+function validLinesOf(piece: Uint8Array): number {
+  const lines = Buffer.from(piece)
+    .toString('latin1')
+    .replace(/^[\x80-\xbf]{1,3}/, '')
+    .split(/\r\n?|\n/);
+  return Math.max(
+    0,
+    lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1'))),
+  );
 }
 
 /** Yields the same bytes, but those of a long line only when it is known to end within the limit. */

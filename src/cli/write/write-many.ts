@@ -1,10 +1,14 @@
 /**
  * Writes the keys of a file, many at a time, for `kvctl put --from`. The file is read as a stream, so it may have any length.
  *
+ * A regular file is read twice, so that an invalid entry is found before the first write. A pipe can be read only once.
+ *
  * Writes to the same key are made in the order of the file. After an error no other write begins, and the
  * message names the entry. A write, or the whole command, can be repeated, because it writes the same values.
  */
 
+import { statSync } from 'node:fs';
+import type { Readable } from 'node:stream';
 import { accessTo, type Cluster } from '../../cluster/inspect/cluster-ref.ts';
 import { retryUntilLeading } from '../../cluster/inspect/retry-until-leading.ts';
 import { openStream } from '../../io/incoming.ts';
@@ -18,6 +22,7 @@ import { BulkWriter } from '../../store/client/bulk-writer.ts';
 import type { Context } from '../context.ts';
 import { promptForStdin } from '../options/stdin.ts';
 import { type TargetNode, targetNodeOf, withClusterOfQuorum } from '../target.ts';
+import { maxValueBytesOf } from './max-value-bytes.ts';
 import { type Entry, EntryReader, type ReadOptions } from './read-entries.ts';
 import { retryOptionsOfWrite, type WriteCommandOptions } from './write-one.ts';
 
@@ -34,6 +39,8 @@ const REPEAT_WITHIN_MS: Ms = 15_000;
 /** A short sleep of the machine can cause each of these, and even a failed handshake, which is `unreachable`. */
 const TRANSIENT_ERRORS: readonly ErrorCode[] = ['quorum_not_met', 'request_timeout', 'unreachable', 'not_open', 'deposed'];
 
+const USUAL_VALUE_BYTES = NUMBER_SETTINGS.MAX_VALUE_BYTES.default;
+
 /** The progress is shown again after this many entries. */
 const PROGRESS_ENTRIES = 100;
 
@@ -45,7 +52,7 @@ export interface ImportOutcome {
   readonly first_keys?: readonly string[];
 }
 
-/** Throws `usage` for an invalid line, and the errors of writes. */
+/** Throws `usage` for an invalid entry, or `bad_request` if a write has begun before it, and the errors of writes. */
 export async function putAll(
   context: Context,
   options: Pick<WriteCommandOptions, 'quorum' | 'timeout'> & ReadOptions,
@@ -53,7 +60,8 @@ export async function putAll(
 ): Promise<ImportOutcome> {
   const name = file === '-' ? 'stdin' : file;
   if (file === '-') promptForStdin(context, 'keys');
-  const input = file === '-' ? context.stdin : await openStream(file, `to read --from ${file}`);
+  const open = (): Promise<Readable> => openStream(file, `to read --from ${file}`);
+  const input = file === '-' ? context.stdin : await open();
   // After an error nothing more is read, also from a program that still writes.
   const source: Source = { name, stop: () => void input.destroy() };
   const leader = await targetNodeOf(context, { needs: { quorum: options.quorum } }).catch((error: unknown) => {
@@ -61,11 +69,15 @@ export async function putAll(
     throw error;
   });
   const writer = new Writer(context, options, source, leader);
+  const maxBytes = maxValueBytesOf(leader.cluster);
   const startMs = performance.now();
   const reader = new EntryReader(file, options);
   const writing = context.out.step(`writing the keys of ${name}`, async ({ detail }) => {
     try {
+      if (file !== '-' && statSync(file).isFile())
+        for await (const entry of new EntryReader(file, options).read(await open())) requireFit(entry, maxBytes);
       for await (const entry of reader.read(input)) {
+        requireFit(entry, maxBytes);
         await writer.write(entry);
         if (writer.hasFailed) break;
         if (entry.number % PROGRESS_ENTRIES === 0)
@@ -73,7 +85,9 @@ export async function putAll(
       }
     } catch (error) {
       if (!(error instanceof KvctlError)) throw error;
-      writer.fail(new KvctlError(error.code, `${name}: ${error.message}`, error.detail, error));
+      // The exit code of `usage` says that the command has changed nothing.
+      const code = error.code === 'usage' && writer.hasBegun ? 'bad_request' : error.code;
+      writer.fail(new KvctlError(code, `${name}: ${error.message}`, error.detail, error));
     }
     await writer.end();
   });
@@ -81,7 +95,6 @@ export async function putAll(
     if (reader.hadVersions) context.out.note('the versions in the file are not kept: each write gets a new one');
     for (const remark of reader.remarks) context.out.warn(`${name}: ${remark}`);
   });
-  if (writer.written === 0) context.out.warn(`${name} has no records`);
   const { firstKeys } = reader;
   return {
     keys: writer.written,
@@ -90,11 +103,19 @@ export async function putAll(
   };
 }
 
+function requireFit({ number, valueText }: Entry, maxBytes: number): void {
+  const bytes = Buffer.byteLength(valueText);
+  if (bytes > maxBytes) throw new KvctlError('too_large', `entry ${number}: ${describeExcess(bytes)}`, { bytes, max_bytes: maxBytes });
+}
+
 /** A node rejects a very large value by the size of the request, which is not the limit that the user can change. */
 function reasonOf(error: KvctlError, { valueText }: Entry): string {
-  const [bytes, usual] = [Buffer.byteLength(valueText), NUMBER_SETTINGS.MAX_VALUE_BYTES.default];
-  if (error.code !== 'too_large' || bytes <= usual) return error.message;
-  return `the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, ${usual / 2 ** 20} MiB by default)`;
+  const bytes = Buffer.byteLength(valueText);
+  return error.code === 'too_large' && bytes > USUAL_VALUE_BYTES ? describeExcess(bytes) : error.message;
+}
+
+function describeExcess(bytes: number): string {
+  return `the value has ${bytes} bytes, more than the cluster accepts (MAX_VALUE_BYTES, ${USUAL_VALUE_BYTES / 2 ** 20} MiB by default)`;
 }
 
 /** Where the keys come from. */
@@ -106,6 +127,8 @@ interface Source {
 
 class Writer {
   written = 0;
+  /** True once a write has been sent, whatever has become of it. */
+  hasBegun = false;
   readonly #context: Context;
   readonly #options: Pick<WriteCommandOptions, 'quorum' | 'timeout'>;
   /** The last write of each key that is in flight. */
@@ -148,6 +171,7 @@ class Writer {
     while (this.#inFlight.size >= MAX_IN_FLIGHT || (this.#characters > 0 && this.#characters + size > MAX_CHARACTERS))
       await this.#next.promise;
     if (this.hasFailed) return;
+    this.hasBegun = true;
     this.#characters += size;
     const done = this.#put(entry)
       .then(
@@ -185,6 +209,7 @@ class Writer {
   }
 
   #progress(): string {
+    if (!this.hasBegun) return 'nothing was written';
     if (this.written === 0) return 'no write was acknowledged';
     const verb = this.written === 1 ? 'was' : 'were';
     return `${count(this.written, 'record')} ${verb} written; repeating the command starts at the first entry`;

@@ -109,7 +109,10 @@ test('--string keeps the cells of CSV as strings, and is refused for JSON', asyn
 });
 
 test.each<[string, string | Buffer]>([
-  ['the file is not valid UTF-8: save or convert it as UTF-8', Buffer.from([0x7b, 0xe9, 0x7d])],
+  [
+    'line 1 is not valid UTF-8: name its encoding, for example with --encoding windows-1252, or save the file as UTF-8, in Excel as "CSV UTF-8"',
+    Buffer.from([0x7b, 0xe9, 0x7d]),
+  ],
   ['entry 3: expected the fields "key" and "value", got "a"', `${LINES}{"a":1}`],
   ['no key has a value: export them without `--keys-only`', `{${ETCD_HEADER},"kvs":[{"key":"YQ=="}]}`],
   ['entry 3: "key": expected a string, got 7', `${LINES}{"key":7,"value":1}`],
@@ -313,4 +316,21 @@ test.each<[string, ReadOptions, string]>([
   ['New York, 8\nkey, value\na, 1', {}, 'could be an entry'],
 ])('%j is refused instead of being misread', async (content, options, message) => {
   await expect(read(content, options)).rejects.toThrow(message);
+});
+
+test.each([1, 7, 65_536])('the first line that is not UTF-8 is named, in pieces of %i bytes', async (pieceBytes) => {
+  const file = Buffer.concat([Buffer.from('key;value\r\na;é€\r\nb;\ufffd\r\n'), Buffer.from('stadt;Köln\r\nc;ü\r\n', 'latin1')]);
+  await expect(read(file, { pieceBytes })).rejects.toThrow(/^line 4 is not valid UTF-8/);
+});
+
+test.each([
+  ['windows-1252', [0x80, 0xf8], '€ø'],
+  ['windows-1250', [0x80, 0xf8], '€ř'],
+])('a file in %s is read with its name', async (encoding, bytes, value) => {
+  const { entries } = await read(Buffer.from([...Buffer.from('key;value\r\na;'), ...bytes]), { encoding });
+  expect(entries).toEqual([['a', value]]);
+});
+
+test('a byte order mark wins over the name of an encoding', async () => {
+  expect((await read('\ufeffkey,value\na,€', { encoding: 'windows-1252' })).entries).toEqual([['a', '€']]);
 });
