@@ -33,8 +33,8 @@ export function aliveIn({ containers }: UserProject): NodeContainer[] {
 export function recordedCluster(project: UserProject): ProjectCluster {
   const { name, containers } = project;
   const { store, failoverMs } = shapeOf(project);
-  const assignments = variableOf(project, 'PUBLIC_URLS').matchAll(/([^,=\s]+)=([^,\s]+)/g);
-  const urls = new Map([...assignments].map(([, id = '', url = '']) => [id, url]));
+  const assignments = variableOf(project, 'PUBLIC_URLS').split(',').filter(Boolean);
+  const urls = new Map(assignments.map((text) => text.trim().split('=')).map(([id = '', url = '']) => [id, url]));
   for (const { id, url } of containers) urls.set(id, url ?? urls.get(id) ?? '');
   return {
     name,
