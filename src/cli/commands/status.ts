@@ -317,6 +317,8 @@ function waitingReasons({ target, nodes }: ClusterStatus, diagnosis: DiagnosisTe
 function remarks(status: ClusterStatus, diagnosis: DiagnosisText | null, view: StatusView): string[] {
   const { commands } = view;
   const { target, host, nodes } = status;
+  // The advice has the error of the containers, which is usually the same for all.
+  if (commands.compose !== undefined && isStopped(status)) return [];
   const waiting = [...waitingReasons(status, diagnosis, commands), ...networkRemarks(status, diagnosis, view)];
   if (target === 'remote') {
     const repairs = diagnosis === null ? remoteRepairs(nodes, commands) : [];
