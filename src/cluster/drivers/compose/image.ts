@@ -31,6 +31,7 @@ const SOURCE_FILES = [
   'src/io/log.ts',
   'src/io/read-text.ts',
   'src/io/suspension.ts',
+  'src/io/wait.ts',
   'src/lib',
   'src/store/node',
 ];
