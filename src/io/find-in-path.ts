@@ -1,10 +1,7 @@
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
-import { host } from './host/host.ts';
+import { whichCommandSync } from 'which-command';
 
 /** Returns the file of a program in PATH, or null. */
 export function findInPath(program: string): string | null {
-  const directories = (process.env['PATH'] ?? '').split(delimiter);
-  const files = directories.flatMap((directory) => host.programSuffixes.map((suffix) => join(directory, `${program}${suffix}`)));
-  return files.find((file) => existsSync(file)) ?? null;
+  // Windows searches `cwd` before PATH, and the user's directory may hold a student's files.
+  return whichCommandSync(program, { cwd: import.meta.dirname }) ?? null;
 }

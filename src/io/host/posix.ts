@@ -30,7 +30,6 @@ export const posix = {
   syncRename: (file) => syncDirectory(dirname(file)),
   linkDirectory,
   busyFileCodes: [],
-  programSuffixes: [''],
 
   hiddenPortOwner: 'it is in use, and kvctl cannot see by what',
 } satisfies Partial<Host>;

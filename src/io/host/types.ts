@@ -76,8 +76,6 @@ interface Files {
   processesWithDeletedLog(directory: string): number[] | null;
   /** The errors with which a rename or a removal fails while another program has the file open. */
   readonly busyFileCodes: readonly string[];
-  /** One of these is appended to the name of a program to get that of its file. */
-  readonly programSuffixes: readonly string[];
   /** The options with which `tar` stores only files and their modes. */
   readonly plainTarOptions: readonly string[];
 }

@@ -49,7 +49,6 @@ export const windows: Host = {
   processesWithDeletedLog: () => null,
   // A directory is not empty while a deleted file in it is still open.
   busyFileCodes: ['EPERM', 'EACCES', 'EBUSY', 'ENOTEMPTY'],
-  programSuffixes: ['.exe', '.cmd', '.bat'],
   plainTarOptions: [],
 
   // The path is absolute, because Windows would search the current directory first.
