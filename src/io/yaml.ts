@@ -116,8 +116,6 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
     lineCounter: lines,
     prettyErrors: false,
     logLevel: 'error',
-    // The parser's own check takes quadratic time.
-    uniqueKeys: false,
     strict: true,
     merge: true,
   });
@@ -132,8 +130,6 @@ export function parseYaml(text: string, lines = new LineCounter()): Result<Docum
     const hint = text.includes('\u00a0') ? '; the file has spaces that do not break (U+00A0), which are letters for YAML' : '';
     return failAt(position, `expected YAML, got: ${error.message}${hint}`);
   }
-  const repeated = repeatedKey(document);
-  if (repeated !== null) return failAt(repeated.range?.[0] ?? 0, 'expected YAML, got: Map keys must be unique');
   const aliasMistake = findAliasMistake(document);
   if (aliasMistake !== null) return fail(`expected YAML with few and known aliases, got: ${aliasMistake}`);
   const changed = changedNumber(document);
@@ -179,22 +175,6 @@ function resolveAliases(document: Document): AliasTargets {
     Alias: (_key, alias) => void targets.set(alias, anchors.get(alias.source)),
   });
   return targets;
-}
-
-/** Returns a key that its mapping has already. */
-function repeatedKey(document: Document): Scalar | null {
-  let found: Scalar | null = null;
-  visit(document, {
-    Map: (_key, { items }) => {
-      const seen = new Set<unknown>();
-      for (const { key } of items) {
-        if (!isScalar(key)) continue;
-        if (seen.has(key.value)) found ??= key;
-        seen.add(key.value);
-      }
-    },
-  });
-  return found;
 }
 
 /** Returns a whole number that has other digits than in the text. */
