@@ -1,5 +1,5 @@
 /** The operations of a node. test/e2e/databases/servers/operations.slow.test.ts expects the same of a database's gateway. */
-import { brotliCompressSync, gzipSync, zstdCompressSync } from 'node:zlib';
+import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import * as api from '../../src/store/api/api.ts';
 import { ALL_OPERATIONS, OPERATIONS, type Operation, type SchemaName } from '../../src/store/api/operations.ts';
@@ -34,7 +34,7 @@ test('a node drops no part of a request, on its fast path or in Koa', async () =
   await expectReadsToReport(send);
 });
 
-test('an unused body is refused for a condition, and for its size, but not for its encoding', async () => {
+test('an unused body is refused for a condition, for its size, and unless it is a JSON object', async () => {
   await using cluster = await startHere({ followers: 1, quorum: 1, environment: { MAX_VALUE_BYTES: '1', REQUEST_TIMEOUT: '60' } });
   const send = senderFor(cluster, TOKEN);
   const outcomeOf = async (body: string | Buffer, headers: object): Promise<string> => {
@@ -42,13 +42,12 @@ test('an unused body is refused for a condition, and for its size, but not for i
     return message ?? `ignored ${ignored}`;
   };
   const condition = '{"if_version":"9.9"}';
-  for (const [coding, compress] of Object.entries({ gzip: gzipSync, br: brotliCompressSync, zstd: zstdCompressSync, identity: String })) {
-    expect(await outcomeOf(compress(condition), { 'content-encoding': coding })).toMatch(/^the condition if_version/);
-    expect(await outcomeOf(compress('{"reason":"old"}'), { 'content-encoding': coding })).toBe('ignored reason');
-  }
-  const padding = ' '.repeat(2 ** 22);
-  expect(await outcomeOf(Buffer.from([0x1f, 0x9d]), { 'content-encoding': 'compress' })).toBe('ignored body');
-  expect(await outcomeOf(gzipSync(padding), { 'content-encoding': 'gzip' })).toBe('ignored body');
+  expect(await outcomeOf(condition, {})).toMatch(/^the condition if_version/);
+  expect(await outcomeOf(Buffer.from(`\ufeff${condition}`, 'utf16le'), {})).toMatch(/^the condition if_version/);
+  expect(await outcomeOf('{"reason":"old"}', {})).toBe('ignored reason');
+  expect(await outcomeOf(gzipSync(condition), { 'content-encoding': 'gzip' })).toMatch(/^expected no body or a JSON object/);
+  for (const body of ['if_version=9.9', '[{"if_version":"9.9"}]', '{broken'])
+    expect(await outcomeOf(body, {})).toBe(`expected no body or a JSON object, got ${JSON.stringify(body)}`);
   for (const headers of [{}, { 'transfer-encoding': 'chunked' }])
     expect(await outcomeOf(' '.repeat(70_000), headers)).toBe('expected a body of at most 65544 bytes, got more');
 });

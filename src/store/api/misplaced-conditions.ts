@@ -6,7 +6,7 @@
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { type Member, membersIn } from '../../lib/json-members.ts';
-import { parseJson } from '../../lib/text.ts';
+import { jsonStart, parseJson } from '../../lib/text.ts';
 import type { Headers } from './conditions.ts';
 
 /** Where each condition is obeyed, by its letters. So `dryRun` and `dry-run` count as conditions, too. */
@@ -25,25 +25,6 @@ const WORD = '(?:x-)?(dry[-_]?run|if[-_]?(?:version|match|none[-_]?match))';
 const CONDITION_NAME = new RegExp(String.raw`(?:^|^--|[[.])${WORD}\]?(?:\[0?\])?$`, 'i');
 /** The name of a header may begin with that of a product, and end as in `X-Dry-Run-Mode`. */
 const CONDITION_HEADER = new RegExp(`(?:^|-)${WORD}(?:-mode)?$`, 'i');
-
-/** The number of characters on each side of a word that decide whether it is a condition. */
-const CONTEXT = 32;
-
-/** The text before and after a name, in which white space is one character. The value follows. */
-const NAME_POSITIONS: readonly (readonly [before: RegExp, after: RegExp])[] = [
-  // A form, or an attribute.
-  [/[\s&?;,.{(["']$/, /^["']?\]? ?=/],
-  // A name without a value.
-  [/[\n&] ?(?:--)?$/, /^ ?(?=[\n&])/],
-  // YAML, or a header.
-  [/[\n{,] ?(?:- )?$/, /^ ?:/],
-  // JSON.
-  [/["'[]$/, /^\]?["']\s?:/],
-  // A multipart form.
-  [/(?:; ?name="?|\[)$/, /^(?:\]?")?\n/],
-  // XML.
-  [/<$/, /^ ?\/?>/],
-];
 
 type Part = 'query' | 'body' | 'headers';
 
@@ -81,12 +62,12 @@ export function refuseConditionMembers(json: string, members: IteratorObject<Mem
   refuseConditions(entries, 'body');
 }
 
-/** Like `refuseConditions`, for a body in any format. */
+/** Like `refuseConditions`, for a whole body. One that is not a JSON object is refused, because it could hide a condition. */
 export function refuseConditionsInBody(text: string): void {
-  const isObject = text.trimStart().startsWith('{') && parseJson(text) !== undefined;
-  if (isObject) return refuseConditionMembers(text, membersOutsideValue(text));
-  const word = findCondition(text);
-  if (word !== null) throw misplacedError(word, 'body');
+  if (text.trim() === '') return;
+  if (!text.trimStart().startsWith('{') || parseJson(text) === undefined)
+    throw new KvctlError('bad_request', `expected no body or a JSON object, got ${jsonStart(text, 60)}`);
+  refuseConditionMembers(text, membersOutsideValue(text));
 }
 
 /** Yields the members at any depth of a JSON object. Those within its member `value` are data. */
@@ -96,29 +77,4 @@ export function* membersOutsideValue(json: string): Generator<Member, undefined>
     if (member.depth === 1) isInValue = member.name === 'value';
     if (!isInValue) yield member;
   }
-}
-
-/** Returns the first condition in the position of a name, in a text of unknown format; null if there is none. */
-function findCondition(text: string): string | null {
-  const lines = collapseSpace(`\n${decodeEscapes(text)}\n`);
-  for (const { 0: name, 1: word = '', index } of lines.matchAll(new RegExp(WORD, 'gi'))) {
-    const preceding = lines.slice(Math.max(0, index - CONTEXT), index);
-    const following = lines.slice(index + name.length, index + name.length + CONTEXT).replace(/^(\]?)\[0?\]/, '$1');
-    const position = NAME_POSITIONS.find(([before, after]) => after.test(following) && before.test(preceding));
-    if (position !== undefined && !isTurnedOff(word, following.replace(position[1], ''))) return word;
-  }
-  return null;
-}
-
-/** Decodes the escapes of ASCII characters in forms and in JSON. */
-function decodeEscapes(text: string): string {
-  const characterOf = (_escape: string, hex: string): string => String.fromCharCode(Number.parseInt(hex, 16));
-  return text
-    .replaceAll('\\"', '"')
-    .replaceAll('+', ' ')
-    .replace(/(?:%|\\u00)([0-7][\da-f])/gi, characterOf);
-}
-
-function collapseSpace(text: string): string {
-  return text.replace(/\s\s+|[^\S \n]/g, (space) => (space.includes('\n') ? '\n' : ' '));
 }

@@ -95,7 +95,7 @@ export function checkJsonBody({ schema, example, check }: JsonBody, schemas: Sch
   return { value: result.data, ignored: limitNames(ignored) };
 }
 
-/** Checks a body that the operation does not use. One that is not a JSON object is named `body`. */
+/** Checks a body that the operation does not use. In a read, one that is not a JSON object is named `body`. */
 export function checkUnusedBody({ method }: Operation, text: string): Checked<null> {
   if (method !== 'GET') refuseConditionsInBody(text);
   const parsed = text.trim() === '' ? {} : parseJson(text);

@@ -7,9 +7,8 @@
 import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { decodeText } from '../../lib/decode.ts';
+import { decodeLeniently, decodeText } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { decodeUnused } from './unused-body.ts';
 
 const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
@@ -35,12 +34,9 @@ export class Bodies {
   unusedText(request: IncomingMessage, maxBytes: number): Promise<string> {
     const { 'content-length': length = '0', 'transfer-encoding': transfer } = request.headers;
     if (length === '0' && transfer === undefined) return Promise.resolve('');
-    // A read ignores conditions, so its body is not worth decompressing.
-    const isRead = request.method === 'GET' || request.method === 'HEAD';
-    const coding = isRead ? undefined : request.headers['content-encoding'];
     return new Promise((resolve, reject) => {
       this.#collect(request, maxBytes, (chunks, refusal) => {
-        if (refusal === null) resolve(decodeUnused(Buffer.concat(chunks), coding, maxBytes));
+        if (refusal === null) resolve(decodeLeniently(Buffer.concat(chunks)));
         else reject(refusal);
       });
     });
