@@ -13,6 +13,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
 import { checkedKey } from '../../store/api/key.ts';
+import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
 import { CommaNumbers } from './comma-numbers.ts';
 import {
@@ -25,7 +26,6 @@ import {
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
-import { hasOddQuotes, rowTexts } from './csv-rows.ts';
 import { type EtcdRange, emptyListOf, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
 import {
   adviseFields,
@@ -37,10 +37,8 @@ import {
   mayBeRecord,
   requiredNames,
 } from './fields.ts';
-import { requireRoomForJson } from './memory.ts';
-import { Lines, MAX_CHARACTERS } from './read-lines.ts';
+import { Lines, MAX_CHARACTERS, tooLongError } from './read-lines.ts';
 import { isObject, type Members, readObjects, recordListOf } from './read-objects.ts';
-import { valueTextOf } from './value-text.ts';
 
 export interface Entry {
   /** Its number in the file, from 1. */
@@ -291,7 +289,7 @@ export class EntryReader {
     const options = { delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS };
     const parser = parse({ ...options, skip_empty_lines: true, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser.
-    const rows: AsyncIterable<string[]> = pipeline(rowTexts(lines), parser, () => {});
+    const rows: AsyncIterable<string[]> = pipeline(textsOf(lines), parser, () => {});
     let columns: readonly string[] | null = null;
     try {
       for await (const cells of rows) {
@@ -303,7 +301,9 @@ export class EntryReader {
         else yield this.#parseRow(columns, cells);
       }
     } catch (error) {
-      throw error instanceof CsvError ? usage(`invalid CSV: ${error.message.slice(0, 200)}`) : error;
+      if (!(error instanceof CsvError)) throw error;
+      if (error.code === 'CSV_MAX_RECORD_SIZE') throw tooLongError(`entry ${this.#entryCount + 1} has a quote that is not closed, or`);
+      throw usage(`invalid CSV: ${error.message.slice(0, 200)}`);
     }
   }
 
@@ -338,7 +338,6 @@ export class EntryReader {
     if (this.#keepsCellsAsStrings) return cell;
     if (cell === '') this.#emptyCells += 1;
     this.#commaNumbers.add(cell);
-    if (/^\s*[[{]/.test(cell)) requireRoomForJson(cell);
     const value = parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string') return cell;
     if (jsonStart(value, cell.length) !== cell) {
@@ -383,13 +382,12 @@ export class EntryReader {
     const number = this.#entryCount + 1;
     try {
       const { key, value } = parseRecord();
-      const valueText = valueTextOf(value);
+      const valueText = storedText(value, Number.POSITIVE_INFINITY);
       this.#rememberKey(checkedKey(key));
       this.#entryCount = number;
       return { number, key, valueText };
     } catch (error) {
-      const code = error instanceof KvctlError && error.code === 'too_large' ? error.code : 'usage';
-      throw new KvctlError(code, `entry ${number}: ${(error as Error).message}`, {}, error);
+      throw new KvctlError('usage', `entry ${number}: ${(error as Error).message}`, {}, error);
     }
   }
 
@@ -405,10 +403,14 @@ export class EntryReader {
   }
 }
 
+async function* textsOf(batches: AsyncIterable<readonly string[]>): AsyncGenerator<string> {
+  for await (const lines of batches) for (const line of lines) yield `${line}\n`;
+}
+
 /** Throws `usage` if JSON begins below other text. After a quote, such a line may belong to a cell of CSV. */
 function refuseTextAboveJson(lines: readonly string[]): void {
   const start = lines.findIndex((line) => /^(?:\[ ?)?\{ ?(?:"|$)|^\[$/.test(line.trim()));
-  if (start === -1 || lines.slice(0, start).some(hasOddQuotes)) return;
+  if (start === -1 || lines.slice(0, start).some((line) => line.includes('"'))) return;
   const first = lines.findIndex((line) => line.trim() !== '');
   throw usage(
     `line ${first + 1} is not JSON: ${jsonStart(lines[first], 60)}; remove the text around the JSON that begins in line ${start + 1}`,

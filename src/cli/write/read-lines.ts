@@ -1,21 +1,15 @@
 /** Splits the input of `put --from` into lines. A line that never ends is refused without filling the memory. */
-import { isUtf8 } from 'node:buffer';
-import { randomUUID } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
-import { type FileHandle, open, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { encodingOf } from '../../lib/decode.ts';
+import { constants, isUtf8 } from 'node:buffer';
+import { getHeapStatistics } from 'node:v8';
 import { KvctlError } from '../../lib/errors.ts';
 import { LineSplitter } from '../../lib/line-splitter.ts';
 import { usage } from '../options/parsers.ts';
-import { requireRoomForText, SHORTER_RECORDS } from './memory.ts';
 
-/** The longest line or JSON object. `etcdctl` prints a whole export as one line. */
-export const MAX_CHARACTERS = 256 * 2 ** 20;
-/** The rest of a longer line waits in a temporary file until it has ended. */
-const MAX_BUFFERED_BYTES = 8 * 2 ** 20;
-const LINE_FEED = 10;
+/**
+ * The longest line, JSON object or row of CSV. Parsed, a text takes several times its length, and Node would crash after a long garbage
+ * collection. The limit is generous, because `etcdctl` prints a whole export as one line.
+ */
+export const MAX_CHARACTERS = Math.min(Math.floor(getHeapStatistics().heap_size_limit / 32), constants.MAX_STRING_LENGTH / 2);
 
 /** The first lines are read one by one, to detect the format. The others come in batches, because awaiting each line is slow. */
 export class Lines {
@@ -48,14 +42,13 @@ async function* readBatches(input: AsyncIterable<Uint8Array>, encoding?: string)
   let lineNumber = 1;
   let undecoded: Uint8Array | null = null;
   try {
-    for await (const piece of spoolLongLines(input)) {
+    for await (const piece of input) {
       undecoded = piece;
       const batch = lines.push(piece);
       undecoded = null;
       lineNumber += batch.length;
       yield batch;
       if (lines.pending > MAX_CHARACTERS) throw tooLongError();
-      requireRoomForText(lines.pending);
     }
     yield [lines.end()];
   } catch (error) {
@@ -80,40 +73,7 @@ function validLinesOf(piece: Uint8Array): number {
   );
 }
 
-/** Yields the same bytes, but those of a long line only when it is known to end within the limit. */
-async function* spoolLongLines(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let spool: FileHandle | null = null;
-  let maxBytes: number | undefined;
-  let lineBytes = 0;
-  try {
-    for await (const piece of input) {
-      maxBytes ??= encodingOf(piece) === 'utf-8' ? MAX_CHARACTERS : 2 * MAX_CHARACTERS;
-      // The search of a Buffer is much faster than that of a Uint8Array.
-      lineBytes = Buffer.from(piece.buffer, piece.byteOffset, piece.length).includes(LINE_FEED) ? 0 : lineBytes + piece.length;
-      if (lineBytes > maxBytes) throw tooLongError();
-      if (lineBytes > MAX_BUFFERED_BYTES) {
-        spool ??= await openUnlinkedFile();
-        writeFileSync(spool.fd, piece);
-        continue;
-      }
-      if (spool !== null) yield* spool.createReadStream({ start: 0 });
-      spool = null;
-      yield piece;
-    }
-    if (spool !== null) yield* spool.createReadStream({ start: 0 });
-  } finally {
-    await spool?.close();
-  }
-}
-
-/** The file has no name, so it disappears even if this process is killed. */
-async function openUnlinkedFile(): Promise<FileHandle> {
-  const path = join(tmpdir(), `kvctl-import-${randomUUID()}`);
-  const file = await open(path, 'wx+', 0o600);
-  await rm(path);
-  return file;
-}
-
-export function tooLongError(): KvctlError {
-  return usage(`a line or a record is larger than ${MAX_CHARACTERS / 2 ** 20} MiB: ${SHORTER_RECORDS}`);
+export function tooLongError(what = 'a line or a record'): KvctlError {
+  const advice = 'shorten its value, give each entry its own line, or allow more memory with NODE_OPTIONS=--max-old-space-size=MB';
+  return usage(`${what} is larger than ${Math.floor(MAX_CHARACTERS / 2 ** 20)} MiB: ${advice}`);
 }

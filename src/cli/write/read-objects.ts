@@ -3,7 +3,6 @@ import { Inexact, parseExactly } from '../../lib/exact.ts';
 import { RecordSplitter, type TextRecord } from '../../lib/records.ts';
 import { withErrorLine } from '../../lib/syntax-error.ts';
 import { usage } from '../options/parsers.ts';
-import { requireRoomForJson, requireRoomForText } from './memory.ts';
 import { MAX_CHARACTERS, tooLongError } from './read-lines.ts';
 
 export type Members = Readonly<Record<string, unknown>>;
@@ -15,17 +14,13 @@ const MAX_DEPTH = 100_000;
 export async function* readObjects(batches: AsyncIterable<readonly string[]>): AsyncGenerator<{ members: Members; isInList: boolean }> {
   const splitter = new RecordSplitter('json', MAX_DEPTH);
   let characters = 0;
-  let lineCount = 0;
   for await (const lines of batches) {
     for (const line of lines) {
-      lineCount += 1;
       characters += line.length + 1;
       if (characters > MAX_CHARACTERS) throw tooLongError();
-      requireRoomForText(characters, lineCount);
       for (const record of splitter.read(line)) {
         if (!record.ok) throw usage(record.message);
         characters = 0;
-        lineCount = 0;
         yield { members: parseObject(record.value), isInList: splitter.isInList };
       }
     }
@@ -35,7 +30,6 @@ export async function* readObjects(batches: AsyncIterable<readonly string[]>): A
 }
 
 function parseObject(record: TextRecord): Members {
-  requireRoomForJson(record.text);
   try {
     return parseExactly(record.text) as Members;
   } catch (error) {
