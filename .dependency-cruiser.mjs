@@ -211,6 +211,7 @@ const INTERFACES = {
     'analysis/',
     'plan/command-plans.ts',
     'plan/connection-limit.ts',
+    'plan/follower-waits.ts',
     'plan/load.ts',
     'plan/mix.ts',
     'plan/plan.ts',
