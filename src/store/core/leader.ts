@@ -292,8 +292,8 @@ export class Leader implements LinkOwner {
       return message.epoch;
     } else {
       this.#markLinkDown(link, request, now);
-      if (message.t === 'refused')
-        this.#logLinkProblem('warn', node, message.code, 'follower refuses', { code: message.code, message: message.message });
+      if (message.t === 'refused' && this.#noteLinkProblem(node, message.code))
+        this.#log('warn', 'follower refuses', { follower: node, code: message.code, message: message.message });
     }
     return null;
   }
@@ -303,7 +303,7 @@ export class Leader implements LinkOwner {
     const link = this.#linkTo(node);
     // The first failure of a new leader's link is usual, because the follower may still be starting.
     const level = link.isUp || this.#linkProblems.has(node) ? 'warn' : 'info';
-    this.#logLinkProblem(level, node, reason, 'link down', { reason });
+    if (this.#noteLinkProblem(node, reason)) this.#log(level, 'link down', { follower: node, reason });
     this.#markLinkDown(link, request, now);
   }
 
@@ -522,13 +522,11 @@ export class Leader implements LinkOwner {
     this.#acks.onLinkStateChange(now);
   }
 
-  /**
-   * Logs a problem only when it begins or changes, because a failed request is repeated many times a second.
-   */
-  #logLinkProblem(level: 'info' | 'warn', follower: NodeId, problem: string, event: string, data: Readonly<Record<string, unknown>>): void {
-    if (this.#linkProblems.get(follower) === problem) return;
+  /** Returns true if the problem begins or changes. Only then is it logged, because a failed request is repeated many times a second. */
+  #noteLinkProblem(follower: NodeId, problem: string): boolean {
+    if (this.#linkProblems.get(follower) === problem) return false;
     this.#linkProblems.set(follower, problem);
-    this.#log(level, event, { follower, ...data });
+    return true;
   }
 
   #log(level: 'info' | 'warn', event: string, data: Readonly<Record<string, unknown>>): void {
