@@ -178,6 +178,7 @@ const INTERFACES = {
     'admin/promotion-checks.ts',
     'admin/settings-backup.ts',
     'admin/settings-lease.ts',
+    'admin/update-network.ts',
     'lifecycle/',
     'faults/control.ts',
     'faults/injector.ts',

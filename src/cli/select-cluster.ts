@@ -42,6 +42,7 @@ export async function selectCluster(context: Context, temporary?: OrTemporary): 
     if (!context.acceptsAnyProtocol) requireProtocol(state);
     if (!context.mustBeQuick) await (await import('./other-clusters.ts')).noteContainersBesideDefault(context);
     context.usedCluster = state;
+    if (state.behind !== undefined && !context.mustBeQuick) await completeNetworkChange(context, state);
     return { kind: 'running', state };
   }
   const withoutContainers: Selection = state === null ? { kind: 'none' } : { kind: 'stopped', state };
@@ -115,4 +116,10 @@ async function countsAsRunning(state: ClusterState, temporary?: OrTemporary): Pr
   if (observed === null) return true;
   const notRunning = temporary ? ['stopped', 'elsewhere'] : ['stopped'];
   return observed.some((node) => !notRunning.includes(node.state));
+}
+
+/** Completes a command that was killed, or that could not reach every node. A command that only reads must not wait for the lock. */
+async function completeNetworkChange({ signal }: Context, state: ClusterState): Promise<void> {
+  const { sendMissedTable } = await import('../cluster/admin/update-network.ts');
+  await sendMissedTable(state, { signal, timeoutMs: 0 });
 }

@@ -28,6 +28,7 @@ import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
 import { diagnoseStatus, isStopped } from './inspect/advice.ts';
+import { findLeader } from './inspect/leader.ts';
 import { clusterStatus } from './inspect/status.ts';
 import { findOrphans } from './lifecycle/orphans.ts';
 import { nameOption } from './spec/names.ts';
@@ -258,7 +259,8 @@ async function checkLeftoversOfCluster(name: string, home: string): Promise<Doct
   // `kvctl down` clears the pid and removes the container, so a stopped node that still has either has ended in another way.
   const dead = stopped.filter(({ node, container }) => node.pid !== null || container !== null).map(({ node }) => node.id);
   if (dead.length === 0) {
-    const left = await killedRunLeftovers(state);
+    const quorum = state.run === undefined ? null : ((await findLeader(state)).leader?.write_quorum ?? null);
+    const left = killedRunLeftovers(state, quorum);
     return left === null ? null : check('leftovers', 'warn', `cluster "${name}": ${left.finding}`, left.advice);
   }
   const advice =

@@ -106,3 +106,7 @@ export function quorumCaveat(store: MeasuredStore, quorum: number): string | nul
     ? `${title} acknowledges an application's commits without a follower after it has waited 10 s`
     : null;
 }
+
+/** The refusal of a cut in one direction, by a gateway and by the command that would record it. */
+export const NO_ONE_WAY_CUT =
+  'expected a partition of both directions, because a database replicates by one TCP connection, which ends without answers';

@@ -99,6 +99,7 @@ export const CLI_ERRORS = {
   usage: { exitCode: EXIT.usage },
   no_cluster: { exitCode: EXIT.error },
   cluster_differs: { exitCode: EXIT.error },
+  cluster_busy: { exitCode: EXIT.error },
   other_server: { exitCode: EXIT.error },
   other_protocol: { exitCode: EXIT.error },
   port_taken: { exitCode: EXIT.error },
@@ -171,6 +172,8 @@ type DecisiveDetail = {
   readonly reason?: string | undefined;
   /** `unreachable`, `usage`: the HTTP status of a response that kvctl cannot use. */
   readonly status?: number | undefined;
+  /** `not_ready`: fewer nodes run than a leader needs. */
+  readonly lacks_majority?: boolean;
   /** `not_ready`: the nodes run, but none of them leads. */
   readonly is_leaderless?: boolean | undefined;
   /** `not_ready`: the nodes have started, but a partition keeps them from choosing a leader. */

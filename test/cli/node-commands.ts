@@ -1,6 +1,7 @@
 /** The commands of golden tests for a running cluster. Its nodes are in this process, so they can be stopped, but not killed or paused. */
 import { openRunningCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
+import { signalProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { assignmentsOf, type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
@@ -13,8 +14,16 @@ import { type CliFixture, namesOfNodes } from './fixture.ts';
 function stateText(home: string): string {
   const { spec, asked, loss, cut, run, nodes } = loadState('default', home);
   const leaders = nodes.flatMap(({ id, role }) => (role === 'leader' ? id : []));
-  const links = Object.fromEntries(Object.entries(run?.links ?? {}).sort());
-  const parts = { leaders, quorum: spec.quorum, delay: spec.delay, seed: spec.seed, asked, loss, cut, run: run && [run.quorum, links] };
+  const parts = {
+    leaders,
+    quorum: spec.quorum,
+    delay: spec.delay,
+    seed: spec.seed,
+    asked,
+    loss,
+    cut,
+    run: run && [run.quorum, run.overrides.links],
+  };
   return Object.entries(parts)
     .flatMap(([name, value]) => (value === undefined ? [] : `${name}: ${JSON.stringify(value)}`))
     .join('\n');
@@ -84,10 +93,13 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
       },
     }),
     'abandon-run': command({
-      options: { 'n3-delay': text.optional() },
-      run: async ({ 'n3-delay': delay }) => {
+      options: { quorum: number.optional(), 'n3-delay': text.optional() },
+      run: async ({ quorum, 'n3-delay': delay }) => {
         const { lease } = await openRunningCluster(loadState('default', home.path), new AbortController().signal, () => undefined);
         if (delay !== undefined) await lease?.overrideNetwork({ links: { n3: { delay } } });
+        if (quorum !== undefined) await lease?.setQuorum(quorum);
+        const watchdog = lease?.backup.watchdog;
+        if (watchdog !== undefined) signalProcess(watchdog, 'SIGKILL');
         changeClusterState(home.path, ({ run }) => (run === undefined ? {} : { run: { ...run, start_time: 'before' } }));
       },
     }),

@@ -5,21 +5,43 @@
  * The expectation is kept from the typed commands alone. A write either arrives in the end or never, so no assertion
  * depends on the speed of the machine.
  */
+import { watch } from 'node:fs';
 import { expect } from 'vitest';
+import { observeNodes } from '../../src/cluster/drivers/select-driver.ts';
 import { accessTo } from '../../src/cluster/inspect/cluster-ref.ts';
+import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { NetworkResponse } from '../../src/store/api/api.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { runHere } from '../cli/here.ts';
-import { type Home, MEASURED } from '../cli/kvctl.ts';
+import { finished, type Home, MEASURED } from '../cli/kvctl.ts';
+import { docker } from '../support/docker.ts';
 import { freePorts, until } from './sandbox.ts';
 
 const IDS = ['n1', 'n2', 'n3'];
 const SHORT_DELAYS = ['0', '2', '5', '0-6', '3-9'];
 const PATIENT = '--wait-timeout 100s';
-const JOURNEY_COMMANDS = ['network', 'partition', 'heal', 'kill', 'pause', 'resume', 'restart', 'promote', 'bench', 'down'] as const;
+const JOURNEY_COMMANDS = [
+  'network',
+  'partition',
+  'heal',
+  'kill',
+  'pause',
+  'resume',
+  'restart',
+  'promote',
+  'bench',
+  'down',
+  'two at once',
+  'killed halfway',
+  'over HTTP',
+  'docker restart',
+  'docker start',
+] as const;
+const UP_OPTIONS = { processes: '', containers: '--target compose ', redis: '--engine redis ' };
+type ClusterKind = keyof typeof UP_OPTIONS;
 type JourneyCommand = (typeof JOURNEY_COMMANDS)[number];
 
 interface AskedNode {
@@ -34,6 +56,7 @@ export class NetworkJourney {
   readonly #home: Home;
   readonly #prng: Prng;
   readonly #isDatabase: boolean;
+  readonly #hasContainers: boolean;
   readonly #nodes: Record<string, AskedNode> = {};
   /** Pairs like `n1 n3`, in the order of their ids. */
   readonly #cuts = new Set<string>();
@@ -42,19 +65,18 @@ export class NetworkJourney {
   readonly #withheld = new Map<string, string[]>(IDS.map((id) => [id, []]));
   #writes = 0;
 
-  private constructor(home: Home, seed: number, isDatabase: boolean) {
+  private constructor(home: Home, seed: number, kind: ClusterKind) {
     this.#home = home;
     this.#prng = new Prng(seed);
-    this.#isDatabase = isDatabase;
+    this.#isDatabase = kind === 'redis';
+    this.#hasContainers = kind === 'containers';
     // The leader is not named, so it gets the most frequent delay.
     for (const id of IDS) this.#nodes[id] = { delay: '4', loss: 0, process: 'running' };
   }
 
-  /** @param engine null for kvctl's own store */
-  static async begin(home: Home, seed: number, engine: string | null): Promise<NetworkJourney> {
-    const journey = new NetworkJourney(home, seed, engine !== null);
-    const store = engine === null ? '' : `--engine ${engine} `;
-    await journey.#type(`up ${store}--followers 2 --quorum 0 --delay n2=4,n3=4 --port ${await freePorts(12)} ${PATIENT}`);
+  static async begin(home: Home, seed: number, kind: ClusterKind): Promise<NetworkJourney> {
+    const journey = new NetworkJourney(home, seed, kind);
+    await journey.#type(`up ${UP_OPTIONS[kind]}--followers 2 --quorum 0 --delay n2=4,n3=4 --port ${await freePorts(12)} ${PATIENT}`);
     return journey;
   }
 
@@ -98,7 +120,79 @@ export class NetworkJourney {
         this.#cuts.clear();
         this.#markRunning();
         return this.#type(`up ${PATIENT}`);
+      case 'two at once':
+        return this.#changeDuringRestart(follower);
+      case 'killed halfway':
+        return this.#killHalfway(follower);
+      case 'over HTTP':
+        return this.#changeOverHttp();
+      case 'docker restart':
+      case 'docker start':
+        return this.#hasContainers ? this.#restartWithDocker(command, follower) : undefined;
     }
+  }
+
+  /** The restart of a follower behind a partition ends only after the `heal`. */
+  async #changeDuringRestart(follower: string): Promise<void> {
+    await this.#repair();
+    await this.#type(`partition ${follower}`);
+    const change = `network --delay ${this.#askForNewDelay()}`;
+    const lines = [`restart ${follower} ${PATIENT}`, change, 'heal'];
+    this.typed.push(lines.join(' & kvctl '));
+    const results = await Promise.all(lines.map((line) => this.#home.kvctl(line.split(' '))));
+    for (const { exitCode, stderr } of results) expect(exitCode, `${this.#story()}\n${stderr}`).toBe(0);
+  }
+
+  /** Kills a command as soon as it has replaced the state file, which is before it sends the table. */
+  async #killHalfway(follower: string): Promise<void> {
+    const isHeal = this.#prng.next() < 0.5 && this.#node(follower).process === 'running';
+    if (isHeal) {
+      await this.#type(`partition ${follower}`);
+      this.#cuts.clear();
+    }
+    const line = isHeal ? 'heal' : `network --delay ${this.#askForNewDelay()}`;
+    this.typed.push(`${line} (killed)`);
+    const command = this.#home.start(line.split(' '));
+    const { directory } = clusterPaths('default', this.#home.path);
+    const watcher = watch(directory, (_event, file) => file === 'state.json' && command.kill('SIGKILL'));
+    await finished(command).finally(() => watcher.close());
+  }
+
+  /** The next change by kvctl ends that over HTTP, although it sets another value. */
+  async #changeOverHttp(): Promise<void> {
+    const state = loadState('default', this.#home.path);
+    const url = state.nodes.find(({ id }) => id === this.#leader)?.url as string;
+    this.typed.push('(a loss of 1 and another seed at the leader, over HTTP)');
+    await new KvClient(accessTo(state)).setNetwork(url, { seed: 9, nodes: { '*': { loss: 1 } } });
+    await this.#type(`network --delay ${this.#askForNewDelay()}`);
+  }
+
+  /** `docker start` follows a change that the stopped containers have missed. */
+  async #restartWithDocker(command: 'docker restart' | 'docker start', follower: string): Promise<void> {
+    await this.#repair();
+    const state = loadState('default', this.#home.path);
+    const nodes = (await observeNodes(state)).filter(({ node }) => [this.#leader, follower].includes(node.id));
+    const containers = nodes.map(({ container }) => container?.id as string);
+    if (command === 'docker start') await this.#type(`kill ${this.#leader},${follower}`);
+    await this.#type(`network --delay ${this.#askForNewDelay()}`);
+    this.typed.push(`(${command} of ${this.#leader} and ${follower})`);
+    expect(docker(command === 'docker start' ? 'start' : 'restart', ...containers).exitCode).toBe(0);
+    const client = new KvClient(accessTo(state));
+    const phases = () => Promise.all(state.nodes.map(async ({ url }) => (await client.status(url).catch(() => null))?.phase));
+    await until(
+      `all nodes are back after\n${this.#story()}`,
+      async () => `${(await phases()).sort()}` === 'following,following,open',
+      100_000,
+    );
+    // A node that is stopped with SIGTERM may hand over to another leader.
+    this.#leader = IDS[(await phases()).indexOf('open')] as string;
+  }
+
+  /** Returns a delay that no node has, and expects it of all. */
+  #askForNewDelay(): string {
+    const delay = this.#pick(SHORT_DELAYS.filter((each) => IDS.every((id) => this.#node(id).delay !== each)));
+    for (const id of IDS) this.#node(id).delay = delay;
+    return delay;
   }
 
   async #changeNetwork(follower: string): Promise<void> {
@@ -178,6 +272,8 @@ export class NetworkJourney {
     const askedOf = (id: string) => ({ delay: this.#node(id).delay, loss: this.#node(id).loss, isCut: this.#isCut(id) });
     const followers = this.#followers();
     expect([shown.leader, shown.seed, followers.map(linkOf)], this.#story()).toEqual([this.#leader, 1, followers.map(askedOf)]);
+    const { stdout: status } = await runHere(this.#home, ['status', '-o', 'json']);
+    expect(JSON.parse(status).warnings, `every node has the table after\n${this.#story()}`).toBeUndefined();
     await this.#checkWrite(shown);
   }
 

@@ -21,20 +21,12 @@ import { directoryWith } from '../labs/directory.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 
+const OVERRIDES = { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } };
+
 test.each([
-  { sample: 'b4417dc', protocol: 1, overrides: { links: {} }, behind: { n1: { links: {} }, n2: { links: {} }, n3: { links: {} } } },
-  {
-    sample: 'b76411a',
-    protocol: 1,
-    overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } },
-    behind: {},
-  },
-  {
-    sample: 'format-2',
-    protocol: 2,
-    overrides: { seed: 1, links: { n1: { delay: '300' }, n2: { delay: '300' }, n3: { delay: '300' } } },
-    behind: {},
-  },
+  { sample: 'b4417dc', protocol: 1, overrides: { links: {} }, quorums: [0, 1, 2], behind: ['n1', 'n2', 'n3'] },
+  { sample: 'b76411a', protocol: 1, overrides: OVERRIDES, quorums: [0, 1, 2], behind: undefined },
+  { sample: 'format-2', protocol: 2, overrides: OVERRIDES, quorums: [2], behind: undefined },
 ])(
   "the state file that a killed benchmark of $sample left has the user's settings, and is not changed by reading",
   ({ sample, protocol, ...expected }) => {
@@ -52,7 +44,9 @@ test.each([
       n3: { delay: '7', loss: 0 },
     });
     expect(state.nodes).toMatchObject(nodes.map(({ id, url, pid, start_time }: NodeState) => ({ id, url, pid, start_time })));
-    expect([state.run, state.behind]).toEqual([{ ...run, overrides: expected.overrides }, expected.behind]);
+    const { pid, start_time, watchdog } = run;
+    expect(state.run).toEqual({ pid, start_time, watchdog, quorum: 1, benchmark_quorums: expected.quorums, overrides: expected.overrides });
+    expect(state.behind).toEqual(expected.behind);
     expect(readFileSync(paths.stateFile, 'utf8')).toBe(text);
   },
 );
@@ -87,10 +81,8 @@ test.each(['508242e', 'format-2'])('the backup of a remote cluster that a benchm
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = { target: 'remote', name: 'remote', lineage: 'f0cb05bda4b88179', nodes: [] } as unknown as Cluster;
   expect(readBackup(cluster)).toMatchObject({
-    leader: 'n1',
     quorum: 2,
-    seed: 1,
-    links: sample.links,
+    network: { seed: 1, links: sample.links ?? sample.network.links },
     overrides: sample.overrides ?? { links: {} },
   });
 });

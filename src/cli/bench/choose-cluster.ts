@@ -3,9 +3,9 @@
 import type { ClusterChoice } from '../../bench/plan/plan.ts';
 import type { Experiment } from '../../bench/run-experiment.ts';
 import { removeKeysOfEarlierRuns } from '../../bench/testbeds/cluster/benchmark-keys.ts';
-import { openRunningCluster, restoreAfterKilled, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
+import { openRunningCluster, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
-import { waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
+import { restoreAfterKilled, waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
 import { type Cluster, storeOf } from '../../cluster/inspect/cluster-ref.ts';
 import { withDiagnosis } from '../../cluster/inspect/diagnosed-error.ts';
 import type { ComposeShape } from '../../cluster/inspect/project-cluster.ts';

@@ -1,8 +1,9 @@
 /** `kvctl bench --restore`: restores the quorum and the delays after a run was killed, and removes the keys that any run has left. */
 import { removeKeysOfEarlierRuns } from '../../bench/testbeds/cluster/benchmark-keys.ts';
-import { restoreAfterKilled } from '../../bench/testbeds/cluster/open-cluster.ts';
-import { type Benchmark, describeSuspended, findBenchmark, keepsBackupOfKilledRun } from '../../cluster/admin/backup-store.ts';
+import { type Benchmark, describeSuspended, findBenchmark, ownStateOf } from '../../cluster/admin/backup-store.ts';
+import { restoreAfterKilled } from '../../cluster/admin/settings-lease.ts';
 import type { Cluster } from '../../cluster/inspect/cluster-ref.ts';
+import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
@@ -16,6 +17,12 @@ async function restore(context: Context): Promise<number> {
   const { out } = context;
   const cluster = await clusterOf(context);
   const benchmark = findBenchmark(cluster);
+  const owner = watchedOwner();
+  if (owner !== null) {
+    // The watchdog repeats this command after an error. It removes no keys, because a benchmark of another machine may be using them.
+    const isPending = benchmark?.pid === owner.pid || ((await restoreAfterKilled(cluster)) ?? []).length > 0;
+    return isPending ? EXIT.error : EXIT.ok;
+  }
   if (benchmark !== null) {
     out.result({ table: () => describeRunning(benchmark), json: { restored: false } });
     return EXIT.ok;
@@ -32,7 +39,7 @@ async function restore(context: Context): Promise<number> {
 }
 
 function whyNoSettingsAreRestored(cluster: Cluster): string {
-  if (keepsBackupOfKilledRun(cluster)) return 'no settings to restore: no run on this cluster was killed';
+  if (ownStateOf(cluster) !== null) return 'no settings to restore: no killed run has left any';
   const finding = `no settings were restored, because kvctl keeps those of a killed run only for clusters of ${suggest('up', '')}`;
   return `${finding}: check and correct them with ${suggest('quorum')} and ${suggest('network')}`;
 }

@@ -33,7 +33,7 @@ export function describe(command: Command): void {
       '\n\nBenchmarks the running cluster, or a temporary one if none runs that fits the options.' +
       '\nWith --durability, it always uses a temporary cluster.' +
       '\nCtrl-C ends it early, and reports what was measured until then.' +
-      '\nA running cluster gets its quorum and delays back at the end. If the run was killed, --restore does that.' +
+      '\nA running cluster gets its quorum and delays back at the end, also if the run is killed.' +
       `\n${exitCodes({ 1: 'failed requests that no limit allows', 3: 'a replica is wrong, or a safe promotion lost a write', 4: null, 5: 'dropped requests, or an unreliable mean', 99: 'a limit of --expect or --fail-on' })}`,
   );
 }

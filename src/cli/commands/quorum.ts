@@ -16,7 +16,7 @@ import { noteFailingWrites } from '../failing-writes.ts';
 import { warnOfLongDelay } from '../long-delays.ts';
 import { examples, integer } from '../options/parsers.ts';
 import { targetNodeOf, withClusterOfQuorum } from '../target.ts';
-import { noteRunningBenchmark, warnOfKilledRun } from '../views/benchmark-settings.ts';
+import { noteRunningBenchmark } from '../views/benchmark-settings.ts';
 
 interface QuorumOptions {
   readonly force?: boolean;
@@ -59,7 +59,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
   });
   const followers = cluster.nodes.length - 1;
   if (isChange) warnAfterChange(context, cluster, write_quorum);
-  else await warnWhenShown(context, cluster, write_quorum);
+  else warnWhenShown(context, cluster, write_quorum);
 
   const status = await client.status(node.url).catch((error: unknown) => {
     // A change has succeeded even if the leader no longer responds.
@@ -110,14 +110,12 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
 function warnAfterChange(context: Context, cluster: Cluster, quorum: number): void {
   const warning = failoverMsOf(cluster) === 0 ? null : failoverWarning(quorum, cluster.nodes.length - 1);
   if (warning !== null) context.out.warn(warning);
-  noteRunningBenchmark(context, cluster);
 }
 
-async function warnWhenShown(context: Context, cluster: Cluster, quorum: number): Promise<void> {
+function warnWhenShown(context: Context, cluster: Cluster, quorum: number): void {
   noteRunningBenchmark(context, cluster);
   const unusedVariable = describeUnusedQuorumVariable(cluster, quorum);
   if (unusedVariable !== null) context.out.note(unusedVariable);
-  await warnOfKilledRun(context, cluster);
 }
 
 /** A lower quorum counts until every follower has its writes. Returns null if they have, which the leader records only later. */

@@ -57,7 +57,6 @@ export async function run(context: Context, options: RestartFlags, selectors: re
       signal: context.signal,
       onLeader: (id) => void (mayBeNewLeader(cluster, id) && leaderLines.push(`${id} is the leader`)),
       onCutOff: (cutOff) => context.out.warn(cutOffWarning(name, cutOff)),
-      onWait: (text) => context.out.note(text),
       onStep: progress.detail,
       onLoss: (warning) => context.out.warn(warning),
     });

@@ -13,8 +13,9 @@ import {
   storeOf,
 } from '../../cluster/inspect/cluster-ref.ts';
 import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
+import { describeNetworkDifferences } from '../../cluster/inspect/network-differences.ts';
 import { otherProtocolWarning } from '../../cluster/inspect/other-protocol.ts';
-import { readSettings } from '../../cluster/inspect/read-settings.ts';
+import { cutsInForce, readNetworks, settingsOf } from '../../cluster/inspect/read-settings.ts';
 import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, type NodeRow } from '../../cluster/inspect/status.ts';
@@ -104,15 +105,13 @@ export async function run(context: Context, options: StatusOptions): Promise<voi
 async function fetchStatus(context: Context, { wide: isWide = false, watch }: StatusOptions): Promise<CommandResult> {
   const cluster = await clusterOf(context, { acceptsStopped: true });
   const status = await clusterStatus(cluster);
-  const [diagnosis, leftovers, settings] = await Promise.all([
-    diagnoseWithContainers(cluster, status),
-    killedRunLeftovers(cluster),
-    readSettings(cluster, status),
-  ]);
+  const [diagnosis, networks] = await Promise.all([diagnoseWithContainers(cluster, status), readNetworks(cluster, status)]);
+  const settings = { ...settingsOf(status, networks.get(status.leader ?? '') ?? null), cuts: cutsInForce(cluster, status, networks) };
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
   const copies = await findCopies(cluster);
+  const leftovers = killedRunLeftovers(cluster, status.write_quorum);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   // The advice on a weakened quorum consists of these warnings.
   const isAdvised = status.effective_quorum !== undefined && diagnosis?.next.length === 0;
@@ -125,6 +124,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
     ...memberWarnings(cluster),
     ...tablespaceWarnings(cluster),
     ...drifts,
+    ...(cluster.target === 'remote' ? [] : describeNetworkDifferences(cluster, networks)),
   ];
   const warningLines = warnings.map((warning) => context.out.paint('red', `warning: ${warning}`));
   const lostFiles = lostFilesWarning(cluster, status);

@@ -4,7 +4,7 @@
  *
  * A cluster without a state file has the target `remote`. In a state file, the field of the backup is named `run`.
  *
- * Invariant: a command changes the settings of the nodes and the backup in one step, under `withSettingsLock`. If the state directory
+ * Invariant: a command changes the quorum of the nodes and the backup in one step, under `withSettingsLock`. If the state directory
  * cannot be used, for example on a full disk, the command continues without lock and backup.
  */
 import { createHash } from 'node:crypto';
@@ -26,7 +26,7 @@ import { backupFromFormat1 } from '../state/state-migration.ts';
 import { changeState } from './change-state.ts';
 
 /** Longer than `up` or `restart` holds the lock of the state file. A command that holds a lock even longer is taken to be suspended. */
-export const LOCK_TIMEOUT_MS: Ms = 120_000;
+const LOCK_TIMEOUT_MS: Ms = 120_000;
 
 /** The file of a cluster without a state file. It has the shape of the field `run`, and so shares the format number of the state file. */
 const backupFile = z.extend(settingsBackup, { schema_version: z.literal(SCHEMA_VERSION) });
@@ -44,40 +44,33 @@ export function readBackup(cluster: Cluster): SettingsBackup | null {
   }
 }
 
-/** Returns the present state file of the cluster, also if `--leader` has named it; null if it has none, or if it cannot be read. */
-export function readOwnState(cluster: Cluster, home?: string): ClusterState | null {
+/** Returns the state file of the cluster, also if `--leader` has named it; null if it has none. */
+export function ownStateOf(cluster: Cluster): ClusterState | null {
   try {
     const resolved = resolveToLocalState(cluster);
-    const state = resolved.target === 'remote' ? null : readState(clusterPaths(resolved.name, home));
-    return state?.token === resolved.token ? state : null;
+    return resolved.target === 'remote' ? null : resolved;
   } catch (error) {
     return ignoreIoError(error);
   }
 }
 
-/** Returns true if `readBackup` also returns the backup of a killed benchmark. Without a state file it does not (`readBackupFile`). */
-export function keepsBackupOfKilledRun(cluster: Cluster): boolean {
-  return resolveToLocalState(cluster).target !== 'remote';
-}
-
-/** Replaces the backup, or removes it for null. */
-export async function writeBackup(cluster: Cluster, backup: SettingsBackup | null): Promise<void> {
+/** Replaces the backup with the result of `change`. Null stands for no backup. */
+export async function changeBackup(cluster: Cluster, change: (backup: SettingsBackup | null) => SettingsBackup | null): Promise<void> {
   try {
     const resolved = resolveToLocalState(cluster);
-    if (resolved.target === 'remote') return writeBackupFile(backupPath(resolved), backup);
+    if (resolved.target === 'remote') return writeBackupFile(backupPath(resolved), change(readBackup(resolved)));
     // As in `readBackup`, a state with another token belongs to a new cluster of the same name, and stays unchanged.
     await changeState(resolved, { timeoutMs: LOCK_TIMEOUT_MS }, (state) =>
-      state.token === resolved.token ? { ...state, run: backup ?? undefined } : state,
+      state.token === resolved.token ? { ...state, run: change(state.run ?? null) ?? undefined } : state,
     );
   } catch (error) {
     ignoreIoError(error);
   }
 }
 
-/** Changes the backup if there is one. */
-export async function updateBackup(cluster: Cluster, change: (backup: SettingsBackup) => Partial<SettingsBackup>): Promise<void> {
-  const backup = readBackup(cluster);
-  if (backup !== null) await writeBackup(cluster, { ...backup, ...change(backup) });
+/** Changes these fields of the backup, if there is one. */
+export async function updateBackup(cluster: Cluster, fields: Partial<SettingsBackup>): Promise<void> {
+  if (readBackup(cluster) !== null) await changeBackup(cluster, (backup) => backup && { ...backup, ...fields });
 }
 
 export interface Benchmark {
@@ -93,6 +86,15 @@ export function findBenchmark(cluster: Cluster): Benchmark | null {
   // A backup names the process of its benchmark. `sameProcess` returns null if that process has ended.
   const found = sameProcess(backup);
   return found === null ? null : { pid: found.pid, isSuspended: found.isPaused };
+}
+
+/** Throws `cluster_busy` while a benchmark uses the cluster. */
+export function refuseDuringBenchmark(cluster: Cluster, setting: 'quorum' | 'network'): void {
+  const benchmark = findBenchmark(cluster);
+  if (benchmark === null) return;
+  const { pid, isSuspended } = benchmark;
+  const advice = isSuspended ? describeSuspended(benchmark) : `wait until it ends, or interrupt it with Ctrl-C or \`kill ${pid}\``;
+  throw new KvctlError('cluster_busy', `cannot change the ${setting} while a benchmark (pid ${pid}) uses this cluster: ${advice}`, { pid });
 }
 
 /** Returns what the user can do about a suspended benchmark. A suspended process handles no other signal than SIGKILL. */
@@ -150,12 +152,13 @@ function backupPath(cluster: Cluster): string {
   return join(stateHome(), 'backups', `${fileNameFor(cluster)}.json`);
 }
 
-/** The backup of a killed benchmark is ignored, because other administrators may have changed a remote cluster since. */
+/** The backup of a killed benchmark counts only until its watchdog ends, because other administrators may change the cluster later. */
 function readBackupFile(path: string): SettingsBackup | null {
   const text = attempt(`expected to read ${path}`, () => readFileSync(path, 'utf8'), ANOTHER_HOME);
   const document = parseJson(text);
   const backup = backupFile.safeParse(document).data ?? backupFromFormat1(document);
-  return backup !== undefined && sameProcess(backup) !== null ? backup : null;
+  if (backup === undefined) return null;
+  return [backup, backup.watchdog].some((identity) => identity !== undefined && sameProcess(identity) !== null) ? backup : null;
 }
 
 function writeBackupFile(path: string, backup: SettingsBackup | null): void {

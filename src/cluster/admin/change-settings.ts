@@ -4,7 +4,7 @@
  * Invariant: quorum and network belong to the cluster, not to the node that leads it. The nodes, or their gateway, store the quorum, and
  * update-network.ts keeps the network.
  *
- * A change of the quorum during a benchmark is also recorded in the backup that the benchmark restores at its end (backup-store.ts).
+ * Both are refused while a benchmark uses the cluster. After it was killed, they replace what its backup would restore (backup-store.ts).
  */
 
 import { traitsOf } from '../../databases/traits.ts';
@@ -12,13 +12,17 @@ import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { accessTo, type Cluster } from '../inspect/cluster-ref.ts';
+import { accessTo, type Cluster, reloadCluster } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
-import { type ClusterState, withLeader } from '../state/cluster-state.ts';
-import { updateBackup, withLockForChange } from './backup-store.ts';
-import { changeState, RECORD_TIMEOUT_MS } from './change-state.ts';
+import { tableOf, withTable } from '../spec/network-table.ts';
+import { withLinks } from '../spec/runtime-settings.ts';
+import { type ClusterState, NO_OVERRIDES, withLeader } from '../state/cluster-state.ts';
+import { ownStateOf, refuseDuringBenchmark, updateBackup, withLockForChange } from './backup-store.ts';
+import { changeState } from './change-state.ts';
 import { forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
-import { sendTableIfBehind, updateNetwork } from './update-network.ts';
+import { readRemoteTable, sendRemoteTable } from './remote-network.ts';
+import { tryRestoreAfterKilled } from './settings-lease.ts';
+import { sendMissedTable, updateNetwork } from './update-network.ts';
 
 /** The cluster, the node that gets the request for the change, and a client. */
 export interface ChangeTarget {
@@ -60,15 +64,6 @@ export function stateAfterQuorumChange(state: ClusterState, leader: string, { qu
   return { ...changed, forced: { leader, quorum: lowest } };
 }
 
-export interface RecordedChange {
-  /** Null if the change was recorded in the state file; otherwise the consequence and the cause. */
-  readonly warning: string | null;
-}
-
-interface ChangedNetwork extends RecordedChange {
-  readonly answer: NetworkResponse;
-}
-
 /** Throws the node's error. If too few nodes respond, a hint is added to it. */
 export async function changeQuorum(
   { cluster, client, node, signal }: ChangeTarget,
@@ -76,9 +71,9 @@ export async function changeQuorum(
   isForced = false,
 ): Promise<ChangedQuorum> {
   const change = async (): Promise<ChangedQuorum> => {
+    refuseDuringBenchmark(cluster, 'quorum');
     const answer = await client.setQuorum(node.url, quorum, isForced ? { force: true } : {});
-    // `typed_quorums` lists the quorums that the user has set with `kvctl quorum` during the benchmark.
-    await updateBackup(cluster, ({ typed_quorums: typed = [] }) => ({ quorum, typed_quorums: [...typed, quorum] }));
+    await updateBackup(cluster, { quorum, benchmark_quorums: [] });
     // A failure to write the state file gives no warning here, because the nodes store the quorum themselves.
     await changeState(cluster, { signal }, (state) =>
       stateAfterQuorumChange(state, node.id, { quorum, previous: answer.previous, isForced }),
@@ -86,19 +81,6 @@ export async function changeQuorum(
     return answer;
   };
   return withLockForChange(cluster, change, signal).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
-}
-
-/**
- * Sets the quorum for a measurement, and returns the previous one. A quorum that is not lower is forced, so it takes effect at
- * once even if most nodes are down. That is safe: a next leader that missed the change only assumes a lower quorum.
- * @param isForced true to force a lower quorum, too
- */
-export async function setMeasuredQuorum(client: KvClient, leaderUrl: string, quorum: number, isForced = false): Promise<number> {
-  const { write_quorum: before } = await client.status(leaderUrl);
-  const isLower = before !== null && quorum < before;
-  const options = isForced || !isLower ? { force: true } : {};
-  const { previous } = await client.setQuorum(leaderUrl, quorum, options);
-  return previous;
 }
 
 /**
@@ -117,7 +99,11 @@ export interface Promoted {
 export async function promote({ cluster, client, node, signal }: ChangeTarget, request: PromoteRequest): Promise<Promoted> {
   const before = await client.status(node.url);
   await refuseReplacedLeader(cluster, before);
-  if (!request.dry_run) await sendTableIfBehind(cluster, [node.id], { signal });
+  if (!request.dry_run) {
+    if (request.quorum !== undefined) refuseDuringBenchmark(cluster, 'quorum');
+    const state = ownStateOf(reloadCluster(cluster));
+    if (state !== null) await sendMissedTable(state, { signal });
+  }
   const overrunMs = isDatabase(before.store) ? GATEWAY_OVERRUN_MS : 0;
   const response = await client.promote(node.url, request, overrunMs).catch(async (error: unknown) => {
     if (!(error instanceof KvctlError)) throw error;
@@ -133,7 +119,8 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
 
   const promotion = { id: node.id, before, request, response };
   const recordingFailure = request.dry_run ? null : await recordPromotion(cluster, promotion, signal);
-  const warnings = [forcedQuorumWarning(cluster, response), notRecordedWarning('the new leader could not be recorded', recordingFailure)];
+  if (!request.dry_run) await tryRestoreAfterKilled(cluster);
+  const warnings = [forcedQuorumWarning(cluster, response), notRecordedWarning(recordingFailure)];
   return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
 }
 
@@ -148,7 +135,7 @@ interface CompletedPromotion {
 /** Updates the backup and the state file. Returns why the state file was not written; otherwise null. */
 async function recordPromotion(cluster: Cluster, promotion: CompletedPromotion, signal: AbortSignal): Promise<string | null> {
   const { quorum } = promotion.request;
-  if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, () => ({ quorum })));
+  if (quorum !== undefined) await withLockForChange(cluster, () => updateBackup(cluster, { quorum, benchmark_quorums: [] }));
   // A remote cluster has no state file.
   if (cluster.target === 'remote') return null;
   return changeState(cluster, { signal }, (state) => stateAfterPromotion(state, promotion));
@@ -168,13 +155,44 @@ function stateAfterPromotion(state: ClusterState, { id, before, request, respons
   return withLeader(stateAfterQuorumChange(state, id, confirmed), response.node);
 }
 
-/** Changes delays, loss or seed, as `kvctl network` does. Throws the leader's error. */
-export async function changeNetwork({ cluster, node: leader, signal }: ChangeTarget, request: NetworkRequest): Promise<ChangedNetwork> {
-  const options = { leader: leader.id, required: [leader.id], signal, recordWithinMs: RECORD_TIMEOUT_MS };
-  const change = { links: request.nodes, seed: request.seed };
-  const { responses, failure } = await withLockForChange(cluster, () => updateNetwork(cluster, change, options), signal);
-  const answer = responses.get(leader.id) as NetworkResponse;
-  return { answer, warning: notRecordedWarning('nodes that are started again will have the old network', failure) };
+export interface ChangedNetwork {
+  /** Of the nodes that have the change now. */
+  readonly responses: ReadonlyMap<string, NetworkResponse>;
+  /** Null if the cluster has no state file. */
+  readonly state: ClusterState | null;
+}
+
+/**
+ * Changes delays, loss or seed, as `kvctl network` does.
+ * @param findLeader called only for a cluster without a state file, which takes its table from the leader
+ */
+export async function changeNetwork(
+  cluster: Cluster,
+  { nodes: links = {}, seed }: NetworkRequest,
+  findLeader: () => Promise<string>,
+  signal: AbortSignal,
+): Promise<ChangedNetwork> {
+  const isRestarted = seed !== undefined;
+  const own = ownStateOf(cluster);
+  if (own !== null) {
+    const change = (state: ClusterState): ClusterState => {
+      refuseDuringBenchmark(state, 'network');
+      const changed = withTable(state, withLinks(tableOf(state), links), seed ?? state.spec.seed);
+      // Any overrides are those of a benchmark that was killed.
+      return state.run === undefined ? changed : { ...changed, run: { ...state.run, overrides: NO_OVERRIDES } };
+    };
+    return updateNetwork(own, change, { signal, restartsSequence: isRestarted });
+  }
+  // The leader must not have the delays of a killed benchmark, because they would become the user's.
+  await tryRestoreAfterKilled(cluster);
+  const changeAtLeader = async (): Promise<ChangedNetwork> => {
+    refuseDuringBenchmark(cluster, 'network');
+    const leader = await findLeader();
+    const table = await readRemoteTable(cluster, leader);
+    const responses = await sendRemoteTable(cluster, leader, withLinks(table, links), { seed: seed ?? table.seed, isRestarted });
+    return { responses, state: null };
+  };
+  return withLockForChange(cluster, changeAtLeader, signal);
 }
 
 function isDatabase(store: StoreName): boolean {
@@ -190,6 +208,8 @@ export async function setSpecQuorum(state: ClusterState, leader: string): Promis
   if ((await client.status(url)).write_quorum !== spec.quorum) await client.setQuorum(url, spec.quorum);
 }
 
-function notRecordedWarning(consequence: string, failure: string | null): string | null {
-  return failure === null ? null : `${consequence}; repeat this change later. The state file was not written: ${failure}`;
+function notRecordedWarning(failure: string | null): string | null {
+  return failure === null
+    ? null
+    : `the new leader could not be recorded; repeat this change later. The state file was not written: ${failure}`;
 }

@@ -20,10 +20,10 @@ import {
   selectedBy,
 } from '../spec/runtime-settings.ts';
 import { idsOf } from '../spec/selector.ts';
-import type { NetworkRow, NodeAddress } from '../state/cluster-state.ts';
-import { setMeasuredQuorum } from './change-settings.ts';
+import type { NodeAddress } from '../state/cluster-state.ts';
 import type { ControlledCluster } from './controlled-cluster.ts';
-import { sendTable } from './send-table.ts';
+import { setMeasuredQuorum } from './measured-quorum.ts';
+import { askEach } from './send-table.ts';
 
 /** Longer than the leader's own timeout for a change of the quorum, so that its error names the missing nodes. */
 const QUORUM_TIMEOUT_MS: Ms = 10_000;
@@ -87,7 +87,7 @@ export class DesiredSettings {
   /** Restarts the leader's sequence of delays with this seed, and returns the leader's network. */
   async restartSequence(seed: number): Promise<NetworkResponse> {
     const { leader, lease } = this.#cluster;
-    // Unless the lease knows the seed, it would take it for one that the user has set.
+    // Without the override, the next command that sends the table would bring the user's seed back.
     if (lease !== undefined && lease.backup.overrides.seed !== seed) await lease.overrideNetwork({ seed });
     return this.#client.setNetwork(leader.url, { seed });
   }
@@ -111,8 +111,8 @@ export class DesiredSettings {
 
   #sendInTurn(receivers: () => readonly NodeAddress[], required: readonly string[]): Promise<ReadonlyMap<string, NetworkResponse>> {
     const ids = this.#cluster.nodes.map(({ id }) => id);
-    const rowOfNode = (id: string): NetworkRow => ({ links: rowOf(this.#settings, id, ids) });
-    const sent = this.#sending.then(() => sendTable(() => this.#client, receivers(), rowOfNode, required));
+    const send = ({ id, url }: NodeAddress) => this.#client.setNetwork(url, { nodes: rowOf(this.#settings, id, ids) });
+    const sent = this.#sending.then(() => askEach(receivers(), required, send));
     this.#sending = sent.catch(() => undefined);
     return sent;
   }

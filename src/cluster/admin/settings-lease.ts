@@ -1,29 +1,38 @@
 /**
  * Lends the quorum and the network of a running cluster to one benchmark at a time, and restores the user's settings afterwards.
  *
- * Meanwhile, the user's quorum is in a backup (backup-store.ts). A change that the user makes during the benchmark must outlast it. For
- * example, the user has quorum 3, the benchmark sets 1, and the user then sets 2: at the end the quorum is 2, and not 3. `kvctl quorum`
- * writes such a change into the backup. A change over HTTP is detected because the leader reports another value than the benchmark has set.
- *
- * The user's table of the network stays where it is. The backup records which of its values the benchmark overrides (update-network.ts).
+ * Meanwhile, a backup (backup-store.ts) has the user's quorum, and the values of the network that the benchmark overrides. The user's table
+ * stays as it is. If the benchmark is killed, another process restores the backup: its watchdog, or the next command that gives the
+ * cluster a leader.
  */
+import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
-import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import type { NetworkResponse } from '../../store/api/api.ts';
 import { type Cluster, optionOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
-import type { NetworkTable } from '../spec/network-table.ts';
-import { type NetworkRecord, peersWithOtherConditions, rowInForce, type TableChange } from '../spec/network-update.ts';
-import { withLinks } from '../spec/runtime-settings.ts';
-import type { SettingsBackup } from '../state/cluster-state.ts';
-import type { AtLeader, ClusterWithLeader } from './at-leader.ts';
-import { type Benchmark, describeSuspended, findBenchmark, readBackup, withSettingsLock, writeBackup } from './backup-store.ts';
-import { setMeasuredQuorum } from './change-settings.ts';
-import { backupFieldsOf } from './network-store.ts';
-import { backupOfKilledRun } from './settings-backup.ts';
-import { shapeOf, updateNetwork } from './update-network.ts';
+import { linkDifferences, type NetworkTable, tableOf, withNetworkInForce } from '../spec/network-table.ts';
+import { decodeLinks, encodeLinks, type LinkChanges, withLinks } from '../spec/runtime-settings.ts';
+import { type ClusterState, type NetworkOverrides, NO_OVERRIDES, type SettingsBackup } from '../state/cluster-state.ts';
+import { type AtLeader, type ClusterWithLeader, createAtLeader, requireOpenLeader } from './at-leader.ts';
+import {
+  type Benchmark,
+  changeBackup,
+  describeSuspended,
+  findBenchmark,
+  ownStateOf,
+  readBackup,
+  updateBackup,
+  withSettingsLock,
+} from './backup-store.ts';
+import { changeState } from './change-state.ts';
+import { setMeasuredQuorum } from './measured-quorum.ts';
+import { readRemoteTable, sendRemoteTable } from './remote-network.ts';
+import { backupOfKilledRun, usersQuorum } from './settings-backup.ts';
+import { updateNetwork } from './update-network.ts';
 
 const POLL_MS: Ms = 100;
 
@@ -53,51 +62,57 @@ function otherBenchmark(cluster: Cluster): Benchmark | null {
   return benchmark?.pid === process.pid ? null : benchmark;
 }
 
+/**
+ * Restores the settings that a killed benchmark has left. Returns null if there was none, and otherwise a warning for each setting that
+ * could not be restored. Throws `not_ready` if no leader accepts writes.
+ */
+export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
+  if (backupOfKilledRun(cluster) === null) return null;
+  await requireOpenLeader(cluster);
+  return withSettingsLock(cluster, async () => {
+    const backup = backupOfKilledRun(cluster);
+    return backup === null ? null : restore(cluster, createAtLeader(cluster), backup, (inForce) => usersQuorum(backup, inForce));
+  });
+}
+
+/** The same for a command that has another purpose. If it fails, `kvctl status` reports what is left. */
+export async function tryRestoreAfterKilled(cluster: Cluster): Promise<void> {
+  await restoreAfterKilled(cluster).catch((error: unknown) => {
+    if (!(error instanceof KvctlError)) throw error;
+  });
+}
+
 export class SettingsLease {
-  /** The network after this lease's last change; null before the first. */
-  #network: NetworkRecord | null = null;
   readonly #cluster: Cluster;
   readonly #atLeader: AtLeader;
   /** Used only if the backup could not be stored. */
   #backupInMemory: SettingsBackup;
-  readonly #initialQuorum: number;
-  /** Every quorum that the benchmark has found or sent. Null if this lease only restores the settings of a benchmark that was killed. */
-  readonly #benchmarkQuorums: Set<number> | null;
-  /** The quorum that the benchmark has set last, with the epoch of the leader that confirmed it. Null while that is uncertain. */
-  #lastConfirmedQuorum: { readonly quorum: number; readonly epoch: number } | null = null;
-  /** The length of the backup's `typed_quorums` at the last `setQuorum`. */
-  #typedQuorumCount = 0;
+  #table: NetworkTable;
 
-  /** Saves the user's settings in the backup, and returns the lease. Returns null if another benchmark has the lease. */
-  static acquire(cluster: Cluster, atLeader: AtLeader): Promise<SettingsLease | null> {
+  /** Saves the user's settings in the backup, and sends the table. Returns null if another benchmark has the lease. */
+  static acquire(cluster: Cluster, atLeader: AtLeader, watchdog: ProcessIdentity | null): Promise<SettingsLease | null> {
     return withSettingsLock(cluster, async () => {
       if (otherBenchmark(cluster) !== null) return null;
-      const { leader, quorum, network } = await atLeader(readSettings);
-      // An existing backup was not restored, so the quorum that was just found may be that of a killed benchmark.
-      const userSettings = { quorum, ...readBackup(cluster) };
-      // The process, the leader and `network_changes` describe this benchmark, so they are new.
-      const backup = { ...userSettings, ...backupFieldsOf(network), ...thisProcess(), leader, network_changes: undefined };
-      await writeBackup(cluster, backup);
-      const lease = new SettingsLease(cluster, atLeader, backup, new Set([quorum]));
-      lease.#network = network;
-      return lease;
+      const found = await atLeader(({ client, leader }) => client.quorum(leader.url));
+      const killed = readBackup(cluster);
+      const backup: SettingsBackup = {
+        ...thisProcess(),
+        quorum: killed === null ? found.write_quorum : usersQuorum(killed, found.write_quorum),
+        benchmark_quorums: [found.write_quorum],
+        overrides: NO_OVERRIDES,
+        network: ownStateOf(cluster) === null ? (killed?.network ?? (await atLeader(readNetwork))) : undefined,
+        watchdog: watchdog ?? undefined,
+      };
+      await changeBackup(cluster, () => backup);
+      return new SettingsLease(cluster, atLeader, backup, await sendOverrides(cluster, atLeader, backup, false));
     });
   }
 
-  /** Returns null if no benchmark was killed, and otherwise a warning for each setting that could not be restored. */
-  static restoreAfterKilled(cluster: Cluster, atLeader: AtLeader): Promise<string[] | null> {
-    return withSettingsLock(cluster, async () => {
-      const backup = backupOfKilledRun(cluster);
-      return backup === null ? null : new SettingsLease(cluster, atLeader, backup, null).#restore();
-    });
-  }
-
-  private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, benchmarkQuorums: Set<number> | null) {
+  private constructor(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, table: NetworkTable) {
     this.#cluster = cluster;
     this.#atLeader = atLeader;
     this.#backupInMemory = backup;
-    this.#initialQuorum = backup.quorum;
-    this.#benchmarkQuorums = benchmarkQuorums;
+    this.#table = table;
   }
 
   get backup(): SettingsBackup {
@@ -109,121 +124,94 @@ export class SettingsLease {
     return findBenchmark(this.#cluster)?.pid === process.pid;
   }
 
-  /** Returns the quorums that the user has set with `kvctl quorum` since the benchmark last called `setQuorum`. */
-  get quorumsTypedSince(): readonly number[] {
-    return this.backup.typed_quorums?.slice(this.#typedQuorumCount) ?? [];
-  }
-
   /** The user's table of the network, with the overrides of the benchmark. */
   get table(): NetworkTable {
-    const { table, overrides } = this.#network as NetworkRecord;
-    return withLinks(table, overrides.links);
+    return this.#table;
   }
 
-  /** Sets these delays, losses and seed until the lease is released, or until the user sets the same values. */
-  async overrideNetwork(benchmark: Pick<TableChange, 'links' | 'seed'>): Promise<void> {
-    await withSettingsLock(this.#cluster, () => this.#atLeader((target) => this.#updateNetwork(target, { benchmark })));
+  /** Sets these delays, losses and seed until the lease is released. `links` is by node, or for `*`. */
+  async overrideNetwork({ links = {}, seed }: { readonly links?: LinkChanges; readonly seed?: number }): Promise<void> {
+    const { overrides: earlier } = this.backup;
+    const byNode = this.#cluster.nodes.map(({ id }) => [id, { ...earlier.links[id], ...links['*'], ...links[id] }] as const);
+    const overridden = byNode.filter(([, link]) => Object.keys(link).length > 0);
+    const overrides: NetworkOverrides = { seed: seed ?? earlier.seed, links: Object.fromEntries(overridden) };
+    this.#backupInMemory = { ...this.backup, overrides };
+    this.#table = await sendOverrides(this.#cluster, this.#atLeader, this.#backupInMemory, false);
   }
 
-  /** Returns true if another client has changed delays or losses since the benchmark began. `current` is what the leader reports. */
-  isNetworkChanged(leader: string, current: NetworkResponse): boolean {
-    if (this.backup.network_changes !== undefined) return true;
-    const shape = shapeOf(this.#cluster);
-    return peersWithOtherConditions(rowInForce(this.#network as NetworkRecord, leader, shape.ids), current).length > 0;
+  /** Returns true if the leader reports other delays or losses than the benchmark has sent. */
+  isNetworkChanged(reported: NetworkResponse): boolean {
+    return linkDifferences(encodeLinks(this.#table.links), reported).some(({ setting }) => setting !== 'cut');
   }
 
-  /**
-   * Sets the benchmark's quorum, and returns the previous one. If another client had set the previous quorum, it is restored at the end.
-   */
+  /** Sets the benchmark's quorum, and returns the previous one. */
   setQuorum(quorum: number): Promise<number> {
-    const set = async (target: ClusterWithLeader): Promise<number> => {
-      const { epoch } = await this.#backUpQuorumOfOtherClient(target);
-      this.#benchmarkQuorums?.add(quorum);
-      this.#lastConfirmedQuorum = null;
-      const previous = await setMeasuredQuorum(target.client, target.leader.url, quorum);
-      this.#lastConfirmedQuorum = { quorum, epoch };
-      this.#typedQuorumCount = this.backup.typed_quorums?.length ?? 0;
+    return withSettingsLock(this.#cluster, async () => {
+      await updateBackup(this.#cluster, { benchmark_quorums: [...this.backup.benchmark_quorums, quorum] });
+      const previous = await this.#atLeader(({ client, leader }) => setMeasuredQuorum(client, leader.url, quorum));
+      await updateBackup(this.#cluster, { benchmark_quorums: [quorum] });
       return previous;
-    };
-    return withSettingsLock(this.#cluster, () => this.#atLeader(set));
+    });
   }
 
-  /** Restores the user's settings. Returns a warning for each that could not be restored, or that has changed during the run. */
+  /** Restores the user's settings. Returns a warning for each that could not be restored. */
   release(): Promise<string[]> {
-    return withSettingsLock(this.#cluster, () => this.#restore());
-  }
-
-  async #restore(): Promise<string[]> {
-    const failures: string[] = [];
-    const quorumWarnings = await this.#atLeader((target) => this.#restoreQuorum(target)).catch(({ message }: Error) => {
-      const setting = `quorum ${this.backup.quorum}`;
-      failures.push(`could not restore ${setting} (${message}); once a node leads, type ${suggest(setting, optionOf(this.#cluster))}`);
-      return [];
+    return withSettingsLock(this.#cluster, () => {
+      const { backup } = this;
+      return restore(this.#cluster, this.#atLeader, backup, () => backup.quorum);
     });
-    const networkWarnings = await this.#atLeader((target) => this.#restoreNetwork(target)).catch(({ message }: Error) => {
-      failures.push(`could not restore the network of seed ${this.backup.seed} (${message})`);
-      return [];
-    });
-    // After a failure the backup stays, so that later commands can report the settings that were not restored.
-    if (failures.length === 0) await writeBackup(this.#cluster, null);
-    return [...failures, ...quorumWarnings, ...networkWarnings];
-  }
-
-  async #restoreQuorum(target: ClusterWithLeader): Promise<string[]> {
-    const { cluster, client, leader } = target;
-    const { write_quorum: current } = await this.#backUpQuorumOfOtherClient(target);
-    const { quorum } = this.backup;
-    if (current !== quorum)
-      await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, cluster, quorum));
-    return quorum === this.#initialQuorum ? [] : [`another client set quorum ${quorum} during the run, so it stays`];
-  }
-
-  /** If another client has set the quorum that is in force, writes it into the backup. Returns the leader's status. */
-  async #backUpQuorumOfOtherClient({ client, leader }: ClusterWithLeader): Promise<NodeStatus> {
-    const status = await client.status(leader.url);
-    if (status.phase === 'open' && !this.#hasBenchmarkQuorum(status)) {
-      this.#backupInMemory = { ...this.backup, quorum: status.write_quorum };
-      await writeBackup(this.#cluster, this.#backupInMemory);
-    }
-    return status;
-  }
-
-  /**
-   * Returns true if the quorum in force comes from the benchmark, and not from another client. Usually only the quorum that the benchmark
-   * has set last counts. After a failed request or a change of the leader, any of its earlier quorums may be in force, too.
-   */
-  #hasBenchmarkQuorum({ epoch, write_quorum: quorum }: NodeStatus): boolean {
-    if (this.#lastConfirmedQuorum?.epoch === epoch) return this.#lastConfirmedQuorum.quorum === quorum;
-    // The quorums of a killed benchmark are unknown, so any quorum counts as one of them.
-    return this.#benchmarkQuorums?.has(quorum) ?? true;
-  }
-
-  async #restoreNetwork(target: ClusterWithLeader): Promise<string[]> {
-    await this.#updateNetwork(target, { benchmark: 'end' });
-    const isOwnBenchmark = this.#benchmarkQuorums !== null;
-    return isOwnBenchmark && this.backup.network_changes !== undefined
-      ? ['another client changed delays during the run, so they stay']
-      : [];
-  }
-
-  async #updateNetwork({ cluster, leader }: ClusterWithLeader, change: TableChange): Promise<void> {
-    const { record, backup } = await updateNetwork(cluster, change, {
-      leader: leader.id,
-      required: [leader.id],
-      backup: this.#backupInMemory,
-    });
-    this.#network = record;
-    this.#backupInMemory = backup ?? this.#backupInMemory;
   }
 }
 
-/** The update of the network changes nothing, but moves the user's changes over HTTP into the table, so that they are restored. */
-async function readSettings({
-  cluster,
-  client,
-  leader,
-}: ClusterWithLeader): Promise<{ leader: string; quorum: number; network: NetworkRecord }> {
-  const { write_quorum: quorum } = await client.quorum(leader.url);
-  const { record } = await updateNetwork(cluster, {}, { leader: leader.id, required: [leader.id] });
-  return { leader: leader.id, quorum, network: record };
+/** @param wantedQuorum is called with the quorum in force */
+async function restore(
+  cluster: Cluster,
+  atLeader: AtLeader,
+  backup: SettingsBackup,
+  wantedQuorum: (inForce: number) => number,
+): Promise<string[]> {
+  const restoreQuorum = async (target: ClusterWithLeader): Promise<void> => {
+    const { client, leader } = target;
+    const { write_quorum: inForce } = await client.quorum(leader.url);
+    const quorum = wantedQuorum(inForce);
+    if (quorum === inForce) return;
+    await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, target.cluster, quorum));
+    // A `kvctl up` during or after the benchmark has recorded the benchmark's quorum.
+    await changeState(cluster, {}, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
+  };
+  const failures: string[] = [];
+  await atLeader(restoreQuorum).catch(({ message }: Error) => {
+    const setting = `quorum ${backup.quorum}`;
+    failures.push(`could not restore ${setting} (${message}); once a node leads, type ${suggest(setting, optionOf(cluster))}`);
+  });
+  await sendOverrides(cluster, atLeader, { ...backup, overrides: NO_OVERRIDES }, true).catch(({ message }: Error) => {
+    failures.push(`could not restore the network (${message})`);
+  });
+  // After a failure the backup stays, so that a later command can restore the rest.
+  if (failures.length === 0) await changeBackup(cluster, () => null);
+  return failures;
+}
+
+/** Records the overrides of the backup, and sends the table with them. Returns that table. */
+async function sendOverrides(cluster: Cluster, atLeader: AtLeader, backup: SettingsBackup, isRestarted: boolean): Promise<NetworkTable> {
+  const { overrides, network } = backup;
+  const own = ownStateOf(cluster);
+  if (own !== null) {
+    const change = (state: ClusterState): ClusterState => ({ ...state, run: { ...(state.run ?? backup), overrides } });
+    const { state } = await updateNetwork(own, change, { restartsSequence: isRestarted });
+    return tableOf(withNetworkInForce(state));
+  }
+  // The benchmark began with a state file.
+  if (network === undefined) throw new KvctlError('no_cluster', `the cluster at ${cluster.name} was removed`);
+  await updateBackup(cluster, { overrides });
+  const table = withLinks({ links: decodeLinks(network.links), cut: new Map() }, overrides.links);
+  await atLeader((target) =>
+    sendRemoteTable(target.cluster, target.leader.id, table, { seed: overrides.seed ?? network.seed, isRestarted }),
+  );
+  return table;
+}
+
+async function readNetwork({ cluster, leader }: ClusterWithLeader): Promise<SettingsBackup['network']> {
+  const { seed, links } = await readRemoteTable(cluster, leader.id);
+  return { seed, links: encodeLinks(links) };
 }

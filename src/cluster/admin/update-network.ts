@@ -1,120 +1,104 @@
 /**
- * Changes the table of a running cluster's network, and sends the whole table to every process that runs. `network`, `partition`, `heal`,
- * `resume` and a benchmark all do that here. spec/network-update.ts has the rules.
+ * Changes the table of the network in a state file, and sends it to the nodes. remote-network.ts has the clusters without that file.
+ *
+ * Invariant: a running node that may lack the table is listed in `behind`. All nodes are listed together with the change, before anything
+ * is sent, so the next command can complete one that was killed.
  */
-import { traitsOf } from '../../databases/traits.ts';
+import { until } from '../../io/wait.ts';
+import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { observeNodes } from '../drivers/select-driver.ts';
-import { accessTo, type Cluster, storeOf } from '../inspect/cluster-ref.ts';
-import { type ClusterShape, conditionsOf, type NetworkRecord, planNetworkUpdate, type TableChange } from '../spec/network-update.ts';
-import type { NetworkRow, NodeAddress, SettingsBackup } from '../state/cluster-state.ts';
-import { isAway, lacksGateway } from '../state/observe.ts';
-import { LOCK_TIMEOUT_MS, readBackup, readOwnState, writeBackup } from './backup-store.ts';
-import { type RecordOptions, type StateWriter, withStateWriter } from './change-state.ts';
-import { backupFieldsOf, recordOf, withRecord } from './network-store.ts';
-import { readNetworks, sendTable } from './send-table.ts';
+import { driverOf } from '../drivers/select-driver.ts';
+import { accessTo } from '../inspect/cluster-ref.ts';
+import type { LifecycleOptions } from '../lifecycle/options.ts';
+import { rowOf, tableOf, withNetworkInForce } from '../spec/network-table.ts';
+import { type ClusterState, type NodeState, nodeIdsOf, withBehind } from '../state/cluster-state.ts';
+import { withLock } from '../state/lock.ts';
+import { idsIn, isAway, lacksGateway, type ObservedNode } from '../state/observe.ts';
+import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
+import { loadState, noClusterError, writeState } from '../state/state-file.ts';
+import { sendRow } from './send-table.ts';
 
-/** The timeout of a request to a node of this machine. Its first administrative request loads code, which takes a busy machine a while. */
-const LOCAL_TIMEOUT_MS: Ms = 5_000;
-/** The timeout of a request to a node of a remote cluster that the change can do without. Such a node may not be reachable from here. */
-const REMOTE_TIMEOUT_MS: Ms = 2_000;
+/** How long a node may take to receive the table. It may be starting, and its first administrative request loads code. */
+const SEND_TIMEOUT_MS: Ms = 5_000;
+const RETRY_MS: Ms = 100;
 
-export interface UpdateOptions extends Pick<RecordOptions, 'signal' | 'home'> {
-  /** If given, the delays, losses and seed that a user has set at this node over HTTP move into the table. */
-  readonly leader?: string;
-  /** The nodes without which the change fails. Its error is then thrown, and nothing is recorded. */
-  readonly required?: readonly string[];
-  /** The backup of the calling benchmark, for the case that it could not be stored. */
-  readonly backup?: SettingsBackup;
-  /** How long to wait for the lock of the state file. By default, longer than another command holds it. */
-  readonly recordWithinMs?: Ms;
+export interface SendOptions extends LifecycleOptions {
+  /** True to restart the sequence of delays even at a node that has the seed already. */
+  readonly restartsSequence?: boolean;
 }
 
-export interface UpdatedNetwork {
-  readonly record: NetworkRecord;
-  /** Null if no benchmark uses the cluster, and none was killed. */
-  readonly backup: SettingsBackup | null;
-  /** Of the nodes that have the table now. */
+export interface SentTable {
+  readonly state: ClusterState;
+  /** Of the nodes that have received the table. */
   readonly responses: ReadonlyMap<string, NetworkResponse>;
-  /** Why the state file was not written; otherwise null. */
-  readonly failure: string | null;
 }
 
-/**
- * Holds the lock of the state file from reading the table to recording it, so that no node starts with a table that is being replaced.
- * The caller holds the lock of the settings (backup-store.ts) if the backup may change: with delays, losses or the seed, and in a cluster
- * without a state file.
- */
-export async function updateNetwork(cluster: Cluster, change: TableChange, options: UpdateOptions = {}): Promise<UpdatedNetwork> {
-  const { recordWithinMs = LOCK_TIMEOUT_MS, signal, home } = options;
-  const state = readOwnState(cluster, home);
-  if (state === null) return sendAndRecord(cluster, change, options, null);
-  return withStateWriter(state, { signal, home, timeoutMs: recordWithinMs }, (writer) => {
-    if (writer.lockError !== null && (change.cuts !== undefined || signal?.aborted)) throw writer.lockError;
-    return sendAndRecord(cluster, change, options, writer);
+/** Throws `io` if the change cannot be recorded, and what `change` throws. Nothing is sent then. */
+export function updateNetwork(
+  cluster: ClusterState,
+  change: (state: ClusterState) => ClusterState,
+  options: SendOptions = {},
+): Promise<SentTable> {
+  const paths = clusterPaths(cluster.name, options.home);
+  return withLock(paths.lock, { ...options, doing: 'kvctl' }, () => {
+    const found = loadState(cluster.name, options.home);
+    // Another token means that the cluster was purged, and a new one has its name.
+    if (found.token !== cluster.token) throw noClusterError(cluster.name, options.home);
+    const changed = withBehind(change(found), nodeIdsOf(found));
+    writeState(paths, changed);
+    return sendToBehind(changed, paths, options, SEND_TIMEOUT_MS);
   });
 }
 
-/** @param writer null if the cluster has no state file */
-async function sendAndRecord(
-  cluster: Cluster,
-  change: TableChange,
-  options: UpdateOptions,
-  writer: StateWriter | null,
-): Promise<UpdatedNetwork> {
-  const { leader = null, required = [], home } = options;
-  const state = readOwnState(cluster, home);
-  const backup = (state === null ? readBackup(cluster) : state.run) ?? options.backup ?? null;
-  const clientFor = (id: string): KvClient => {
-    const isOptionalRemote = cluster.target === 'remote' && !required.includes(id);
-    return new KvClient({ ...accessTo(cluster), timeoutMs: isOptionalRemote ? REMOTE_TIMEOUT_MS : LOCAL_TIMEOUT_MS });
-  };
-  const asked = await nodesToAsk(cluster.target === 'remote' ? cluster : (state ?? cluster), required);
-  const reports = { ...shapeOf(cluster), leader, byNode: await readNetworks(clientFor, asked, required) };
-
-  const update = planNetworkUpdate(recordOf({ state, backup }, reports), reports, change);
-  const changes = update.isSetByUser ? { network_changes: (backup?.network_changes ?? 0) + 1 } : {};
-  const changedBackup = backup && { ...backup, ...backupFieldsOf(update.record), ...changes };
-  const write = async (record: NetworkRecord): Promise<string | null> => {
-    if (state !== null && writer !== null) return writer.write((current) => withRecord(current, record, changedBackup));
-    if (changedBackup !== null) await writeBackup(cluster, changedBackup);
-    return null;
-  };
-  // The command that holds the lock may be changing the cuts, so they are not sent without it.
-  const maySendCuts = writer === null || writer.lockError === null;
-  const rowFor = (id: string): NetworkRow => {
-    const row = update.rows.get(id) as NetworkRow;
-    return maySendCuts ? row : conditionsOf(row);
-  };
-  // If a benchmark were killed between sending its overrides and recording them, they would count as the user's.
-  if (typeof change.benchmark === 'object') await write(update.record);
-  const receivers = asked.filter(({ id }) => update.rows.has(id));
-  const responses = await sendTable(clientFor, receivers, rowFor, required);
-
-  const behind = Object.entries(update.record.behind).filter(([id]) => !responses.has(id));
-  const record = { ...update.record, behind: Object.fromEntries(behind) };
-  const failure = await write(record);
-  return { record, backup: changedBackup, responses, failure };
+/**
+ * Sends the table to the nodes that have missed it and can receive it now. If that fails, they stay listed for the next command.
+ * `timeoutMs` limits the wait for the lock.
+ */
+export async function sendMissedTable(cluster: ClusterState, options: LifecycleOptions & { readonly timeoutMs?: Ms } = {}): Promise<void> {
+  if (cluster.behind === undefined) return;
+  const paths = clusterPaths(cluster.name, options.home);
+  try {
+    const observed = await (await driverOf(cluster)).observe(cluster);
+    if (receiversOf(cluster, observed).length === 0) return;
+    await withLock(paths.lock, { ...options, doing: 'kvctl' }, () =>
+      sendToBehind(loadState(cluster.name, options.home), paths, options, 0),
+    );
+  } catch (error) {
+    if (!(error instanceof KvctlError)) throw error;
+  }
 }
 
-/** Sends the table again if one of these nodes has missed it, for example because a signal from outside kvctl had paused the node. */
-export async function sendTableIfBehind(cluster: Cluster, ids: readonly string[], { signal, home }: UpdateOptions): Promise<void> {
-  const state = readOwnState(cluster, home);
-  const isBehind = ids.some((id) => state?.behind?.[id] !== undefined);
-  if (isBehind) await updateNetwork(cluster, {}, { signal, home });
-}
-
-export function shapeOf(cluster: Cluster): ClusterShape {
-  return { ids: cluster.nodes.map(({ id }) => id), hasGateway: traitsOf(storeOf(cluster)).hasGateway };
+/** @param withinMs how long to repeat the request to a node that runs, but does not listen yet */
+async function sendToBehind(state: ClusterState, paths: ClusterPaths, options: SendOptions, withinMs: Ms): Promise<SentTable> {
+  const driver = await driverOf(state);
+  const inForce = withNetworkInForce(state);
+  if (driver.storeNetwork !== undefined) await driver.storeNetwork(inForce, paths, await driver.observe(state));
+  const client = new KvClient({ ...accessTo(state), timeoutMs: SEND_TIMEOUT_MS });
+  const sequence = { seed: inForce.spec.seed, isRestarted: options.restartsSequence === true };
+  const responses = new Map<string, NetworkResponse>();
+  const send = async ({ id, url }: NodeState): Promise<void> => {
+    const response = await sendRow(client, url, rowOf(tableOf(inForce), id, nodeIdsOf(state)), sequence).catch(() => null);
+    if (response !== null) responses.set(id, response);
+  };
+  let remaining = state;
+  const sendToRemaining = async (): Promise<boolean> => {
+    const observed = await driver.observe(state);
+    await Promise.all(receiversOf(remaining, observed).map(send));
+    // A node that is down gets the table when it starts. The gateway of a database outlasts its nodes.
+    const down = state.gateway === undefined ? idsIn(observed, 'stopped') : [];
+    remaining = withBehind(state, remaining.behind?.filter((id) => !responses.has(id) && !down.includes(id)) ?? []);
+    return receiversOf(remaining, observed).length === 0 || options.signal?.aborted === true;
+  };
+  await until(sendToRemaining, { withinMs, everyMs: RETRY_MS });
+  writeState(paths, remaining);
+  return { state: remaining, responses };
 }
 
 /** Leaves out the nodes that are away: a request would wait until its timeout, or reach another program that has taken the port. */
-async function nodesToAsk(cluster: Cluster, required: readonly string[]): Promise<readonly NodeAddress[]> {
-  if (cluster.target === 'remote') return cluster.nodes;
+function receiversOf(state: ClusterState, observed: readonly ObservedNode[]): NodeState[] {
   // The gateway of a database has the links of all nodes, so it also takes the request for a node that is away.
-  if (cluster.gateway !== undefined) return cluster.nodes.filter(({ id }) => !lacksGateway(cluster) || required.includes(id));
-  const observed = await observeNodes(cluster);
-  return observed.filter((item) => !isAway(item) || required.includes(item.node.id)).map(({ node }) => node);
+  const canReceive = (item: ObservedNode): boolean => (state.gateway === undefined ? !isAway(item) : !lacksGateway(state));
+  return observed.filter((item) => state.behind?.includes(item.node.id) && canReceive(item)).map(({ node }) => node);
 }

@@ -98,6 +98,9 @@ export interface Driver {
   /** Takes the nodes off their network or puts them back. Off the network, a node reaches no other node, and clients cannot reach it. */
   setConnected(state: ClusterState, nodes: readonly ObservedNode[], isConnected: boolean): Promise<void>;
 
+  /** Stores the table of the network for nodes that another program may start again, as `docker restart` does. */
+  storeNetwork?(state: ClusterState, paths: ClusterPaths, observed: readonly ObservedNode[]): Promise<void>;
+
   /** Returns a likely reason outside the nodes why they are not ready, with what to do; null if there is none. */
   explainNotReady?(state: ClusterState): Promise<string | null>;
 

@@ -270,7 +270,8 @@ export class FaultInjector {
   }
 
   async #restartWithTable(ids: readonly string[], options: Pick<RestartOptions, 'entry' | 'waitTimeoutMs'>): Promise<void> {
-    await restart(this.#cluster.name, ids, { ...options, force: true, signal: this.#signal, network: () => this.#settings.current });
+    const network = () => this.#settings.current;
+    await restart(this.#cluster.name, ids, { ...options, force: true, awaitsLaterStarts: true, signal: this.#signal, network });
   }
 
   /** Passes on to restarting nodes what concurrent actions change, until `signal` aborts. Their start may be waiting for a `heal`. */

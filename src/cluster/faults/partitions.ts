@@ -8,10 +8,12 @@
  * To *open* a link is to end its cut.
  */
 
+import { NO_ONE_WAY_CUT, traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { readOwnState, withLockForChange } from '../admin/backup-store.ts';
+import { ownStateOf } from '../admin/backup-store.ts';
+import { sendRemoteCuts } from '../admin/remote-network.ts';
 import { updateNetwork } from '../admin/update-network.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import {
@@ -21,13 +23,15 @@ import {
   nodeUrlAdvice,
   REMOTE_RESPONSE_TIMEOUT_MS,
   type RemoteCluster,
+  storeOf,
 } from '../inspect/cluster-ref.ts';
 import { requireRunning } from '../inspect/liveness.ts';
 import type { LifecycleOptions } from '../lifecycle/options.ts';
 import { nameOption } from '../spec/names.ts';
-import { type CutChange, type NodePair, pairsOf } from '../spec/runtime-settings.ts';
+import { type NetworkTable, tableOf, withTable } from '../spec/network-table.ts';
+import { type CutChange, cutDirections, type NodePair, pairsOf, withCuts } from '../spec/runtime-settings.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
-import { idsIn, isAway, lacksGateway, type ObservedNode } from '../state/observe.ts';
+import { isAway, type ObservedNode } from '../state/observe.ts';
 import { type FaultOutcome, stoppedOf, withNodesLocked } from './process-faults.ts';
 
 export type NetworkConnection = 'connected' | 'disconnected';
@@ -35,7 +39,7 @@ export type NetworkConnection = 'connected' | 'disconnected';
 export interface PartitionOutcome {
   /** Nodes that can no longer talk to each other, or after `heal` can again. */
   readonly pairs: readonly NodePair[];
-  /** Nodes that could not be told because they are paused, off the network or out of reach. Their partners were told. `resume` and `heal` tell them later, except in a remote cluster. */
+  /** Nodes that run, but could not be told, for example because they are paused. With a state file, a later command tells them. */
   readonly unreached: readonly string[];
   /** Nodes that `heal` put back on the network. */
   readonly reconnected: readonly string[];
@@ -103,12 +107,7 @@ export async function readCuts(cluster: Cluster): Promise<ReadonlySet<string>> {
       const recorded = isRemote ? [] : (cluster.cut ?? []);
       return recorded.filter((direction) => direction.split(' ').includes(id));
     }
-    const directions: string[] = [];
-    for (const [other, { is_partitioned: isCut, one_way: oneWay }] of Object.entries(network.nodes)) {
-      if (isCut || oneWay === 'out') directions.push(`${id} ${other}`);
-      if (isCut || oneWay === 'in') directions.push(`${other} ${id}`);
-    }
-    return directions;
+    return cutDirections(id, network);
   });
   return new Set((await Promise.all(reports)).flat());
 }
@@ -135,57 +134,34 @@ async function setLinks(
   const ids = cluster.nodes.map(({ id }) => id);
   const pairs = pairsOf(ids, groups);
   const affected = ids.filter((id) => pairs.some((pair) => pair.includes(id)));
-  const work = async (): Promise<PartitionOutcome> => {
-    const { required, unreached } = await findEnds(cluster, { affected, named: groups.flat(), pairs, change }, options);
-    await updateNetwork(cluster, { cuts: { pairs, change } }, { ...options, required });
+  if (change === 'one-way' && traitsOf(storeOf(cluster)).hasGateway) throw new KvctlError('bad_request', NO_ONE_WAY_CUT);
+  // A partition replaces what was cut between its nodes before.
+  const applyTo = <Table extends Pick<NetworkTable, 'cut'>>(table: Table): Table => withCuts(withCuts(table, 'open', pairs), change, pairs);
+  const own = ownStateOf(cluster);
+  if (own === null) {
+    const unreached = await findUnreachedNodes(cluster as RemoteCluster, affected, pairs, change);
+    const reached = affected.filter((id) => !unreached.includes(id));
+    await sendRemoteCuts(cluster, applyTo({ cut: new Map() }), reached);
     return { pairs, unreached, reconnected: [] };
-  };
-  // A change of the quorum holds the lock of the settings while it waits for a majority, which only this `heal` may bring back.
-  return readOwnState(cluster, options.home) === null ? withLockForChange(cluster, work, options.signal) : work();
-}
-
-interface ChangedLinks {
-  /** The ends of the pairs. */
-  readonly affected: readonly string[];
-  /** Those of them that the user has named. */
-  readonly named: readonly string[];
-  readonly pairs: readonly NodePair[];
-  readonly change: CutChange;
-}
-
-/** Returns the affected nodes that must receive the change, and those that run but cannot receive it now. */
-async function findEnds(
-  cluster: Cluster,
-  { affected, named, pairs, change }: ChangedLinks,
-  options: LifecycleOptions,
-): Promise<{ readonly required: readonly string[]; readonly unreached: readonly string[] }> {
-  if (cluster.target === 'remote') {
-    const unreached = await findUnreachedNodes(cluster, affected, pairs, change);
-    return { required: without(affected, unreached), unreached };
   }
   const doing = change === 'open' ? 'kvctl heal' : 'kvctl partition';
-  return withNodesLocked(cluster.name, affected, { ...options, doing }, async ({ state, all }) => {
-    const away = findAwayNodes(state, all, named);
-    // The gateway of a database has the links of all nodes, so it also takes the request for a node that is away.
-    const hasRunningGateway = state.gateway !== undefined && !lacksGateway(state);
-    const skipped = hasRunningGateway ? [] : away.filter((id) => affected.includes(id));
-    return { required: without(affected, skipped), unreached: without(skipped, idsIn(all, 'stopped')) };
-  });
+  await withNodesLocked(own.name, groups.flat(), { ...options, doing }, async ({ observed, all }) =>
+    requireReachable(own.name, observed, all),
+  );
+  const record = (state: ClusterState): ClusterState => {
+    const changed = withTable(state, applyTo(tableOf(state)), state.spec.seed);
+    // Starts are listed to accept the cuts that they have found, so the list ends with the last cut.
+    return changed.cut === undefined ? { ...changed, starting: undefined } : changed;
+  };
+  const { state } = await updateNetwork(own, record, options);
+  return { pairs, unreached: affected.filter((id) => state.behind?.includes(id)), reconnected: [] };
 }
 
-function without(ids: readonly string[], excluded: readonly string[]): string[] {
-  return ids.filter((id) => !excluded.includes(id));
-}
-
-/** Returns the nodes that cannot receive a request. Throws `node_failed` if the user has named one of them. */
-function findAwayNodes({ name }: ClusterState, observed: readonly ObservedNode[], named: readonly string[]): string[] {
-  const wanted = observed.filter(({ node }) => named.includes(node.id));
-  requireRunning(name, wanted, observed);
-  const away = observed.filter(isAway).map(({ node }) => node.id);
-  // All named nodes run at this point, so a named node that is away must be off its network.
-  const disconnected = named.filter((id) => away.includes(id));
+/** Throws `node_failed` unless the nodes that the user has named run, and are on their network. */
+function requireReachable(name: string, named: readonly ObservedNode[], all: readonly ObservedNode[]): void {
+  requireRunning(name, named, all);
+  const disconnected = named.filter(isAway).map(({ node }) => node.id);
   if (disconnected.length > 0) throw offNetworkError(name, disconnected);
-  return away;
 }
 
 /** Returns the nodes elsewhere that do not respond. Throws `unreachable` if both nodes of a pair are among them. */

@@ -1,7 +1,7 @@
 /** Kills and pauses nodes on purpose. partitions.ts cuts the network between them. Repeating a fault is not an error. */
 
 import { requireFeature } from '../../io/host/features.ts';
-import { updateNetwork } from '../admin/update-network.ts';
+import { sendMissedTable } from '../admin/update-network.ts';
 import type { Driver } from '../drivers/driver.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { requireRunning } from '../inspect/liveness.ts';
@@ -51,11 +51,10 @@ export function pause(name: string, ids: readonly string[], options: PauseOption
   return setPaused(name, ids, true, options);
 }
 
-/** Continues the nodes, and sends the cluster's table of the network, whose changes they have missed. */
+/** Continues the nodes, and sends them the table of the network if they have missed a change. */
 export async function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
   const outcomes = await continueProcesses(name, ids, options);
-  const { home, signal } = options;
-  await updateNetwork(loadState(name, home), {}, { signal, home });
+  await sendMissedTable(loadState(name, options.home), options);
   return outcomes;
 }
 

@@ -3,6 +3,7 @@ import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { SettingsInForce } from '../model/settings-in-force.ts';
+import { cutDirections } from '../spec/runtime-settings.ts';
 import { accessTo, type Cluster, REMOTE_RESPONSE_TIMEOUT_MS } from './cluster-ref.ts';
 import type { ClusterStatus, NodeRow } from './status.ts';
 
@@ -13,6 +14,33 @@ export async function readSettings(cluster: Cluster, status: ClusterStatus): Pro
   const client = new KvClient({ ...accessTo(cluster), timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
   const network = leader === undefined ? null : await client.network(leader.url).catch(() => null);
   return settingsOf(status, network);
+}
+
+/** Returns the network of each node that responds. */
+export async function readNetworks(cluster: Cluster, { nodes }: ClusterStatus): Promise<Map<string, NetworkResponse>> {
+  const client = new KvClient({ ...accessTo(cluster), timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS });
+  const running = nodes.filter(({ state, reported_by: reporter }) => state === 'running' && reporter === undefined);
+  const reports = await Promise.all(running.map(async ({ node, url }) => [node, await client.network(url).catch(() => null)] as const));
+  return new Map(reports.flatMap(([node, network]) => (network === null ? [] : [[node, network] as const])));
+}
+
+/**
+ * Returns each cut once: `n1-n2` for both directions, and `n1>n2` if only the messages from n1 to n2 are lost. The state file has the cuts
+ * between nodes that do not respond.
+ * @param networks the result of `readNetworks`
+ */
+export function cutsInForce(cluster: Cluster, { nodes }: ClusterStatus, networks: ReadonlyMap<string, NetworkResponse>): string[] {
+  const recorded = cluster.target === 'remote' ? [] : (cluster.cut ?? []);
+  const directions = new Set([
+    ...[...networks].flatMap(([node, network]) => cutDirections(node, network)),
+    ...recorded.filter((direction) => !direction.split(' ').some((id) => networks.has(id))),
+  ]);
+  const pairOf = (direction: string): string => direction.split(' ').sort().join('-');
+  // Without the token, a node reports its cuts only in its status, which has no directions.
+  return [...new Set([...cutsOf(nodes), ...[...directions].map(pairOf)])].map((pair) => {
+    const [direction, reverse] = [...directions].filter((each) => pairOf(each) === pair);
+    return direction !== undefined && reverse === undefined ? direction.replace(' ', '>') : pair;
+  });
 }
 
 /** Returns each pair of nodes that a partition separates once, like `n1-n2`. */

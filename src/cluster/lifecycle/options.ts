@@ -23,8 +23,8 @@ export interface LaunchOptions extends LifecycleOptions, Pick<NodeStartOptions, 
   readonly isQuorumExplicit?: boolean | undefined;
   /** Called with the started followers that a partition separates from the leader, and that the start does not wait for. */
   readonly onCutOff?: ((ids: readonly string[]) => void) | undefined;
-  /** Called with what the start waits for, if only another command can provide it. */
-  readonly onWait?: ((text: string) => void) | undefined;
+  /** True to wait even if too few nodes run to choose a leader, because the caller may start others meanwhile. */
+  readonly awaitsLaterStarts?: boolean | undefined;
   /** Called with each warning about the nodes' data. A warning that data may be lost comes before that happens. */
   readonly onLoss?: (warning: string) => void;
 }

@@ -13,7 +13,7 @@ import { type ErrorDetail, KvctlError, NODE_EXIT_PORT_TAKEN } from '../../lib/er
 import { majorityOf } from '../../lib/majority.ts';
 import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { count, list } from '../../lib/text.ts';
+import { list } from '../../lib/text.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -24,10 +24,10 @@ import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { accessTo, commandsFor, failoverMsOf } from '../inspect/cluster-ref.ts';
 import { findsOtherData, whyStuck } from '../inspect/leader.ts';
 import { leaderOf } from '../inspect/leader-rules.ts';
-import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';
 import { cutsIn } from '../spec/runtime-settings.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
+import { idsIn } from '../state/observe.ts';
 import { CatchUpWatch } from './catch-up-watch.ts';
 import { acceptsCut } from './cut-off-nodes.ts';
 
@@ -36,18 +36,19 @@ export interface ReadinessOptions extends DriverOptions {
   /**
    * Set if the caller does not hold the cluster's lock, so that other commands may change the cluster meanwhile. `current` reads the
    * state file again; `waitForOtherCommands` waits until no other command holds the lock. `sendMissedTable` repeats a change of the network
-   * that came before one of these nodes was listening.
+   * that came before a node was listening.
    */
   readonly withoutLock?:
     | {
         readonly current: () => ClusterState;
         readonly waitForOtherCommands: () => Promise<void>;
-        readonly sendMissedTable: (ids: readonly string[]) => Promise<void>;
+        readonly sendMissedTable: () => Promise<void>;
       }
     | undefined;
   /** See `LaunchOptions`. */
   readonly onCutOff?: ((ids: readonly string[]) => void) | undefined;
-  readonly onWait?: ((text: string) => void) | undefined;
+  /** See `LaunchOptions`. */
+  readonly awaitsLaterStarts?: boolean | undefined;
   readonly wanted: readonly string[];
   /** The nodes that this process has started. If one of them ends, waiting is over. */
   readonly started: readonly StartedNode[];
@@ -81,7 +82,6 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
   let deadlineMs = awakeNow() + initial.timeoutMs;
   const catchUps = new CatchUpWatch();
   let shownStep = '';
-  let hasCountedMajority = false;
   const startedPids = new Map(initial.state.nodes.map(({ id, pid }) => [id, pid]));
   let client = new KvClient({ timeoutMs: STATUS_TIMEOUT_MS });
   let options = initial;
@@ -91,7 +91,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     await throwIfEnded(options, startedPids);
     // Another command may have restarted the leader meanwhile, so read its new pid.
     options = withCurrentState(options);
-    await options.withoutLock?.sendMissedTable(options.wanted);
+    await options.withoutLock?.sendMissedTable();
     const pollBeganAt = performance.now();
     const wasStuck = snapshot.leader !== null && whyStuck(snapshot.leader, snapshot.statuses) !== null;
     snapshot = await pollNodes(client, options, snapshot.leader);
@@ -120,10 +120,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // A leader must be stuck in two polls in a row, because it can seem so for a moment during a first start.
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
-    if (!hasCountedMajority && snapshot.leader?.phase !== 'open' && snapshot.statuses.length > 0) {
-      hasCountedMajority = true;
-      await reportMissingMajority(options);
-    }
+    if (snapshot.leader?.phase !== 'open') await throwIfMajorityIsAway(options, snapshot.statuses);
     const leftMs = deadlineMs - awakeNow();
     const candidate = snapshot.leader?.phase === 'open' ? null : snapshot.leader;
     if (candidate !== null && cutOff.length > 0 && (leftMs <= 0 || isMajorityCutOff(options.state, cutOff)))
@@ -265,15 +262,21 @@ function isMajorityCutOff(state: ClusterState, cutOff: readonly string[]): boole
   return state.nodes.length - cutOff.length < majorityOf(state.nodes.length);
 }
 
-/** Says at once if too few nodes run to choose a leader. The wait goes on, because another command may start or resume them. */
-async function reportMissingMajority({ state, onWait }: ReadinessOptions): Promise<void> {
-  if (onWait === undefined || traitsOf(state.spec.store).successor === 'any') return;
-  const away = (await observeNodes(state)).filter((item) => item.state !== 'running');
-  const lacking = majorityOf(state.nodes.length) - (state.nodes.length - away.length);
-  if (lacking <= 0) return;
-  const groups = [...Map.groupBy(away, (item) => stateName(item.state))];
-  const states = groups.map(([name, items]) => `${list(items.map(({ node }) => node.id))} ${items.length === 1 ? 'is' : 'are'} ${name}`);
-  onWait(`waiting for ${count(lacking, 'more node')}, because a leader needs a majority: ${states.join(', and ')}`);
+/**
+ * Throws `not_ready` if too few nodes run to choose a leader. Other commands may be starting nodes, so it first lets them finish. If they
+ * have started one, the wait goes on, because a further command may be waiting for the lock.
+ */
+async function throwIfMajorityIsAway(options: ReadinessOptions, statuses: readonly NodeStatus[]): Promise<void> {
+  const { state, withoutLock, awaitsLaterStarts, wanted } = options;
+  if (withoutLock === undefined || awaitsLaterStarts || statuses.length === 0 || traitsOf(state.spec.store).successor === 'any') return;
+  const isMinorityUp = async (current: ClusterState): Promise<boolean> => {
+    const running = idsIn(await observeNodes(current), 'running');
+    // A node that runs and has not responded yet is starting.
+    return running.length < majorityOf(state.nodes.length) && running.every((id) => statuses.some(({ node }) => node === id));
+  };
+  if (!(await isMinorityUp(state))) return;
+  await withoutLock.waitForOtherCommands();
+  if (await isMinorityUp(withoutLock.current())) throw noLeaderError(wanted, null, { lacks_majority: true });
 }
 
 /** @param why a reason that the diagnosis does not give; null if there is none */

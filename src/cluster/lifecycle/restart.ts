@@ -8,7 +8,8 @@
  */
 import { KvctlError } from '../../lib/errors.ts';
 import { count } from '../../lib/text.ts';
-import { sendTableIfBehind } from '../admin/update-network.ts';
+import { tryRestoreAfterKilled } from '../admin/settings-lease.ts';
+import { sendMissedTable } from '../admin/update-network.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { adviceOnDamage } from '../inspect/advice.ts';
 import type { Cluster } from '../inspect/cluster-ref.ts';
@@ -81,14 +82,14 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     current: currentState,
     // Takes the lock and releases it at once, which waits for the command that holds it.
     waitForOtherCommands: () => whileLocked(async () => undefined),
-    sendMissedTable: (awaited: readonly string[]) => sendTableIfBehind(currentState(), awaited, options),
+    sendMissedTable: () => sendMissedTable(currentState(), options),
   };
   let leader: string;
   try {
     leader = await untilReady(started, options, withoutLock);
   } catch (error) {
     if (isNotReady(error)) {
-      await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);
+      if (!(error as KvctlError).detail.lacks_majority) await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);
       await exportUnderLock();
     }
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
@@ -103,6 +104,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   await exportUnderLock();
   const isFirstStart = started.state.born_at === null;
   if (isFirstStart) await whileLocked(async () => recordReady(currentState(), leader, paths));
+  await tryRestoreAfterKilled(started.state);
   return restartedNodes;
 }
 

@@ -15,7 +15,7 @@ import { omitUndefined } from '../model/omit-undefined.ts';
 import { nameOption } from '../spec/names.ts';
 import { withNetworkInForce, withTable } from '../spec/network-table.ts';
 import { planOf } from '../spec/node-plan.ts';
-import { type ClusterState, nodeIdsOf, withLeader, withProcess } from '../state/cluster-state.ts';
+import { type ClusterState, nodeIdsOf, withBehind, withLeader, withProcess } from '../state/cluster-state.ts';
 import { idsIn, lacksGateway, type ObservedNode } from '../state/observe.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { writeState } from '../state/state-file.ts';
@@ -69,10 +69,10 @@ function withNewProcesses(state: ClusterState, wanted: readonly string[], isPart
   const { hasGateway } = traitsOf(state.spec.store);
   if (hasGateway && state.gateway !== undefined && !lacksGateway(state)) return state;
   const ids = hasGateway ? nodeIdsOf(state) : wanted;
-  const behind = state.behind && Object.fromEntries(Object.entries(state.behind).filter(([id]) => !ids.includes(id)));
+  const behind = state.behind?.filter((id) => !ids.includes(id)) ?? [];
   const { starting: others = [] } = withoutStarting(state, ids);
   const starting = isPartitioned ? [...others, ...enforcersOf(state, ids)] : others;
-  return omitUndefined<ClusterState>({ ...state, behind, starting: starting.length === 0 ? undefined : starting });
+  return omitUndefined<ClusterState>({ ...withBehind(state, behind), starting: starting.length === 0 ? undefined : starting });
 }
 
 /** Starts the gateway of a database whose nodes run, and returns those nodes as `wanted`. */
@@ -92,10 +92,10 @@ export async function startGateway(
  * @param withoutLock given by a caller that has released the cluster's lock, so that the wait notices what other commands change meanwhile
  */
 export function untilReady(started: Started, options: LaunchOptions, withoutLock?: ReadinessOptions['withoutLock']): Promise<string> {
-  const { waitTimeoutMs, signal, onStep, onCutOff, onWait } = options;
+  const { waitTimeoutMs, signal, onStep, onCutOff, awaitsLaterStarts } = options;
   // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
-  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff, onWait });
+  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff, awaitsLaterStarts });
 }
 
 /** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */

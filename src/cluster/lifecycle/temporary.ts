@@ -33,7 +33,7 @@ export function temporaryName(command: string): string {
 
 /** Throws `cluster_differs` if the name is taken, and the other errors of `up`. At most the logs are left then. */
 export async function startTemporary(spec: ClusterSpec, { canBeKept = false, ...options }: TemporaryOptions): Promise<TemporaryCluster> {
-  const dismissWatchdog = startWatchdog(spec.name);
+  const { dismiss: dismissWatchdog } = startWatchdog(['down', '--purge', '--name', spec.name]);
   const remove = (): Promise<string[]> => tryPurge(spec.name).finally(dismissWatchdog);
   try {
     // While an exclusive owner runs, the cluster stays temporary even if the user stops it and starts it again.

@@ -9,15 +9,13 @@
 
 import { KvctlError } from '../../lib/errors.ts';
 import { setSpecQuorum } from '../admin/change-settings.ts';
+import { tryRestoreAfterKilled } from '../admin/settings-lease.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
-import { tableOf } from '../spec/network-table.ts';
-import { NO_OVERRIDES } from '../spec/network-update.ts';
-import { encodeLinks } from '../spec/runtime-settings.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
-import { type ClusterState, nodeIdsOf, withLeader, withoutProcesses } from '../state/cluster-state.ts';
+import { type ClusterState, NO_OVERRIDES, nodeIdsOf, withLeader, withoutProcesses } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
 import { idsIn, isOwnerAlive, lacksGateway } from '../state/observe.ts';
 import { type ClusterPaths, clusterPaths } from '../state/paths.ts';
@@ -59,6 +57,13 @@ const PORT_SPREAD = 6;
  * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
  */
 export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promise<UpOutcome> {
+  const outcome = await startUnlessRunning(spec, options);
+  if (outcome.state.run === undefined) return outcome;
+  await tryRestoreAfterKilled(outcome.state);
+  return { ...outcome, state: await withQuorumInForce(loadState(spec.name, options.home), options) };
+}
+
+function startUnlessRunning(spec: ClusterSpec, options: LaunchOptions): Promise<UpOutcome> {
   const paths = clusterPaths(spec.name, options.home);
   const deadlineMs = deadlineOf(options);
   return withLock(paths.lock, { ...options, doing: 'kvctl up' }, async () => {
@@ -113,8 +118,7 @@ function ownerAfterStart(existing: ClusterState | null, options: LaunchOptions):
 function updateSettingsBackup(state: ClusterState, spec: ClusterSpec, isQuorumExplicit: boolean): ClusterState {
   if (state.run === undefined) return state;
   const quorum = isQuorumExplicit ? spec.quorum : state.run.quorum;
-  const links = encodeLinks(tableOf({ ...state, spec }).links);
-  return { ...state, run: { ...state.run, quorum, links, seed: spec.seed, overrides: NO_OVERRIDES } };
+  return { ...state, run: { ...state.run, quorum, overrides: NO_OVERRIDES } };
 }
 
 interface ClusterStart {

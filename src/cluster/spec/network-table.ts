@@ -2,8 +2,8 @@
 import { delaysByNode, formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { cutBetween, type LossAndCuts } from '../../lib/network-variables.ts';
-import type { NetworkRequest } from '../../store/api/api.ts';
-import type { ClusterState, NetworkRow, PeerLink } from '../state/cluster-state.ts';
+import type { NetworkResponse } from '../../store/api/api.ts';
+import type { ClusterState } from '../state/cluster-state.ts';
 import { encodeLinks, type LinkChanges, type RuntimeSettings, withLinks } from './runtime-settings.ts';
 import { specDelays } from './spec.ts';
 
@@ -48,20 +48,35 @@ function lossAndCutsOf({ links, cut }: NetworkTable): LossAndCuts {
   };
 }
 
-/** Returns the table as one node sees it. It has no entry for the node itself, which a node refuses. */
-export function rowOf(table: NetworkTable, node: string, ids: readonly string[]): NetworkRow['links'] {
+/** Returns the table as one node gets it in `POST /admin/network`. It has no entry for the node itself, which a node refuses. */
+export function rowOf(table: NetworkTable, node: string, ids: readonly string[]): LinkChanges {
   const links = encodeLinks(table.links);
   const { cut } = lossAndCutsOf(table);
-  const peers = ids.filter((id) => id !== node);
-  return Object.fromEntries(peers.map((peer) => [peer, { ...links[peer], cut: cutBetween(cut, node, peer) ?? 'none' }]));
+  const linkTo = (peer: string): LinkChanges[string] => {
+    const way = cutBetween(cut, node, peer);
+    return way === 'in' || way === 'out' ? { ...links[peer], one_way: way } : { ...links[peer], is_partitioned: way === 'both' };
+  };
+  return Object.fromEntries(ids.filter((id) => id !== node).map((peer) => [peer, linkTo(peer)]));
 }
 
-/** Returns the body of `POST /admin/network`. A seed restarts the node's sequence of delays, even if the node has that seed already. */
-export function requestOf({ links, seed }: NetworkRow): NetworkRequest {
-  const changeOf = ({ cut, ...conditions }: PeerLink): LinkChanges[string] => {
-    if (cut === undefined) return conditions;
-    return cut === 'in' || cut === 'out' ? { ...conditions, one_way: cut } : { ...conditions, is_partitioned: cut === 'both' };
-  };
-  const nodes = Object.fromEntries(Object.entries(links).map(([peer, link]) => [peer, changeOf(link)]));
-  return seed === undefined ? { nodes } : { seed, nodes };
+export interface LinkDifference {
+  readonly peer: string;
+  readonly setting: 'delay' | 'loss' | 'cut';
+  readonly actual: string;
+  readonly expected: string;
+}
+
+/** Returns the values that a node reports in place of those of its row. */
+export function linkDifferences(row: LinkChanges, { nodes }: NetworkResponse): LinkDifference[] {
+  const cutOf = (link: LinkChanges[string]): string => (link.is_partitioned ? 'both' : (link.one_way ?? 'none'));
+  return Object.entries(nodes).flatMap(([peer, link]) => {
+    const given = row[peer];
+    if (given === undefined) return [];
+    const values: LinkDifference[] = [
+      { peer, setting: 'delay', actual: link.given_delay ?? link.delay, expected: `${given.delay}` },
+      { peer, setting: 'loss', actual: `${link.loss}`, expected: `${given.loss}` },
+      { peer, setting: 'cut', actual: cutOf(link), expected: cutOf(given) },
+    ];
+    return values.filter(({ actual, expected }) => actual !== expected);
+  });
 }

@@ -99,9 +99,7 @@ export function planOf({ spec, nodes, project, token, loss = {}, cut = [] }: Clu
   return planCluster({ ...spec, loss, cut }, nodes[0]?.port ?? DEFAULT_BASE_PORT, { ...paths, project: project ?? paths.project }, token);
 }
 
-/** The variables in which a node or a gateway gets the table of the network at its start. */
-export const NETWORK_VARIABLES = ['DELAY', 'SEED', 'SIMULATED_LOSS', 'SIMULATED_CUTS'];
-
+/** Returns the variables in which a node or a gateway gets the table of the network at its start. */
 export function networkVariablesOf({ delay, seed, loss = {}, cut = [] }: SpecWithNetwork): Record<string, string> {
   return { DELAY: delay, SEED: `${seed}`, ...formatNetworkVariables({ loss, cut }) };
 }

@@ -178,6 +178,14 @@ export function cutsIn({ nodes }: NetworkResponse): string[] {
   return Object.keys(nodes).filter((id) => nodes[id]?.is_partitioned || nodes[id]?.one_way);
 }
 
+/** Returns the directions in which a node reports that it drops messages, like `n1 n2`. */
+export function cutDirections(node: string, { nodes }: NetworkResponse): string[] {
+  return Object.entries(nodes).flatMap(([peer, { is_partitioned: isCut, one_way: oneWay }]) => [
+    ...(isCut || oneWay === 'out' ? [`${node} ${peer}`] : []),
+    ...(isCut || oneWay === 'in' ? [`${peer} ${node}`] : []),
+  ]);
+}
+
 /**
  * Returns the pairs of nodes of different groups: all pairs if there is no group, and for one group its pairs with
  * the rest. Throws `usage` for a node in two groups.

@@ -30,33 +30,31 @@ export interface NodeAddress {
 
 export type NodeState = z.infer<typeof nodeState>;
 
-const linkConditions = { delay: z.optional(z.string()), loss: z.optional(z.number()) };
-/** A node's link to one peer. `cut` names the directions in which no message passes, as this node sees them. */
-const peerLink = z.object({ ...linkConditions, cut: z.optional(z.enum(['none', 'in', 'out', 'both'])) });
-export type PeerLink = z.infer<typeof peerLink>;
-
-/** The table of the network as one node has it, or some of its values. `links` is by peer. */
-const networkRow = z.object({ seed: z.optional(z.int()), links: z.record(z.string(), peerLink) });
-export type NetworkRow = z.infer<typeof networkRow>;
+const processIdentity = z.object({ pid: z.int(), start_time: z.string() });
 
 /** The values that a benchmark has set in place of the user's. `links` is by node. */
-const networkOverrides = z.object({ seed: z.optional(z.int()), links: z.record(z.string(), z.object(linkConditions)) });
+const networkOverrides = z.object({
+  seed: z.optional(z.int()),
+  links: z.record(z.string(), z.object({ delay: z.optional(z.string()), loss: z.optional(z.number()) })),
+});
 export type NetworkOverrides = z.infer<typeof networkOverrides>;
+export const NO_OVERRIDES: NetworkOverrides = { links: {} };
+
+export const usersNetwork = z.object({ seed: z.int(), links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })) });
 
 /** The process of a `kvctl bench`, and the settings that it restores at its end; see admin/backup-store.ts. */
 export const settingsBackup = z.object({
   pid: z.int(),
   start_time: z.string(),
-  leader: z.string(),
+  /** The user's quorum. */
   quorum: z.int(),
-  /** The user's seed and links. They are read only if no state file has them. */
-  seed: z.number(),
-  links: z.record(z.string(), z.object({ delay: z.string(), loss: z.number() })),
+  /** The quorum that the benchmark has set last. While a change is not confirmed, the list has the earlier quorum, too. */
+  benchmark_quorums: z.array(z.int()),
   overrides: networkOverrides,
-  /** The arguments of `kvctl quorum` since the benchmark began. */
-  typed_quorums: z.optional(z.array(z.int())),
-  /** How often the user has changed delays, loss or seed since the benchmark began. */
-  network_changes: z.optional(z.int()),
+  /** The user's seed and links; only for a cluster without a state file. */
+  network: z.optional(usersNetwork),
+  /** The process that restores the settings if the benchmark is killed. */
+  watchdog: z.optional(processIdentity),
 });
 export type SettingsBackup = z.infer<typeof settingsBackup>;
 
@@ -98,11 +96,8 @@ export const clusterState = z.object({
   loss: z.optional(z.record(z.string(), z.number())),
   /** The directed links that `kvctl partition` has cut: `n1 n2` if messages from n1 to n2 are lost; absent if none are. */
   cut: z.optional(z.array(z.string())),
-  /**
-   * The nodes whose process has missed a change of the network, for example while it was paused. Each has the values that kvctl gave it
-   * last, and that no command has set since. Absent if there are none.
-   */
-  behind: z.optional(z.record(z.string(), networkRow)),
+  /** The nodes whose process may lack the table of the network, for example because it is paused. Absent if there are none. */
+  behind: z.optional(z.array(z.string())),
   /** The processes that were started during a partition, and that no command has found ready since; see lifecycle/cut-off-nodes.ts. */
   starting: z.optional(z.array(z.string())),
   /**
@@ -126,7 +121,7 @@ export const clusterState = z.object({
   data_root: z.string(),
   nodes: z.array(nodeState),
   /** The process that serves kvctl's API in front of a real database; absent for kvctl's own nodes, and while it does not run. */
-  gateway: z.optional(z.object({ pid: z.int(), start_time: z.string() })),
+  gateway: z.optional(processIdentity),
   created_at: z.string(),
   /** When the cluster was first ready; null if its first start was cut short, and then its data is worthless. */
   born_at: z.nullable(z.string()),
@@ -148,6 +143,10 @@ export function withProcess(state: ClusterState, id: string, identity: ProcessId
   }
   const process = { pid: identity?.pid ?? null, start_time: identity?.start_time ?? null };
   return { ...state, nodes: state.nodes.map((node) => (node.id === id ? { ...node, ...process } : node)) };
+}
+
+export function withBehind({ behind: _behind, ...state }: ClusterState, ids: readonly string[]): ClusterState {
+  return ids.length === 0 ? state : { ...state, behind: [...ids] };
 }
 
 /** Returns the state of a cluster that was stopped. Its partitions have ended, and no process can be behind. */

@@ -12,6 +12,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { type LossAndCuts, NO_LOSS_AND_CUTS } from '../../lib/network-variables.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from '../../store/core/network.ts';
+import { NO_ONE_WAY_CUT } from '../traits.ts';
 
 export class GatewayNetwork {
   readonly #ids: readonly string[];
@@ -69,10 +70,7 @@ export class GatewayNetwork {
 
   /** Changes the links of a node to others. Throws `bad_request`, before anything changes, for what a stream cannot do. */
   change(node: number, { seed, nodes = new Map() }: LinkChange): void {
-    if ([...nodes.values()].some(({ cut }) => cut === 'in' || cut === 'out')) {
-      const why = 'because a database replicates by one TCP connection, which ends without answers';
-      throw new KvctlError('bad_request', `expected a partition of both directions, ${why}`);
-    }
+    if ([...nodes.values()].some(({ cut }) => cut === 'in' || cut === 'out')) throw new KvctlError('bad_request', NO_ONE_WAY_CUT);
     for (const [id, { delay, loss, cut }] of nodes) {
       const other = this.#ids.indexOf(id);
       if (delay !== undefined) this.#delays[other] = delay;

@@ -1,7 +1,7 @@
 /** Carries out the actions of the page with the functions of the command line, and returns the equivalent command. */
 
 import { z } from 'zod';
-import { type ChangeTarget, changeNetwork, changeQuorum, promote, type RecordedChange } from '../../cluster/admin/change-settings.ts';
+import { type ChangeTarget, changeNetwork, changeQuorum, promote } from '../../cluster/admin/change-settings.ts';
 import { killNodes, pauseNodes, restartNodes, resumeNodes } from '../../cluster/faults/node-control.ts';
 import { heal, partition } from '../../cluster/faults/partitions.ts';
 import { accessTo, areProcessesKnown, type Cluster, isOfProject, optionOf } from '../../cluster/inspect/cluster-ref.ts';
@@ -115,19 +115,18 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
     throw new KvctlError('usage', `expected one of ${cluster.nodes.map((each) => each.id).join(', ')}, got ${JSON.stringify(id)}`);
   };
   const atLeader = async () => at((await resolveNodes(cluster, 'leader'))[0]);
-  const printWarning = ({ warning }: RecordedChange): void => {
-    if (warning !== null) warn(warning);
-  };
   const id = nodesOf(action);
   if (action.kind === 'quorum') return void (await changeQuorum(await atLeader(), action.quorum));
   if (action.kind === 'network') {
     // Throws for an unknown node.
     for (const named of namedNodes(action)) at(named);
-    return changeNetwork(await atLeader(), { nodes: linkChanges(action.change, [id ?? '*']) }).then(printWarning);
+    const findLeader = async (): Promise<string> => (await atLeader()).node.id;
+    return void (await changeNetwork(cluster, { nodes: linkChanges(action.change, [id ?? '*']) }, findLeader, signal));
   }
   const ids = [at(id).node.id];
   if (action.kind === 'promote') {
-    printWarning({ warning: noCopyWarning(cluster) });
+    const noCopy = noCopyWarning(cluster);
+    if (noCopy !== null) warn(noCopy);
     const { warnings } = await promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS });
     for (const warning of warnings) warn(warning);
     return;

@@ -5,6 +5,8 @@
 // This import must be the first one, so that no other module can keep a reference to the original `Date`.
 import './wall-clock.ts';
 
+import { existsSync, readFileSync } from 'node:fs';
+import { parseEnv } from 'node:util';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
@@ -16,12 +18,19 @@ import { damageOf } from './store/store-error.ts';
 // load it, too.
 globalThis.Response = class {} as typeof Response;
 
+/** The variables of a container are fixed, so kvctl replaces those of the network through the file that NETWORK_FILE names. */
+function withNetworkFile(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  const file = environment['NETWORK_FILE'];
+  return file && existsSync(file) ? { ...environment, ...parseEnv(readFileSync(file, 'utf8')) } : environment;
+}
+
 /** If followers were removed from the environment, WRITE_QUORUM may fit only the stored ones. The node starts, and reports the removal. */
 async function readEnvironment(): Promise<ReturnType<typeof parseEnvironment>> {
-  const parsed = parseEnvironment(process.env);
+  const environment = withNetworkFile(process.env);
+  const parsed = parseEnvironment(environment);
   if ('config' in parsed || parsed.dataDir === null) return parsed;
   const stored = await new HardStateFile(parsed.dataDir).load().catch(() => null);
-  return stored === null ? parsed : parseEnvironment(process.env, stored.members.length - 1);
+  return stored === null ? parsed : parseEnvironment(environment, stored.members.length - 1);
 }
 
 async function main(): Promise<void> {

@@ -1,6 +1,6 @@
-/** The user's changes outlast a benchmark, however the two address the cluster. */
+/** A benchmark has the settings to itself and then restores them, however it and other commands address the cluster. */
 
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { openRunningCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
@@ -41,26 +41,29 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     return { home, benchmark, lease, env, type };
   }
 
-  test('typed settings stay, even if the benchmark has the same value, and its delays reach no later leader', async () => {
-    const { benchmark, lease, type } = await duringBenchmark();
-    await type('quorum 1');
-    await type('network --node n3 --loss 0.01');
-    await type('network --node n4 --delay 7');
-    await lease.setQuorum(3);
-    await benchmark.close();
-    expect(await type('quorum')).toMatchObject({ write_quorum: 1 });
-    const network = { nodes: { n3: { delay: '0', loss: 0.01 }, n4: { delay: '7', loss: 0 } } };
-    expect(await type('network')).toMatchObject(network);
+  test('typed settings are refused, a partition outlasts the benchmark, and its delays reach no later leader', async () => {
+    const { home, benchmark, env, type } = await duringBenchmark();
+    for (const line of ['quorum 1', 'network --delay 3', 'network --seed 3', 'promote n2 --quorum 3']) {
+      const { exitCode, stderr } = await runHere(home, line.split(' '), { env });
+      expect([exitCode, stderr], line).toEqual([1, expect.stringContaining(`while a benchmark (pid ${process.pid}) uses this cluster`)]);
+    }
+    await type('partition n1 n4');
+    expect(await type('network')).toMatchObject({ nodes: { n3: { delay: '7' }, n4: { delay: '7', is_partitioned: true } } });
+    expect(await benchmark.close()).toEqual([]);
+    expect(await type('quorum')).toMatchObject({ write_quorum: 2 });
+    expect(await type('network')).toMatchObject({ nodes: { n3: { delay: '0' }, n4: { delay: '0', is_partitioned: true } } });
+    await type('heal');
     await type('promote n2');
-    expect(await type('network')).toMatchObject(network);
+    expect(await type('network')).toMatchObject({ nodes: { n1: { delay: '0' }, n3: { delay: '0' }, n4: { delay: '0' } } });
   });
 
-  test('a quorum that is set over HTTP outlasts the later rows', async () => {
-    const { benchmark, lease, type } = await duringBenchmark();
+  test('changes over HTTP end with the benchmark', async () => {
+    const { benchmark, type } = await duringBenchmark();
     await benchmark.client.setQuorum(benchmark.leader.url, 3);
-    await lease.setQuorum(2);
-    expect(await benchmark.close()).toEqual(['another client set quorum 3 during the run, so it stays']);
-    expect(await type('quorum')).toMatchObject({ write_quorum: 3 });
+    await benchmark.client.setNetwork(benchmark.leader.url, { nodes: { n2: { loss: 0.5 } } });
+    expect(await benchmark.close()).toEqual([]);
+    expect(await type('quorum')).toMatchObject({ write_quorum: 2 });
+    expect(await type('network')).toMatchObject({ nodes: { n2: { delay: '0', loss: 0 } } });
   });
 
   if (way === 'both') return;
@@ -89,6 +92,21 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     expect(JSON.parse(stdout).cluster.delay).toBe('0');
     expect(await type('quorum')).toMatchObject({ write_quorum: 2 });
   });
+});
+
+test('the watchdog restores the settings of a cluster without a state file', async () => {
+  using home = new Home();
+  const nodes = await NodesHere.plan({ followers: 2, quorum: 2 });
+  await nodes.startAll();
+  const { url } = nodes.cluster.leader;
+  const client = new KvClient({ token: TOKEN });
+  const settings = async () => [(await client.status(url)).write_quorum, (await client.network(url)).nodes['n2']?.delay];
+  const line = `bench --leader ${url} --quorums 1 --delay 7 --rate 1 --duration 10m --initial-warmup 0`;
+  const benchmark = home.start(line.split(' '), { env: { KVCTL_TOKEN: TOKEN } });
+  await expect.poll(settings, { timeout: 60_000 }).toEqual([1, '7']);
+  benchmark.kill('SIGKILL');
+  await expect.poll(settings, { timeout: 60_000 }).toEqual([2, '0']);
+  await expect.poll(() => readdirSync(join(home.path, 'backups')), { timeout: 60_000 }).toEqual([]);
 });
 
 test('a benchmark that cannot save the settings warns, and restores them', async () => {

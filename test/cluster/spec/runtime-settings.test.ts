@@ -16,7 +16,8 @@ test('a delay for all followers is also for the leader, and each node has the de
 
 test('a cut in one direction keeps an earlier cut of the other one, until the link is healed', () => {
   const once = applyAction(CLUSTER, { kind: 'one-way', groups: ['n1', 'n2'] }, select);
-  const cutsAt = (settings: RuntimeSettings, id: string) => Object.values(rowOf(settings, id, ['n1', 'n2', 'n3'])).map(({ cut }) => cut);
+  const cutsAt = (settings: RuntimeSettings, id: string) =>
+    Object.values(rowOf(settings, id, ['n1', 'n2', 'n3'])).map((link) => link.one_way ?? (link.is_partitioned ? 'both' : 'none'));
   expect(['n1', 'n2', 'n3'].map((id) => cutsAt(once, id))).toEqual([
     ['out', 'none'],
     ['in', 'none'],

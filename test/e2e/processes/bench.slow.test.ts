@@ -102,12 +102,9 @@ test('on a running cluster it is killed and its settings are restored (failure 2
   await untilUnderWay();
   killed.kill('SIGKILL');
   await end;
-  // The nodes have stored the quorum, and start with it again.
-  for (const verb of ['down', 'up']) await succeed(home, verb);
-  expect(await succeed(home, 'status')).toContain('an earlier `kvctl bench` left quorum 2 instead of 1');
-  expect(await succeed(home, 'bench', '--restore')).toMatch(
-    /^restored the quorum and the delays\n(removed \d+ keys? of earlier benchmarks\n)?$/,
-  );
+  await expect.poll(() => loadState('default', home.path).run, { timeout: 60_000 }).toBeUndefined();
+  expect(await succeed(home, 'quorum')).toMatch(/^quorum 1:/);
+  expect(await succeed(home, 'bench', '--restore')).toMatch(/^no settings to restore: .*\n(removed \d+ keys? of earlier benchmarks\n)?$/);
   expect(await succeed(home, 'list')).not.toContain('kvctl_bench_');
 
   await succeed(home, 'kill', 'n3');

@@ -8,6 +8,6 @@ import { homeOfTest } from '../home-per-test.ts';
 const ROUNDS = 2;
 
 test.for(consecutiveSeeds(3))('the network stays as it was typed, with seed %i', { timeout: 600_000 }, async (seed) => {
-  const journey = await NetworkJourney.begin(homeOfTest(), seed, null);
+  const journey = await NetworkJourney.begin(homeOfTest(), seed, 'processes');
   for (let round = 0; round < ROUNDS; round++) await journey.round();
 });

@@ -1,15 +1,11 @@
 /** What belongs to the cluster and not to a node: its quorum and its network stay when another node leads or nodes start again, and what keeps it from taking writes is told. */
 import { beforeAll, expect, test } from 'vitest';
 import type { ClusterStatus } from '../../../src/cluster/inspect/status.ts';
-import { withLock } from '../../../src/cluster/state/lock.ts';
-import { clusterPaths } from '../../../src/cluster/state/paths.ts';
-import { isListening } from '../../../src/io/listening.ts';
 import { runHere, succeed } from '../../cli/here.ts';
-import { freePorts, until } from '../../cluster/sandbox.ts';
+import { freePorts } from '../../cluster/sandbox.ts';
 import { sharedHome } from '../home-per-test.ts';
 
 const home = sharedHome();
-let port: number;
 
 const run = (...words: string[]) => succeed(home, ...words);
 
@@ -19,7 +15,7 @@ async function network(): Promise<Record<string, { delay: string; loss: number }
 }
 
 beforeAll(async () => {
-  port = await freePorts(3);
+  const port = await freePorts(3);
   await run('up', '--followers', '2', '--quorum', '2', '--delay', '0', '--port', `${port}`);
 });
 
@@ -52,15 +48,9 @@ test('a node that was frozen while the network changed has it when it leads, and
   await run('partition', 'n3');
   const { stderr: late } = await runHere(home, ['restart', 'n3', '--wait-timeout', '2s']);
   expect(late).toContain('n3 is not: it runs, but is cut off from the leader; `kvctl heal` connects them');
-  // `restart` may have given up before n3 has started, and `heal` fails if a running node refuses the connection.
-  await until('n3 listens', () => isListening(port + 2));
   await run('heal');
   await run('restart', 'n1', 'n3');
   expect(await cuts()).toEqual([[], [], []]);
   await run('promote', 'n1');
   expect(JSON.parse(await run('network', '-o', 'json'))).toMatchObject({ seed: 12, nodes: { n2: { delay: '6' }, n3: { delay: '6' } } });
-  await run('promote', 'n2');
-  const { lock } = clusterPaths('default', home.path);
-  const { stderr } = await withLock(lock, { doing: 'this test' }, () => home.kvctl(['network', '--delay', '5']));
-  expect(stderr, 'it cannot be noted meanwhile').toContain('nodes that are started again will have the old network');
 });

@@ -6,10 +6,9 @@
  * If opening fails, everything that was started is removed first.
  */
 
-import { type AtLeader, type ClusterWithLeader, createAtLeader, requireOpenLeader } from '../../../cluster/admin/at-leader.ts';
-import { keepsBackupOfKilledRun } from '../../../cluster/admin/backup-store.ts';
+import { type AtLeader, type ClusterWithLeader, createAtLeader } from '../../../cluster/admin/at-leader.ts';
+import { ownStateOf } from '../../../cluster/admin/backup-store.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
-import { backupOfKilledRun } from '../../../cluster/admin/settings-backup.ts';
 import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { recoveryOf } from '../../../cluster/inspect/advice.ts';
@@ -28,6 +27,7 @@ import { settingsOf } from '../../../cluster/inspect/read-settings.ts';
 import { clusterStatus } from '../../../cluster/inspect/status.ts';
 import type { LaunchOptions } from '../../../cluster/lifecycle/options.ts';
 import { startTemporary } from '../../../cluster/lifecycle/temporary.ts';
+import { startWatchdog, type Watchdog } from '../../../cluster/lifecycle/watchdog.ts';
 import { hasRemedy } from '../../../cluster/model/diagnosis.ts';
 import { canRestoreQuorum } from '../../../cluster/model/quorum-limit.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
@@ -69,7 +69,7 @@ export interface ExperimentCluster extends ControlledCluster {
   requireRestorable(): Promise<void>;
   /**
    * Removes a temporary cluster, or restores the settings of one that was running before. Never throws, but returns a message for each
-   * setting that it could not restore, and for each that another client changed.
+   * setting that it could not restore.
    */
   close(): Promise<string[]>;
 }
@@ -112,8 +112,14 @@ export async function openRunningCluster(
   const atLeader = createAtLeader(cluster);
   // `atLeader` finds the leader, and calls a function with it.
   const initial = await atLeader(async (target) => target);
+  const watchdog = watchSettings(initial);
   // The lease reserves the cluster for this benchmark, and saves the settings that its release restores.
-  const lease = await SettingsLease.acquire(cluster, atLeader);
+  let lease: SettingsLease | null = null;
+  try {
+    lease = await SettingsLease.acquire(cluster, atLeader, watchdog.identity);
+  } finally {
+    if (lease === null) await watchdog.dismiss();
+  }
   // Another benchmark has taken the cluster since the wait.
   if (lease === null) return openRunningCluster(cluster, signal, onWait);
   const access = accessTo(initial.cluster);
@@ -134,18 +140,30 @@ export async function openRunningCluster(
     found: initial.cluster,
     lease,
     close: async () => {
-      if (await lacksLeader(cluster, atLeader)) {
-        await client.close();
-        return [adviseRestore(cluster, lease)];
-      }
-      // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
-      const cleanup = await removeKeysOfRun(cluster, atLeader, opened.keyPrefix);
-      const warnings = await lease.release();
-      await client.close();
-      return [...cleanup.warnings, ...warnings];
+      const warnings = await cleanUp(cluster, atLeader, lease, opened.keyPrefix);
+      await Promise.all([client.close(), watchdog.dismiss()]);
+      return warnings;
     },
   });
   return opened;
+}
+
+/** Starts the process that restores the settings if the benchmark is killed. */
+function watchSettings({ cluster, leader }: ClusterWithLeader): Watchdog {
+  const state = ownStateOf(cluster);
+  if (state !== null) return startWatchdog(['bench', '--restore', '--name', state.name]);
+  return startWatchdog(['bench', '--restore'], {
+    KVCTL_LEADER: leader.url,
+    KVCTL_NODE_URLS: cluster.nodes.map(({ id, url }) => `${id}=${url}`).join(','),
+    KVCTL_TOKEN: cluster.token ?? undefined,
+  });
+}
+
+async function cleanUp(cluster: Cluster, atLeader: AtLeader, lease: SettingsLease, keyPrefix: string): Promise<string[]> {
+  if (await lacksLeader(cluster, atLeader)) return [adviseRestore(cluster, lease)];
+  // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
+  const { warnings } = await removeKeysOfRun(cluster, atLeader, keyPrefix);
+  return [...warnings, ...(await lease.release())];
 }
 
 /** Returns true if the cluster has no leader until the user acts, so that every request of a cleanup would fail. */
@@ -163,20 +181,10 @@ async function lacksLeader(cluster: Cluster, atLeader: AtLeader): Promise<boolea
 function adviseRestore(cluster: Cluster, lease: SettingsLease): string {
   const restore = suggest('bench --restore', optionOf(cluster));
   const { quorum } = lease.backup;
-  if (lease.isStored && keepsBackupOfKilledRun(cluster))
+  if (lease.isStored && ownStateOf(cluster) !== null)
     return `once a node leads, ${restore} restores quorum ${quorum} and the network, and removes the keys of this run`;
   const setQuorum = suggest(`quorum ${quorum}`, optionOf(cluster));
   return `once a node leads, restore the quorum with ${setQuorum}, check ${suggest('network', optionOf(cluster))}, and remove the keys of this run with ${restore}`;
-}
-
-/**
- * Restores the settings that a killed run left on the cluster. Returns null if there was none, else a message for
- * each setting that could not be restored. Throws `not_ready` if no leader accepts writes.
- */
-export async function restoreAfterKilled(cluster: Cluster): Promise<string[] | null> {
-  if (backupOfKilledRun(cluster) === null) return null;
-  await requireOpenLeader(cluster);
-  return SettingsLease.restoreAfterKilled(cluster, createAtLeader(cluster));
 }
 
 /** Throws `node_failed` if too few nodes are up to restore `originalQuorum`, the quorum that the cluster had before the benchmark. */

@@ -63,11 +63,10 @@ export class OtherClients {
   /** Returns a caveat for each setting with which the row has not run throughout. */
   changesIn({ step, settings, network, trace }: ObservedRow): Caveat[] {
     const planned = step.set.quorum ?? settings.quorum;
-    // The trace has the quorum (`need`) of each write. A database has no trace of the benchmark's writes, so there the quorums that users
-    // have set with `kvctl quorum` are taken instead.
-    const used = trace.length > 0 ? trace.map(({ need }) => need) : this.#lease.quorumsTypedSince;
+    // The trace has the quorum of each write. A database has no trace, so there only the quorums before and after the row are known.
+    const used = trace.map(({ need }) => need);
     const other = [settings.quorum, ...used].find((quorum) => quorum !== planned);
-    this.#isNetworkChanged ||= this.#lease.isNetworkChanged(settings.facts.leader, network);
+    this.#isNetworkChanged ||= this.#lease.isNetworkChanged(network);
     const caveats: Caveat[] = [];
     if (other !== undefined) caveats.push({ code: 'quorum_changed', from: planned, to: other });
     if (this.#isNetworkChanged || hasOtherDelays(trace, settings)) caveats.push({ code: 'network_changed' });

@@ -12,17 +12,21 @@ import type { EngineResources } from './docker.ts';
 /** The name of the image that `docker compose up` builds in the package. The images that kvctl builds also have a version. */
 export const IMAGE = 'kvctl-node';
 
+/** Where the nodes find the present table of the network (network-volume.ts). */
+export const NETWORK_MOUNT = { volume: 'network', directory: '/network', file: 'network.env' } as const;
+
 /** Returns the file of a cluster of kvctl's own nodes, whose image exists already. */
 export function renderClusterFile(
   plan: ClusterPlan,
   image: string,
   { canLimitProcessors }: Pick<EngineResources, 'canLimitProcessors'>,
 ): string {
-  return renderFile(plan, ({ id, port, data_dir, environment }) => ({
+  const { volume, directory, file } = NETWORK_MOUNT;
+  const serviceOf = ({ id, port, data_dir, environment }: NodePlan): object => ({
     image,
-    environment: { ...environment, CLUSTER_TOKEN: null },
+    environment: { ...environment, NETWORK_FILE: `${directory}/${file}`, CLUSTER_TOKEN: null },
     ports: [`127.0.0.1:${port}:${CONTAINER_PORT}`],
-    ...(data_dir === null ? {} : { volumes: [`${id}:/data`] }),
+    volumes: [...(data_dir === null ? [] : [`${id}:/data`]), `${volume}:${directory}`],
     mem_limit: '1g',
     ...(canLimitProcessors && { cpus: '1' }),
     pids_limit: 100,
@@ -31,14 +35,19 @@ export function renderClusterFile(
     tmpfs: ['/tmp'],
     cap_drop: ['ALL'],
     stop_grace_period: `${graceSeconds(environment)}s`,
-  }));
+  });
+  return renderFile(plan, serviceOf, [volume]);
 }
 
 /**
  * Returns a Compose file with one service for each node. The file must contain no secret. So a service gives a variable such as
  * CLUSTER_TOKEN the value null, and Compose fills it in from its own environment.
  */
-export function renderFile({ name, nodes }: ClusterPlan, serviceOf: (node: NodePlan) => object): string {
+export function renderFile(
+  { name, nodes }: ClusterPlan,
+  serviceOf: (node: NodePlan) => object,
+  sharedVolumes: readonly string[] = [],
+): string {
   const shared = {
     // A killed node stays down, so that its absence can be observed.
     restart: 'no',
@@ -47,7 +56,7 @@ export function renderFile({ name, nodes }: ClusterPlan, serviceOf: (node: NodeP
   const nodesWithData = nodes.filter((node) => node.data_dir !== null);
   const file = {
     services: Object.fromEntries(nodes.map((node) => [node.id, { ...shared, ...serviceOf(node) }])),
-    volumes: Object.fromEntries(nodesWithData.map(({ id }) => [id, {}])),
+    volumes: Object.fromEntries([...nodesWithData.map(({ id }) => id), ...sharedVolumes].map((volume) => [volume, {}])),
   };
   // Compose would read `$NAME` as a variable, so each dollar sign is doubled. In the replacement of `replaceAll`, `$$$$` gives `$$`.
   const text = JSON.stringify(file, null, 2).replaceAll('$', '$$$$');

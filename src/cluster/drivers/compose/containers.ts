@@ -6,6 +6,7 @@ import { closeSync } from 'node:fs';
 import { openForAppending } from '../../../io/private-files.ts';
 import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
 import type { ObservedNode, ProcessState } from '../../state/observe.ts';
+import { NETWORK_MOUNT } from './compose-file.ts';
 import { docker } from './docker.ts';
 import { listContainers, PROJECT_LABEL, QUERY_TIMEOUT_MS } from './list-containers.ts';
 
@@ -37,8 +38,10 @@ export async function hasVolumes(state: ClusterState): Promise<boolean> {
   return (await listClusterVolumes(state)).length > 0;
 }
 
-export function listClusterVolumes(state: ClusterState): Promise<string[]> {
-  return listVolumes(projectOf(state));
+/** Returns the volumes that have data. */
+export async function listClusterVolumes(state: ClusterState): Promise<string[]> {
+  const project = projectOf(state);
+  return (await listVolumes(project)).filter((volume) => volume !== `${project}_${NETWORK_MOUNT.volume}`);
 }
 
 export async function isProjectKnown(project: string): Promise<boolean> {
@@ -56,14 +59,6 @@ export async function fetchExit(id: string): Promise<{ exitCode: number } | null
   const text = await docker(['inspect', '--format', '{{.State.Status}} {{.State.ExitCode}}', id], { timeoutMs: QUERY_TIMEOUT_MS });
   const [status, exitCode] = text.split(' ');
   return status === 'exited' || status === 'dead' ? { exitCode: Number(exitCode) } : null;
-}
-
-/** Returns the variables with which a container was created. */
-export async function fetchEnvironment(id: string): Promise<ReadonlyMap<string, string>> {
-  const text = await docker(['inspect', id], { timeoutMs: QUERY_TIMEOUT_MS });
-  const [container] = JSON.parse(text) as readonly { readonly Config: { readonly Env: readonly string[] | null } }[];
-  const entries = container?.Config.Env ?? [];
-  return new Map(entries.map((entry) => entry.split(/=(.*)/s, 2) as [string, string]));
 }
 
 /** Takes containers off their network, or puts them back under the names by which the other nodes know them. */

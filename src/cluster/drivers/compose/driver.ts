@@ -14,7 +14,7 @@ import { removePath, replaceFile } from '../../../io/private-files.ts';
 import { isThisMachine } from '../../../io/process.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { StoreName } from '../../../store/api/store.ts';
-import { type ClusterPlan, NETWORK_VARIABLES, type NodePlan, planOf } from '../../spec/node-plan.ts';
+import { type ClusterPlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
@@ -24,7 +24,6 @@ import { renderClusterFile } from './compose-file.ts';
 import { type ContainerOfNode, killContainers, setContainersPaused, stopContainers } from './container-signals.ts';
 import {
   CHANGE_TIMEOUT_MS,
-  fetchEnvironment,
   fetchExit,
   hasVolumes,
   listClusterVolumes,
@@ -38,6 +37,7 @@ import { adviseLocalTarget, composeText, docker, dockerVersion, engineResources,
 import { ensureImage, imageName, pullImage } from './image.ts';
 import { PROJECT_LABEL } from './list-containers.ts';
 import { viewLogs } from './logs.ts';
+import { storeNetwork } from './network-volume.ts';
 import { hasRespondingNode } from './other-engine.ts';
 
 /** Time limit of creating or removing all containers, in ms, enough for 32 on a slow machine. */
@@ -59,6 +59,7 @@ export const composeDriver: Driver = {
   setPaused: (alive, isPaused) => setContainersPaused(containersOf(alive), isPaused),
   setConnected,
   adopt: copyVolumes,
+  storeNetwork: storeTable,
   // Containers get their ports at each start.
   move: async () => {},
   removeData,
@@ -88,13 +89,10 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   const text = await writeComposeFile(state, paths, image);
   const wanted = nodes.map(({ id }) => id);
   const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
-  const existing = (await observeContainers(state)).filter(isWanted);
-  // The environment of a container is fixed, so a node gets a new container if the simulated network has changed since. Its volume stays.
-  const outdated = traitsOf(state.spec.store).hasGateway ? [] : await findWithOtherNetwork(existing, nodes);
-  await removeContainers(outdated);
-  const reused = existing.filter((item) => !outdated.includes(item));
+  const existing = await observeContainers(state);
+  await storeTable(state, paths, existing);
   // A restarted node is connected again. This must happen before it starts, because its port is published together with the network.
-  await setConnected(state, reused, true);
+  await setConnected(state, existing.filter(isWanted), true);
   onStep?.(`starting the containers ${wanted.join(', ')}`);
   await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
     timeoutMs: UP_TIMEOUT_MS,
@@ -104,16 +102,9 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   return started.map(({ node, container }) => ({ id: node.id, exit: exitPoller(container?.id ?? null) }));
 }
 
-/** Returns the nodes whose container was created with another simulated network than their plan has. */
-async function findWithOtherNetwork(observed: readonly ObservedNode[], plans: readonly NodePlan[]): Promise<ObservedNode[]> {
-  const differs = async ({ node, container }: ObservedNode): Promise<boolean> => {
-    if (container === null) return false;
-    const actual = await fetchEnvironment(container.id);
-    const planned = plans.find(({ id }) => id === node.id)?.environment ?? {};
-    return NETWORK_VARIABLES.some((name) => actual.get(name) !== planned[name]);
-  };
-  const results = await Promise.all(observed.map(differs));
-  return observed.filter((_, index) => results[index]);
+/** The gateway of a database has the network of its nodes, and runs outside of the containers. */
+async function storeTable(state: ClusterState, paths: ClusterPaths, observed: readonly ObservedNode[]): Promise<void> {
+  if (!traitsOf(state.spec.store).hasGateway) await storeNetwork(state, paths, observed);
 }
 
 /** Removes the containers of stopped nodes, and keeps their logs and their volumes. */
@@ -190,6 +181,7 @@ async function release(state: ClusterState, paths: ClusterPaths, purge: boolean)
     environment: secretsOf(state),
   });
   if (purge) removePath(file);
+  else await storeTable(state, paths, []);
 }
 
 function secretsOf({ token }: ClusterState): Record<string, string> {

@@ -41,13 +41,16 @@ function clusterFile(input: ClusterSpecInput = {}, canLimitProcessors = true): s
   });
 }
 
-/** Returns a service without the parts in which the two files may differ: the image and how it is built, empty variables, and who manages it. */
-function comparable({ image: _image, build: _build, pull_policy: _policy, environment, ...rest }: Service): object {
+const isForData = (mount: string): boolean => mount !== 'network:/network';
+
+/** Returns a service without the parts in which the two files may differ: the image and how it is built, empty variables, who manages it, and the table of the network. */
+function comparable({ image: _image, build: _build, pull_policy: _policy, environment, volumes, ...rest }: Service): object {
   return {
     ...rest,
+    volumes: volumes?.filter(isForData),
     environment: Object.fromEntries(
       Object.entries({ ...environment, DELAY: environment['DELAY'] || '0-1000' }).filter(
-        ([name, value]) => value && name !== 'MANAGED_CLUSTER',
+        ([name, value]) => value && !['MANAGED_CLUSTER', 'NETWORK_FILE'].includes(name),
       ),
     ),
   };
@@ -58,7 +61,7 @@ test('docker-compose.yml with nothing set is the cluster that kvctl starts with 
   const planned = read(clusterFile());
   expect(Object.keys(shipped.services)).toEqual(nodeIds(5));
   for (const [id, service] of Object.entries(shipped.services)) expect(comparable(service)).toEqual(comparable(planned.services[id]!));
-  expect(Object.keys(shipped.volumes ?? {})).toEqual(Object.keys(planned.volumes ?? {}));
+  expect([...Object.keys(shipped.volumes ?? {}), 'network']).toEqual(Object.keys(planned.volumes ?? {}));
 });
 
 test('docker-compose.yml takes every variable of a node, its limits, and other ports from the environment', () => {
@@ -132,7 +135,7 @@ test.each([
       expect(service).toMatchObject({ restart: 'no', mem_limit: '1g', cpus: '1', pids_limit: 100, read_only: true, cap_drop: ['ALL'] });
       expect(service).not.toHaveProperty('deploy');
       expect(service, "Docker's snap refuses no-new-privileges").not.toHaveProperty('security_opt');
-      expect(service.volumes).toEqual([`${id}:/data`]);
+      expect(service.volumes?.filter(isForData)).toEqual([`${id}:/data`]);
     }
     expect(parse(text)).not.toHaveProperty('version');
   },
@@ -141,7 +144,7 @@ test.each([
 test.each([0, 1, 9])('kvctl writes the file of a cluster of %i followers, on the ports that it chose', (followers) => {
   const { services, volumes } = read(clusterFile({ followers, port: 9100 }));
   expect(Object.keys(services)).toEqual(nodeIds(followers));
-  expect(Object.keys(volumes ?? {})).toEqual(nodeIds(followers));
+  expect(Object.keys(volumes ?? {})).toEqual([...nodeIds(followers), 'network']);
   expect(Object.values(services).map(({ ports }) => ports[0])).toEqual(
     nodeIds(followers).map((_, index) => `127.0.0.1:${9100 + index}:8000`),
   );
@@ -158,10 +161,10 @@ test('docker-compose.yml names only the pull policy that both Podman and docker-
   expect(policies).toEqual([undefined, ...Array(5).fill('never')]);
 });
 
-test('a cluster in memory has no volumes', () => {
+test('a cluster in memory has only the volume of the network', () => {
   const { services, volumes } = read(clusterFile({ store: 'memory' }));
-  expect(volumes).toEqual({});
-  for (const service of Object.values(services)) expect(service).not.toHaveProperty('volumes');
+  expect(volumes).toEqual({ network: {} });
+  for (const service of Object.values(services)) expect(service.volumes).toEqual(['network:/network']);
 });
 
 test('the token is in no file, but reaches the nodes by the environment of the one who calls Compose', () => {

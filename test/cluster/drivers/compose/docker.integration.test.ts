@@ -70,7 +70,7 @@ function writeRunning(home: string, port: number, host = 'here'): void {
 async function makeCluster(home: string, { engine }: DockerStandIn, port: number): Promise<void> {
   writeRunning(home, port);
   engine.images.add(imageName());
-  const services = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`] }]));
+  const services = Object.fromEntries(IDS.map((id) => [id, { volumes: [`${id}:/data`, 'network:/network'] }]));
   await composeText('lab', JSON.stringify({ services }), ['up', '--detach'], { timeoutMs: 60_000 });
 }
 
