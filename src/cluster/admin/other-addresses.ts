@@ -28,7 +28,7 @@ export interface AddressSurvey {
   readonly otherArguments: readonly number[];
   /** The variables in which the application would find the URL of another server. */
   readonly otherVariables: readonly VariablePlace[];
-  /** The variables of the files that the user has emptied or assigned, so that the value in the file must not take effect. */
+  /** The variables of the files, and other servers' URLs, that the user has emptied or assigned, so that no file may replace them. */
   readonly overriddenByUser: readonly string[];
   /** The files with another `DATABASE_URL` than the cluster's. That value takes effect only if a file is loaded over the environment. */
   readonly databaseUrlFiles: readonly string[];
@@ -63,11 +63,12 @@ export function surveyAddresses(state: ClusterState, { stores, variables, comman
   const inFiles = definitionsInFiles();
   const inEnvironment = Object.entries(process.env).map(([name, value = '']) => ({ name, value, file: null }));
   const inEffect = [...inEnvironment, ...inFiles.filter((each) => !isInEnvironment(each))].filter((each) => !isReplaced(each));
+  const reassigned = inEnvironment.filter((each) => assigned.includes(each.name) && isOtherUrl(each));
   const databaseUrls = inFiles.filter(({ name, value }) => name === 'DATABASE_URL' && value !== '' && leadsElsewhere(value));
   return {
     otherArguments: [...command.keys()].filter((position) => hasOtherUrl(command[position] as string, '(?<![\\w+])')),
     otherVariables: inEffect.filter(isOtherUrl).map(({ name, file }) => ({ name, file })),
-    overriddenByUser: inFiles.filter(isOverriddenByUser).map(({ name }) => name),
+    overriddenByUser: [...inFiles.filter(isOverriddenByUser), ...reassigned].map(({ name }) => name),
     databaseUrlFiles: databaseUrls.map(({ file }) => file),
   };
 }

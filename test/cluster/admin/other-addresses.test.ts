@@ -200,3 +200,8 @@ test('a directory and a named pipe are skipped', () => {
   execFileSync('mkfifo', [join(directory, '.env.test')]);
   expect(find('redis')).toEqual(NONE);
 });
+
+test("another server's URL in the environment stays assigned, whichever file a Makefile includes", () => {
+  vi.stubEnv('DIRECT_URL', 'postgres://dev@localhost:5432/dev');
+  expect(survey(['postgres'], 'sh', '-c', 'export DIRECT_URL="$DATABASE_URL"; make').overriddenByUser).toEqual(['DIRECT_URL']);
+});
