@@ -15,6 +15,7 @@ import { adviceOnDamage } from '../inspect/advice.ts';
 import type { Cluster } from '../inspect/cluster-ref.ts';
 import { linkedPaths } from '../inspect/data-files.ts';
 import { waitForLeader } from '../inspect/leader.ts';
+import { requireProtocol } from '../inspect/other-protocol.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
 import { crashedNodes } from '../inspect/status.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
@@ -139,6 +140,8 @@ async function stopAndStart(
 
   // A restart empties a running node that has its data in memory.
   const emptied = state.spec.store === 'memory' ? wanted.filter((id) => !stopped.includes(id)) : [];
+  // Nodes of another protocol cannot hand their keys over, so the advice is to export them.
+  if (emptied.length > 0 && !options.force) requireProtocol(state);
   if (emptied.length > 0) await checkDataLoss(state, emptied, options);
   const restarted = observed.filter(({ node }) => wanted.includes(node.id));
   const stuck = (await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? [];

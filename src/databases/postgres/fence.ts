@@ -7,7 +7,7 @@ export const FENCED = { default_transaction_read_only: 'on', synchronous_standby
 
 /** Makes a stopped primary start fenced, because its data may be an older copy. */
 export function fenceNextStart(dataDir: string): void {
-  // Without this file the cluster is new, or its gateway is of a release that would never lift the fence.
+  // Without this file no gateway has recorded anything, so there is no newer copy to protect.
   if (!existsSync(join(dirname(dataDir), 'refills.json'))) return;
   const lines = Object.entries(FENCED).map(([name, value]) => `${name} = '${value}'\n`);
   appendFileSync(join(dataDir, 'postgresql.auto.conf'), lines.join(''));

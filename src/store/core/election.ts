@@ -14,7 +14,7 @@
  * Nodes respond to both a pre-vote and a vote with their position. `start` in a message is that of the sender or
  * the receiver. See also INTERNALS.md, "Opening an epoch".
  *
- * The names of phases and messages are those of the HTTP API, and so cannot change.
+ * The names of the phases are those of the HTTP API, and so cannot change.
  */
 import type { Ms } from '../../lib/units.ts';
 import { ElectionRequests } from './election-requests.ts';

@@ -67,7 +67,7 @@ test('an older cluster serves its keys, gets no administrative call and no new n
 
 test('the advice for a cluster with its keys in memory keeps them', async () => {
   await startOlder('--store', 'memory');
-  const commands = [...(await kvctl(1, 'quorum 1')).matchAll(/`kvctl ([^`]+)`/g)].map(([, line]) => line);
+  const commands = [...(await kvctl(1, 'restart all')).matchAll(/`kvctl ([^`]+)`/g)].map(([, line]) => line);
   expect(commands).toEqual(['list -o ndjson > keys.ndjson', 'restart all --force', 'put --from keys.ndjson']);
   writeFileSync(join(home.path, 'keys.ndjson'), await kvctl(0, 'list -o ndjson'));
   await kvctl(0, 'restart all --force');
