@@ -233,6 +233,9 @@ export class Planner {
     const checked = this.check(action);
     if (!checked.ok) return checked;
     if (expected !== 'refused') {
+      const state =
+        action.kind === 'promote' && this.#isLeaderKnown ? this.#unavailable.get(this.#idsOf(action.nodes)[0] ?? '') : undefined;
+      if (state !== undefined) return fail(`expected a running node to promote, got one that is ${state} at that time`);
       this.#warnIfInapplicable(action, '');
       this.#apply(action);
     }

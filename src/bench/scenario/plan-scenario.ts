@@ -97,6 +97,8 @@ class ScenarioPlanner {
   #store: StoreName;
   /** The condition in which the present cluster began, and the steps whose actions have changed it since. */
   #initial: ClusterCondition;
+  /** The name of the last `put` step of each key, and whether a new cluster has replaced the one that it wrote to. */
+  readonly #puts = new Map<string, { readonly name: string; isDiscarded: boolean }>();
   #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
   /** Names the step that has set the quorum in force, for the rows that keep it. Empty for the first quorum of a cluster. */
   #quorumOrigin: Pick<MeasureStep, 'quorumFrom'> = {};
@@ -337,6 +339,7 @@ class ScenarioPlanner {
     const inForce = kindsBetween(this.#initial, this.#planner.unsweptCondition);
     const names = this.#actionSteps.filter(({ kind }) => inForce.has(kind)).map(({ name }) => `"${name}"`);
     this.#actionSteps = [];
+    for (const put of this.#puts.values()) put.isDiscarded = true;
     if (names.length === 0) return;
     const finding = `this sweep starts new clusters, which discard the effect of ${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
     throw new ScenarioMistake(
@@ -426,6 +429,10 @@ class ScenarioPlanner {
     const timeoutMs = config.timeout === undefined ? null : msOf(config.timeout);
     const title = `${kind} ${what} at ${node}`;
     const expect = expectationOf(config.expect);
+    if (kind === 'put') this.#puts.set(key, { name: step, isDiscarded: false });
+    const put = this.#puts.get(key);
+    if (put?.isDiscarded)
+      throw new ScenarioMistake(path, `a sweep starts new clusters, which discard the key of step "${put.name}": write it after the sweep`);
     this.#requireOk(path, this.#planner.select(node));
     // A quorum that is too large is allowed if the step expects an error.
     if (quorum !== null && expect.kind !== 'error') this.#requireOk(path, this.#planner.checkQuorum(quorum));
