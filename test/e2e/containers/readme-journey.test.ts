@@ -29,7 +29,7 @@ const PROGRESS: readonly RegExp[] = [
   /^(?:cluster|warm-up|load|expected) {2}/,
   /^(?:starting|stopping) (?:cluster "default"|\d nodes)$/,
   /^(?:reading quorum and network|restoring its settings|removing the temporary cluster|writing the report|compare the replicas)/,
-  /^(?:warm-up: \d+ writes|quorum \d|(?:kill|restart) [n\d,]{2,5}|(?:crash, )?quorum \d: \d+ (?:writes|ms))(?:, about [\d.]+ m?s)?$/,
+  /^(?:warm-up: \d+ writes|quorum \d|(?:kill|restart) [n\d,]{2,5}|(?:crash, )?quorum \d: \d+ (?:writes|ms))(?:, then wait for followers)?(?:, about [\d.]+ m?s)?$/,
   /^(?:wait up to [\d.]+ s for the replicas|waiting until all replicas are in sync|waiting for a response from [n\d, ]+)$/,
 ];
 
