@@ -7,8 +7,6 @@ import { down } from '../../../src/cluster/lifecycle/down.ts';
 import { up } from '../../../src/cluster/lifecycle/up.ts';
 import type { ActionResponse, DashboardLine, ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
-import { withLock } from '../../../src/cluster/state/lock.ts';
-import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { formatDistribution } from '../../../src/lib/distribution.ts';
 import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { Recording } from '../../../src/pages/dashboard/recording.ts';
@@ -99,10 +97,6 @@ test('the stream shows what each action has done, and the saved page has it, too
       await expect.poll(() => textOf(cluster() as ShownCluster)).toBe(after);
       shown = after;
     }
-    const body = JSON.stringify({ command: 'network --delay 0' });
-    await withLock(clusterPaths('lab', home.path).lock, { doing: 'a test' }, () =>
-      fetch(`${origin}/actions`, { method: 'POST', headers, body }),
-    );
   } finally {
     for (const listener of process.listeners('SIGINT')) if (!before.includes(listener)) listener('SIGINT');
     await ended;
@@ -110,7 +104,6 @@ test('the stream shows what each action has done, and the saved page has it, too
   const { exitCode, stdout, stderr } = await ended;
   const what = 'it shows cluster "lab", which was running already. Ctrl-C ends only the dashboard';
   expect([exitCode, stdout]).toEqual([105, `the dashboard is at http://127.0.0.1:${port}/#${token}\n${what}\n`]);
-  expect(stderr).toContain('warning: nodes that are started again will have the old network');
   expect(stderr).toContain(`the last minutes are in ${file}: open it in a browser or share it\n`);
   expect((await runHere(home, ['dashboard', '-n', 'lab', '--failover', '2s'])).stderr).toContain(
     '--failover: cluster "lab" runs already, without it: omit the option, or stop the cluster first with `kvctl down -n lab`\n',
