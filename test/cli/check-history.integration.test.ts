@@ -24,7 +24,7 @@ describe('check-history', () => {
     expect(readFileSync(page, 'utf8')).toBe(old);
   });
 
-  test.each(['ok', 'fail', 'info'])('warns unless a write was acknowledged, if the only write ends with %s', async (type) => {
+  test.each(['ok', 'fail', 'info'])('is inconclusive unless a write was acknowledged, if the only write ends with %s', async (type) => {
     const read = { process: 1, f: 'read', key: 'a', value: null };
     const write = { process: 0, f: 'write', key: 'a', value: 1 };
     const events = [
@@ -34,8 +34,8 @@ describe('check-history', () => {
       { ...write, type },
     ];
     writeFileSync(there('writes.json'), JSON.stringify(events));
-    const { exitCode, stderr } = await runHere(home, ['check-history', there('writes.json')]);
-    expect([exitCode, stderr.includes('warning: no write was acknowledged')]).toEqual([0, type !== 'ok']);
+    const { exitCode, stdout } = await runHere(home, ['check-history', there('writes.json')]);
+    expect([exitCode, /no\s+acknowledged\s+write/.test(stdout)]).toEqual(type === 'ok' ? [0, false] : [5, true]);
   });
 
   test('reads a JSON array as it reads a line for each event', async () => {

@@ -55,7 +55,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     },
   ],
   noRecommendation: [
-    String.raw`Recommended: quorum 1, which leaves every write on the follower if the leader fails\. Writes stop while either node is down\.`,
+    String.raw`Recommended: quorum 1, which keeps every write on both nodes; writes stop while either node is down\.`,
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [

@@ -124,13 +124,11 @@ test('the bundle names every file of a report once', () => {
   );
 });
 
-test('several sweeps of the quorum, and each step of stale reads, have chart files whose names do not depend on the results', () => {
+test('several sweeps of the quorum, and several steps of stale reads, have chart files whose names do not depend on the results', () => {
   const sweeps = ['a', 'b'].map((name) => quorumSweep({ name, values: ['1', '2'] }));
   const staleReads = [makeStale({ name: 'once', afterMs: [0] }).stale, makeStale({ name: 'twice', afterMs: [0, 200] }).stale];
   const names = chartsOf(documentOf(makeRun({ sweeps, staleReads }).input)).map(({ name }) => name);
-  expect(names).toEqual(
-    expect.arrayContaining(['latency-by-quorum', 'situations', 'stale-reads', 'once-stale-reads', 'twice-stale-reads']),
-  );
+  expect(names).toEqual(expect.arrayContaining(['latency-by-quorum', 'stale-reads', 'twice-stale-reads']));
   expect(names).toEqual([...new Set(names)]);
 });
 

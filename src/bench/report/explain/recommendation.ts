@@ -91,7 +91,7 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
   // The lowest quorum that survives the most failures: with 4 followers, quorum 2, which survives any 2 failed nodes.
   const safest = possibleQuorums.reduce((lowest, quorum) => (survivableFailures(quorum) > survivableFailures(lowest) ? quorum : lowest), 1);
   if (survivableFailures(safest) === 0)
-    return 'Recommended: quorum 1, which leaves every write on the follower if the leader fails. Writes stop while either node is down.';
+    return 'Recommended: quorum 1, which keeps every write on both nodes; writes stop while either node is down.';
 
   const failures = survivableFailures(safest) === 1 ? 'any one failed node' : `any ${survivableFailures(safest)} failed nodes`;
   const wasFollowerUnreachable = rows.some((row) => row.parity_at_last_ack.unreachable > 0);
