@@ -103,6 +103,7 @@ function shownReason(result: RunResult): string {
     case 'failed_writes':
       if (isScenario) return reasonWithExpectLine(result, deciding);
       return hasFailureCodes(result) ? 'writes failed; the reason is below the latency table' : result.reason;
+    case 'lost_writes':
     case 'failed_reads':
     case 'dropped_requests':
       return isScenario ? reasonWithExpectLine(result, deciding) : result.reason;
@@ -116,7 +117,7 @@ function reasonWithExpectLine(result: RunResult, findings: readonly Finding[]): 
 }
 
 /** Returns the line of a scenario file that covers these findings, which are of one kind. */
-export function expectLine({ sweeps }: RunResult, findings: readonly Finding[]): string {
+function expectLine({ sweeps }: RunResult, findings: readonly Finding[]): string {
   const steps = new Set(findings.map(({ step }) => step));
   // Each row of a sweep is a step of its own. If all have a finding, the name of the sweep selects them.
   const wholeSweeps = sweeps.filter(({ results }) => results.every(({ row }) => steps.has(row)));

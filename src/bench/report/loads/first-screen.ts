@@ -28,7 +28,6 @@ import { loadTable, notableNames } from './load-table.ts';
 import { changesChart, type DrawnLoads, latencyCharts } from './row-charts.ts';
 import { staleBlocks } from './stale-reads.ts';
 import { timelineChart } from './timeline-chart.ts';
-import { lossAdvice } from './verdict.ts';
 
 export function firstScreenBlocks(input: RunInput, loads: readonly LabelledLoad[], focus: LoadExperiment | null): Block[] {
   const { result } = input;
@@ -95,7 +94,7 @@ function firstTable(result: Run, loads: readonly LabelledLoad[], focus: LoadExpe
   const isFocusInTable = focus !== null && focus.loads.length > 0;
   const named = isFocusInTable ? namedMetricNames(focus) : [];
   const { title, table } = sweep === undefined ? loadTable(loads, named) : sweepTable(sweep, loads, named);
-  const notes = [...table.notes, ...distortionNotes(result), ...notableResponses(result), ...lossAdvice(result)];
+  const notes = [...table.notes, ...distortionNotes(result), ...notableResponses(result)];
   return { title, table: { ...table, notes } };
 }
 

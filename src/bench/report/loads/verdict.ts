@@ -14,7 +14,7 @@ import { checkingStepOf } from '../../analysis/verdict/step-checks.ts';
 import type { TonedLine } from '../document.ts';
 import { explainSteps } from '../explain/run.ts';
 import { missedExpectations } from '../kinds/kind.ts';
-import { expectLine, verdictLine } from '../verdict.ts';
+import { verdictLine } from '../verdict.ts';
 import { omitsTimeouts, timeoutsIn } from './load-measurements.ts';
 
 /** Returns the sentences about the first missed expectation, or else about failed steps; none if there is neither. */
@@ -45,12 +45,6 @@ export function mayShowClaim({ verdict, findings, is_changed: isChanged }: RunRe
   const tolerated = findings.filter((finding) => finding.accepted_by === 'accept_inconclusive');
   const doubts = [...unacceptedFindings(findings), ...tolerated];
   return doubts.every(({ kind }) => kind === 'unreliable_mean');
-}
-
-/** If lost writes have failed the run, returns the advice how the scenario file can expect them. */
-export function lossAdvice(result: RunResult): string[] {
-  const losses = unacceptedFindings(result.findings ?? []).filter(({ kind }) => kind === 'lost_writes');
-  return losses.length === 0 ? [] : [`To expect lost writes, add \`${expectLine(result, losses)}\`.`];
 }
 
 /**

@@ -3,7 +3,7 @@
 import { peakOf, staleAmong } from './check-followers.ts';
 import { showsPhases, tableLines } from './check-places.ts';
 import { hasPhases, isPeak, phasesOf } from './check-tables.ts';
-import { endOf, failuresIn, meanOf, provenLosses, type RawLoad, type RawRun, type Write } from './raw-run.ts';
+import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
 /** The comparisons of the replicas are recorded only in summary.json. */
 interface Stored {
@@ -49,7 +49,6 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^Each client reads right after its own write/, (_, { run }) => run.loads.some((load) => readsOwnWrites(load, run))],
   [/^writes\/s is too low/, (_, { run, table }) => table.includes('writes/s') && run.loads.some(({ concurrency }) => concurrency)],
   [/^Load "(.*)" ran at quorum (\d), which step/, ([name, quorum], { run }) => loadNamed(run, name)?.quorum === Number(quorum)],
-  [/^To expect lost writes, add/, (_, { run }) => run.loads.some((load) => provenLosses(load) > 0)],
   [
     /^Each read was due (\d+) ms after the acknowledgement\.$/,
     ([ms], { run }) => run.staleReads.every(({ afterMs }) => `${afterMs}` === ms),
