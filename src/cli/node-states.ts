@@ -16,7 +16,7 @@ export const NODE_STATES: Readonly<Record<string, NodeState>> = {
     remedy: 'Run `kvctl heal`.',
   },
   paused: { meaning: 'its process was stopped with SIGSTOP, as by `kvctl pause`', remedy: 'Run `kvctl resume n2`.' },
-  down: { meaning: 'it does not run (in JSON and CSV: `stopped`)', remedy: 'Run `kvctl restart n2`.' },
+  down: { meaning: 'it does not run (in the JSON and CSV of `status`: `stopped`)', remedy: 'Run `kvctl restart n2`.' },
   unreachable: { meaning: 'it may be running, but does not respond', remedy: 'Read `kvctl logs n2`.' },
   unknown: { meaning: 'kvctl reaches neither this node nor its leader', remedy: 'Check the addresses and the network.' },
   elsewhere: {

@@ -77,7 +77,7 @@ describe('delays without a known unit', () => {
     ['the followers', { followerReadMs: 1_000 }],
   ])('are seconds if a delay of 1 holds up %s for a second', async (_, program) => {
     const { settings, starts } = await configure({ file: UNKNOWN_UNIT, ...program });
-    expect(starts[0]).toMatchObject({ MIN_DELAY: '1', MAX_DELAY: '1' });
+    expect(starts[0]).toMatchObject({ MIN_DELAY: '1', MAX_DELAY: '2' });
     expect(settings).toMatchObject({ delayValues: { MAX_DELAY: '0.15' }, ownDelay: { max: 10_000 }, delayInOtherUnit: { max: 0.15 } });
   });
 
