@@ -31,7 +31,9 @@ function ask(ops: readonly RegisterOp[], judge: 'zones' | 'linearizability'): Re
   const { violations, verdict, why } = judgeHistory(history.value, { only: [judge] });
   const [violation] = violations;
   if (violation !== undefined) return { key: violation.key, message: violation.why };
-  assert(verdict === 'ok', `zones decide a history of unique values: ${why}`);
+  // A history without an acknowledged write can have a violation, but it cannot pass.
+  const hasAcknowledgedWrite = events.some(({ type, f }) => type === 'ok' && f !== 'read');
+  assert(verdict === 'ok' || !hasAcknowledgedWrite, `zones decide a history of unique values: ${why}`);
   return null;
 }
 
