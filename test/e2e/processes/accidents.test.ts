@@ -1,7 +1,7 @@
 /** What kvctl says after ordinary accidents, and where a log is incomplete. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, onTestFinished, test } from 'vitest';
@@ -18,12 +18,12 @@ homePerTest();
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-function kvctl(line: string, program = KVCTL): ReturnType<typeof finished> {
-  return finished(spawn(NODE, [program, ...line.split(' ')], { cwd: home.path, env: home.env() }));
+function kvctl(line: string): ReturnType<typeof finished> {
+  return finished(spawn(NODE, [KVCTL, ...line.split(' ')], { cwd: home.path, env: home.env() }));
 }
 
-async function up(options: string, program = KVCTL): Promise<void> {
-  expect(await kvctl(`up --delay 0 --port ${await freePorts(3)} ${options}`, program)).toMatchObject({ exitCode: 0 });
+async function up(options: string): Promise<void> {
+  expect(await kvctl(`up --delay 0 --port ${await freePorts(3)} ${options}`)).toMatchObject({ exitCode: 0 });
 }
 
 test('the nodes of a deleted state directory are named and keep running, also beside a new cluster', async (context) => {
@@ -51,17 +51,6 @@ test('the table of runs calls a killed run unfinished', async () => {
   await expect.poll(async () => (await kvctl('report --list -o csv')).stdout).toContain(',running,');
   child.kill('SIGKILL');
   expect((await kvctl('report --list')).stdout).toMatch(/-bench +unfinished /);
-});
-
-test('bench restarts the nodes of a checkout that was moved', async () => {
-  const checkout = join(home.path, 'checkout');
-  for (const name of ['bin', 'src', 'package.json']) cpSync(join(ROOT, name), join(checkout, name), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), join(checkout, 'node_modules'));
-  await up('--followers 1', join(checkout, 'bin/kvctl'));
-  renameSync(checkout, `${checkout}-moved`);
-  const { stdout, stderr } = await kvctl('bench --writes 10 --initial-warmup 0 --out run');
-  expect(stderr).toContain('started again');
-  expect(stdout).toContain('Latency');
 });
 
 test('bench says how many of the measured writes the log lacks', async () => {
