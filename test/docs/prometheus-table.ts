@@ -8,7 +8,7 @@ export function prometheusTable(): string[] {
   const ofGateway = new CommonMetrics().registry;
   const rows = new Metrics(startN2(), new Clock(() => undefined)).registry.getMetricsAsArray().map((metric) => {
     const { name, type, help } = metric;
-    // The types of prom-client omit this member.
+    // The types of the package omit this member.
     const { labelNames } = metric as typeof metric & { labelNames: readonly string[] };
     const labels = labelNames.length === 0 ? '' : `{${labelNames.join(',')}}`;
     return [`\`${name}${labels}\``, `${type}`, ofGateway.getSingleMetric(name) ? help : `${help} Not for databases.`];

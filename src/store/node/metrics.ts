@@ -1,7 +1,7 @@
 /** Prometheus metrics of a node. Their names, units and labels must not change, because users' dashboards depend on them. */
 
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { Counter, Gauge, Histogram, Registry } from '@prometheus-io/client';
 import type { Clock } from '../../io/clock.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { ReplicaStatus } from '../api/api.ts';
