@@ -18,7 +18,7 @@ x-environment: &environment
   MAX_DELAY_MS: "${MAX_DELAY_MS:-}"
   MIN_DELAY: "${MIN_DELAY:-}"
   MAX_DELAY: "${MAX_DELAY:-}"
-  SEED: "${KVCTL_SEED:-1}"
+  SEED: "${KVCTL_SEED:-10}"
   STORE: "${KVCTL_STORE:-sqlite}"
   CLUSTER_TOKEN: "${CLUSTER_TOKEN:-}"
   REQUEST_TIMEOUT: "${REQUEST_TIMEOUT:-}"

@@ -111,7 +111,7 @@ spec:
             # Automatic failover: the time in ms that the leader may be silent. "0" turns it off; use `kvctl promote` instead.
             - { name: FAILOVER_MS, value: "2000" }
             # The seed of the random delays: the same seed draws the same delays.
-            - { name: SEED, value: "1" }
+            - { name: SEED, value: "10" }
             # A subdirectory, because a new disk has a directory lost+found at its root, and a node's data directory must be its own.
             - { name: DATA_DIR, value: /data/node }
             - name: POD_NAME

@@ -57,7 +57,7 @@ x-environment: &environment
   # Automatic failover: the time in ms that the leader may be silent. "0" turns it off; use `kvctl promote` instead.
   FAILOVER_MS: "2000"
   # The seed of the random delays: the same seed draws the same delays.
-  SEED: "1"
+  SEED: "10"
 
 services:
   n1:

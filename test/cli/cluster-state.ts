@@ -12,7 +12,7 @@ import { TOKEN } from '../support/real-node.ts';
 
 export function writeClusterState(home: string, name: string, ids: readonly string[], more: ClusterSpecInput = {}): void {
   const paths = clusterPaths(name, home);
-  const spec = parseSpec({ name, followers: ids.length - 1, quorum: 0, delay: '0', store: 'memory', ...more });
+  const spec = parseSpec({ name, followers: ids.length - 1, quorum: 0, delay: '0', store: 'memory', seed: 1, ...more });
   const plan = planCluster(spec, 1, paths, TOKEN);
   const nodes = stoppedNodes(plan).map((node) => ({ ...node, port: 1, url: 'http://127.0.0.1:1' }));
   const times = { created_at: '2026-01-01T00:00:00.000Z', born_at: '2026-01-01T00:00:01.000Z' };

@@ -97,7 +97,8 @@ const ENTRIES = {
   program: { of: 'cluster', noun: 'program', default: 'kvctl', phrase: (value) => value },
   target: { of: 'cluster', noun: 'target', phrase: () => null },
   settings: { of: 'cluster', noun: 'settings', phrase: (value) => value },
-  seed: { of: 'cluster', noun: 'seed', isNumber: true, default: '1', phrase: (value) => `seed ${value}` },
+  // A report has the seed below its title, and in the command that repeats the run.
+  seed: { of: 'cluster', noun: 'seed', isNumber: true, phrase: () => null },
 } as const satisfies Record<string, Condition>;
 
 export type ConditionName = keyof typeof ENTRIES;

@@ -6,7 +6,7 @@
  */
 import { z } from 'zod';
 import { type Action, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
-import { SETTINGS } from '../../cluster/spec/spec.ts';
+import { DEFAULT_SEED, SETTINGS } from '../../cluster/spec/spec.ts';
 import { parseDelays } from '../../lib/delay-plan.ts';
 import { DELAY_KINDS, meanOf, parseDistribution } from '../../lib/distribution.ts';
 import { API_ERRORS } from '../../lib/errors.ts';
@@ -323,7 +323,12 @@ export const scenarioSchema = z
         'The headline of the report if the run passes, unless `--set` has changed the experiment. An unreliable mean does not prevent it.',
       ),
     target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
-    seed: z.int().min(0).max(Number.MAX_SAFE_INTEGER).default(1).describe('The seed of keys, operations and delays (default 1).'),
+    seed: z
+      .int()
+      .min(0)
+      .max(Number.MAX_SAFE_INTEGER)
+      .default(DEFAULT_SEED)
+      .describe(`The seed of keys, operations and delays (default ${DEFAULT_SEED}).`),
     cluster: z
       .strictObject({
         followers: followers.optional(),

@@ -6,7 +6,7 @@ import type { ClusterExperiment } from '../../bench/plan/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { FAULT_KINDS, type FaultKind } from '../../cluster/model/action.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
-import { DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import { DEFAULT_FOLLOWERS } from '../../cluster/spec/spec.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { fail, type Result } from '../../lib/result.ts';
 import { formatMs, parseDuration } from '../../lib/units.ts';
@@ -17,6 +17,9 @@ import { runAndPrint } from '../experiment/run-and-print.ts';
 import { engineNamed, PROMOTING_ENGINES, storeOption } from '../options/engine.ts';
 import { failoverOption, failoverSetting } from '../options/failover.ts';
 import { choice, duration, durationOption, examples, integer, orUsage, parsedBy, path, someOf } from '../options/parsers.ts';
+
+/** The seed chooses the schedule of faults, which stays the same from one release to the next. */
+const DEFAULT_CHAOS_SEED = 1;
 
 interface ChaosCommandOptions {
   /** Duration of the faults, in ms. */
@@ -69,7 +72,7 @@ export function describe(command: Command): void {
     .option('--clients <n>', 'clients, each with one request at a time', integer(1, 50), 5)
     .option('--keys <n>', 'number of keys; few keys cause more conflicts', integer(1, 100), 5)
     .option('--rate <n>', 'maximum requests per second of all clients', integer(1, 1000), 100)
-    .option('--seed <n>', 'seed of schedule, requests and delays', integer(0), DEFAULT_SEED)
+    .option('--seed <n>', 'seed of schedule, requests and delays', integer(0), DEFAULT_CHAOS_SEED)
     .option('--port <port>', 'port of n1', integer(0))
     .addOption(new Option('--target <kind>', 'where the cluster runs (default: local)').choices(TARGETS))
     .option('--dry-run', 'print the schedule and do nothing')

@@ -41,7 +41,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   settings: [null, 'WINDOW=1'],
   seed: ['1', '2'],
 };
-const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'target'];
+const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'target', 'seed'];
 const USUAL: Conditions = Object.fromEntries(CONDITION_NAMES.map((name) => [name, VALUES[name][0]]));
 
 function runWith(changes: Conditions): RunResult {

@@ -13,7 +13,7 @@ test.each<[string, string]>([
   ['within the fence of a chat', `\`\`\`yaml\n${SMALLEST}\`\`\`\n`],
   ['in JSON', '{"name": "t", "why": "w", "steps": [{"load": {}}]}'],
 ])('a file %s has the defaults of everything that it leaves out', (_name, text) => {
-  const scenario = { name: 't', why: 'w', target: 'local', seed: 1, cluster: {}, steps: [{ load: {} }], accept_inconclusive: false };
+  const scenario = { name: 't', why: 'w', target: 'local', seed: 10, cluster: {}, steps: [{ load: {} }], accept_inconclusive: false };
   expect(loadScenario(text)).toMatchObject({ ok: true, value: { scenario } });
 });
 

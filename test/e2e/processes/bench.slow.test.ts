@@ -91,7 +91,7 @@ test('`nohup kvctl bench` goes on when the terminal is closed, and leaves only t
   const plot = realpathSync(fileOf('charts', 'latency-vs-quorum.png'));
   expect(JSON.parse(stdout)).toMatchObject({ ...jsonOf(fileOf('summary.json')).sweeps[0], plot });
   expect(JSON.parse(stdout)).toMatchObject({ results: Array(2).fill({ successes: 20 }), parity: Array(2).fill({ status: 'match' }) });
-  expect(readFileSync(fileOf('report.html'), 'utf8')).toContain('--seed 1</code>');
+  expect(readFileSync(fileOf('report.html'), 'utf8')).toContain('--seed 10</code>');
   expect(listNames(home.path)).toEqual([]);
 });
 

@@ -143,7 +143,7 @@ test('the seed and each field of the cluster change their own conditions', async
     loss: [null, '1 %'],
     failover: [null, '30 s'],
     settings: [null, 'QUORUM_TIMEOUT_MS=9000'],
-    seed: ['1', '7'],
+    seed: ['10', '7'],
   });
 });
 

@@ -53,13 +53,13 @@ test('a change over HTTP is named by status, is never copied, and ends with the 
     'at n1, the loss to n2 and n3 is 1 instead of 0, until kvctl next changes the network',
     'at n2, the delay to n3 is 9 instead of 0 ms, until kvctl next changes the network',
     'at n2, the link to n3 is cut for outgoing messages instead of open, until kvctl next changes the network',
-    'at n2, the seed is 4 instead of 1, until kvctl next changes the network',
+    'at n2, the seed is 4 instead of 10, until kvctl next changes the network',
   ]);
   expect(settings.cuts).toEqual(['n2>n3']);
   await json('network --delay 6 --node n2');
   expect(await json('status')).not.toHaveProperty('warnings');
   await json('promote n2');
-  expect(await json('network')).toMatchObject({ seed: 1, nodes: { n1: { delay: '0', loss: 0 }, n3: { delay: '0', loss: 0 } } });
+  expect(await json('network')).toMatchObject({ seed: 10, nodes: { n1: { delay: '0', loss: 0 }, n3: { delay: '0', loss: 0 } } });
 });
 
 test('the network changes without a leader, and status has the cuts of nodes that cannot be asked', async () => {
