@@ -1,7 +1,7 @@
 /** `npm run check:texts`: prints what the linter of the code cannot find in texts, and exits with 1 if there is anything. */
 import { wrongFailureNumbers } from './lint/failure-numbers.ts';
 import { invalidForms } from './lint/github-files.ts';
-import { brokenLinks, missingSecurityTests } from './lint/links.ts';
+import { brokenLinks, missingNamedPages, missingSecurityTests } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
 import { unusualPhrases } from './lint/phrases.ts';
 import { backtrackingExpressions } from './lint/regular-expressions.ts';
@@ -9,6 +9,7 @@ import { testsThatNeverRun } from './lint/test-sets.ts';
 
 const checks = [
   brokenLinks,
+  missingNamedPages,
   missingSecurityTests,
   unusualPhrases,
   wrongFailureNumbers,

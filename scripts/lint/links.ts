@@ -1,28 +1,43 @@
-/** Finds links in the manual whose file or heading does not exist, in the repository or in the installed package. */
+/** Finds links and references whose file or heading does not exist, in the repository or in the installed package. */
 import { dirname, join } from 'node:path';
 import { exists, filesLike, textOf } from './project-files.ts';
 
 /** A link of Markdown, or a picture in HTML, which can have a width. */
 const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g;
 
+/** A page of the manual as a message or a comment names it, as in `docs/http.md#errors` or `docs/protocol.md, "Reading"`. */
+const NAMED_PAGE = /(?<![\w/])(docs\/[\w-]{1,60}\.md)(?:#([\w-]{1,80})|, "([^"\n]{1,80})")?/g;
+
 /** The package has this page, because README.md links to it, but not the sources from which its excerpts are taken. */
 const TOUR = 'src/README.md';
 
 export function brokenLinks(): string[] {
-  return filesLike('*.md', 'docs/*.md', 'src/**/*.md', 'test/*.md', 'test/perf/*.md').flatMap(brokenLinksIn);
+  const pages = filesLike('*.md', '.github/*.md', '{docs,examples}/*.md', 'src/**/*.md', 'test/*.md', 'test/{perf,released}/*.md');
+  return pages.flatMap(brokenLinksIn);
 }
 
-/** SECURITY.md names the tests of each promise by their paths below `test/`. */
+/** Messages, reports and comments send their readers to the manual, too. */
+export function missingNamedPages(): string[] {
+  const files = filesLike('{src,scripts}/**/*.ts', '{deploy,lessons,scenarios}/*.{yaml,json}', 'docker-compose.yml', 'docs/*.{md,json}');
+  return files.flatMap((file) =>
+    [...textOf(file).matchAll(NAMED_PAGE)]
+      .filter(([, page = '', anchor, heading]) => !isThere(page, heading === undefined ? anchor : anchorOf(heading)))
+      .map(([name]) => `${file}: ${name} does not exist`),
+  );
+}
+
+/** The last column of the tables in SECURITY.md names the tests of each promise, by their paths below `test/`. */
 export function missingSecurityTests(): string[] {
-  const paths = textOf('SECURITY.md').match(/(?<=`)[\w/.-]+\.test\.ts(?=`)/g) ?? [];
+  const rows = textOf('SECURITY.md').match(/^\|.*/gm) ?? [];
+  const paths = rows.flatMap((row) => [...(row.split('|').at(-2) ?? '').matchAll(/`([^`]+)`/g)].map(([, path = '']) => path));
+  if (paths.length === 0) throw new Error('expected tables with the paths of tests in SECURITY.md');
   return paths.filter((path) => !exists(join('test', path))).map((path) => `SECURITY.md: test/${path} does not exist`);
 }
 
 function brokenLinksIn(page: string): string[] {
-  return [...textOf(page).matchAll(LOCAL_LINK)].flatMap(([link, path = '', heading]) => {
+  return [...textOf(page).matchAll(LOCAL_LINK)].flatMap(([link, path = '', anchor]) => {
     const target = path === '' ? page : join(dirname(page), path);
-    const isThere = exists(target) && (heading === undefined || anchorsOf(target).includes(heading));
-    if (!isThere) return [`${page}: the target of ${link.slice(1)} does not exist`];
+    if (!isThere(target, anchor)) return [`${page}: the target of ${link.slice(1)} does not exist`];
     const isMissingInPackage = isPackaged(page) && !isPackaged(target) && page !== TOUR;
     return isMissingInPackage ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
   });
@@ -34,9 +49,13 @@ function isPackaged(path: string): boolean {
   return [...files, 'README.md', 'LICENSE', 'package.json'].some((entry) => path === entry || path.startsWith(`${entry}/`));
 }
 
-/** Returns the anchors that GitHub makes of the headings. */
-function anchorsOf(page: string): string[] {
-  const headings = textOf(page).match(/(?<=^#+ ).+$/gm) ?? [];
-  const plain = headings.map((heading) => heading.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, ''));
-  return plain.map((heading) => heading.replaceAll(' ', '-'));
+function isThere(path: string, anchor: string | undefined): boolean {
+  if (!exists(path)) return false;
+  return anchor === undefined || (textOf(path).match(/(?<=^#+ ).+$/gm) ?? []).map(anchorOf).includes(anchor);
+}
+
+/** Returns the anchor that GitHub makes of a heading. */
+function anchorOf(heading: string): string {
+  const plain = heading.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, '');
+  return plain.replaceAll(' ', '-');
 }
