@@ -12,7 +12,7 @@
 #
 # A new image goes to one node after the other, the leader last, and not by `docker stack deploy`, which would stop them all at once:
 #   for n in 6 5 4 3 2 1; do docker service update --image kvctl-node:NEW "kvctl_n$n"; done
-# If the new image has another protocol (docs/upgrade.md), writes fail until most nodes have it.
+# If the new image has another protocol (docs/installation.md#upgrade), writes fail until most nodes have it.
 #
 # The nodes are fixed when the cluster first starts: choose their number before, and do not scale the services.
 
