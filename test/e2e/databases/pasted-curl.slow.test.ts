@@ -17,7 +17,7 @@ import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
 const SHELLS = ['bash', 'zsh'].filter((shell) => spawnSync(shell, ['-c', ':']).status === 0);
-const MANUAL = readFileSync(join(packageRoot, 'docs/curl.md'), 'utf8').replaceAll(/^\$ /gm, '');
+const MANUAL = readFileSync(join(packageRoot, 'docs/first-cluster.md'), 'utf8').replaceAll(/^\$ /gm, '');
 
 interface Target {
   readonly home: Home;
