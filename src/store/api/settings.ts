@@ -41,7 +41,7 @@ export const NUMBER_SETTINGS = {
     min: 100,
     max: 600_000,
     hasOff: true,
-    meaning: 'how long the leader may be silent before [automatic failover](leader-change.md#automatic-failover)',
+    meaning: 'how long the leader may be silent before [automatic failover](recovery.md#automatic-failover)',
   },
   RETRANSMIT_MS: { kind: 'number', default: 200, min: 1, max: 60_000, meaning: 'time after which a lost record is sent again' },
   BATCH_MAX: { kind: 'integer', default: 256, min: 1, max: 100_000, meaning: 'maximum number of records per request to a follower' },

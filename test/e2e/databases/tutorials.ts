@@ -11,7 +11,7 @@ import { homeOfTest } from '../home-per-test.ts';
 /** By page: what a reader may try before the cluster is removed, besides the faults in the page's tables. */
 const EXPERIMENTS = {
   'first-cluster.md': ['network --delay 3000 --node n6', 'kill n6', 'restart n6', 'network --delay 0-1000'],
-  'leader-change.md': ['restart leader', 'put greeting again'],
+  'recovery.md': ['restart leader', 'put greeting again'],
 };
 export const TUTORIALS = Object.keys(EXPERIMENTS) as (keyof typeof EXPERIMENTS)[];
 const REMEDY = /`kvctl ((?:restart|resume|heal|promote|quorum|up)\b[^`]*)`/g;

@@ -1,4 +1,4 @@
-/** The safety contract of docs/leader-change.md, case by case. The cases of a store share a cluster with two followers. */
+/** The safety contract of docs/recovery.md, case by case. The cases of a store share a cluster with two followers. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { beforeEach, describe, expect, onTestFinished, type TestContext, test } from 'vitest';
 import { HELD } from '../../../support/gate.ts';

@@ -1,4 +1,4 @@
-/** The stores that the safety contract covers (docs/leader-change.md), and all ways in which the suite treats one of them differently. */
+/** The stores that the safety contract covers (docs/recovery.md), and all ways in which the suite treats one of them differently. */
 export const STORES = ['kvctl', 'postgres', 'mariadb', 'redis'] as const;
 export type Store = (typeof STORES)[number];
 
