@@ -3,6 +3,15 @@
  *
  * Invariant: every query parameter and body member is parsed, refused or named in `ignored`, and only a read ignores a condition.
  * No result refers to the text of the body, because a request keeps the results while it waits.
+ *
+ * - A condition where it does not work is refused (misplaced-conditions.ts), also in another spelling or place, such as `dryRun`,
+ *   `options.dry_run` or the header `X-Dry-Run`, and also by the writes of a lab's API. A node does not look within `value`.
+ * - An unknown or repeated query parameter is refused by `DELETE /admin/hold`, and by routes that have parameters, except `/ready`.
+ *   Otherwise it is ignored.
+ * - An unknown field of a body is refused by `/admin` routes that have fields, and otherwise ignored.
+ * - Of a repeated field of a body, the last one counts, and the others are ignored.
+ * - A request that changes something is refused if its body is neither empty nor an uncompressed JSON object, because another body could
+ *   hide a condition. In `ignored`, the name `body` stands for the body of a read that is not a JSON object.
  */
 import type * as z from 'zod/mini';
 import { KvctlError } from '../../lib/errors.ts';
