@@ -6,7 +6,7 @@ import { commandLine } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 
-const REFERENCE = 'See docs/exec-command.md#your-other-databases';
+const REFERENCE = 'See docs/applications.md#checks-for-other-servers';
 const GUARD_ADVICE = 'Guard tests that delete data: docs/applications.md#guard-your-other-databases';
 
 export const PRIMARY_UNUSED = [

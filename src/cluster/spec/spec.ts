@@ -117,7 +117,7 @@ export function explainRefusedSettings({ title, settingStatement }: StoreTraits)
   const refusal = `expected none with ${title}, because kvctl passes settings only to the nodes of its own store`;
   if (settingStatement === null) return refusal;
   const remedy = `connect to each node with the URLs of ${suggest('env --admin')}, and run \`${settingStatement}\``;
-  return `${refusal}. To change a setting of ${title}, ${remedy}; see docs/exec-command.md`;
+  return `${refusal}. To change a setting of ${title}, ${remedy}; see docs/engines.md#change-a-setting-of-the-database`;
 }
 
 /**

@@ -141,8 +141,8 @@ test.for([
   expect(find('redis', ...line.split(' ')).variables).toHaveLength(isAssigned ? 0 : 1);
 });
 
-test.for(['applications.md', 'exec-command.md'])('the assignments that %s shows are not refused', (page) => {
-  const manual = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
+test('the assignments that the manual shows are not refused', () => {
+  const manual = readFileSync(new URL('../../../docs/applications.md', import.meta.url), 'utf8');
   const scripts = Array.from(manual.matchAll(/sh -c '([^']*_URL=[^']*)'/g), ([, script = '']) => script);
   expect(scripts.length).toBeGreaterThan(2);
   for (const script of scripts) {
