@@ -42,7 +42,7 @@ export const NODE_STATES: Readonly<Record<string, NodeState>> = {
   blocked: { meaning: "a session on a database's replica stops its replay", remedy: 'End that session.' },
   stuck: {
     meaning: 'it cannot catch up without a repair',
-    remedy: 'Do what `status` says. For a database, see [the causes](engine-limits.md#a-stuck-replica).',
+    remedy: 'Do what `status` says. For a database, see [the causes](engines.md#a-stuck-replica).',
   },
   replaced: { meaning: 'it is an old leader that does not know the new one', remedy: 'Run `kvctl heal`.' },
 };

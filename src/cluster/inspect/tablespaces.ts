@@ -10,7 +10,7 @@ export function tablespaceWarnings(cluster: Cluster): string[] {
   return [...new Set(locations)].map(
     (location) =>
       `all nodes write to the files of the tablespace in ${JSON.stringify(location)}, which damages its tables. ` +
-      'Use the default tablespace, or see "Tablespaces" in docs/engine-limits.md',
+      'Use the default tablespace, or see "Tablespaces" in docs/engines.md',
   );
 }
 

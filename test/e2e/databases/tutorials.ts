@@ -42,7 +42,7 @@ export async function followTutorial(engine: EngineName, page: (typeof TUTORIALS
   await reader.type({ line: 'down --purge' });
 }
 
-/** Returns the commands for the page's first cluster, without what docs/engine-limits.md lists as not supported. */
+/** Returns the commands for the page's first cluster, without what docs/engines.md lists as not supported. */
 function stepsOf(engine: EngineName, page: (typeof TUTORIALS)[number]): Step[] {
   const [text = ''] = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8').split(
     /## (?:Automatic failover|Follow a write)/,

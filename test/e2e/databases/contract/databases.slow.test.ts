@@ -1,4 +1,4 @@
-/** The safety contract of docs/engine-limits.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
+/** The safety contract of docs/engines.md, in states that only a database has. The cases of a database share a cluster with two replicas. */
 
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ async function downAndUp(): Promise<void> {
 
 /** Runs the command that the manual has for this database. */
 async function readCopy(database: Database, directory: string): Promise<string> {
-  const manual = readFileSync(join(packageRoot, 'docs', 'engine-limits.md'), 'utf8');
+  const manual = readFileSync(join(packageRoot, 'docs', 'engines.md'), 'utf8');
   const [command = ''] = new RegExp(`sh ${database}\\.sh COPY [^\`]+`).exec(manual) ?? [];
   using home = new Home();
   const options = { cwd: join(packageRoot, 'examples', 'read-copy'), env: { COPY: directory, HOME: home.path }, timeout: 120_000 };
