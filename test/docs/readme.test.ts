@@ -10,6 +10,7 @@ import { NODE_STATES } from '../../src/cli/node-states.ts';
 import { API_ERRORS, EXIT } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
 import { isUpdating } from '../support/datadriven/golden-tests.ts';
+import { checkTables } from './check-tables.ts';
 import { prometheusTable } from './prometheus-table.ts';
 import { runFileTables } from './run-file-tables.ts';
 import { metricTable, scenarioTables } from './scenario-tables.ts';
@@ -57,6 +58,7 @@ const REFERENCE = 'scenario-reference.md';
 it.each([
   { page: 'command-line.md', name: 'states', source: 'src/cli/node-states.ts', table: stateTable },
   { page: 'exit-codes.md', name: 'codes', source: 'src/cli/exit-codes.ts', table: exitCodeTable },
+  { page: 'grading.md', name: 'checks', source: 'src/grader/checks', table: checkTables() },
   { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
   { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
   { page: 'http.md', name: 'metrics', source: 'src/store/node/metrics.ts', table: prometheusTable() },

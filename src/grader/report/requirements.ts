@@ -8,7 +8,7 @@ export function checksIn(part: Check['part']): readonly Check[] {
   return CHECKS.filter((check) => check.part === part);
 }
 
-/** Returns the list as a page of Markdown, which is also docs/requirements.md. */
+/** Returns the list as a page of Markdown. */
 export function requirementsPage(): string {
   return [
     '# The checks of `kvctl check`',

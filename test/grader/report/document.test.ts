@@ -114,7 +114,7 @@ test.each([
 });
 
 test('what is checked is listed before the first run', async () => {
-  await expect(requirementsPage()).toMatchFileSnapshot('../../../docs/requirements.md');
+  await expect(requirementsPage()).toMatchFileSnapshot('golden/requirements.md');
 });
 
 test('only the page of a submission that did not start has the command that starts it', () => {

@@ -1,0 +1,15 @@
+/** Generates the list of checks in docs/grading.md. */
+import { PART_TITLES } from '../../src/grader/harness/check.ts';
+import { checksIn } from '../../src/grader/report/requirements.ts';
+import { ASKED_OF_FILE } from '../../src/labs/compose/services.ts';
+import { table } from './markdown.ts';
+
+function partOf(part: keyof typeof PART_TITLES): string[] {
+  const rows = checksIn(part).map(({ id, title }) => [`\`${id}\``, title]);
+  return [`### ${PART_TITLES[part]}`, '', ...table(['check', 'what it asks for'], rows), ''];
+}
+
+export function checkTables(): string[] {
+  const needs = Object.values(ASKED_OF_FILE).map((line) => `- ${line}`);
+  return [...partOf('task'), 'The Compose file needs:', '', ...needs, '', ...partOf('files'), ...partOf('beyond')];
+}
