@@ -1,7 +1,8 @@
 /**
  * Runs the checks one after the other. If something that a check needs is missing, its verdict is unknown. If a server stops answering
  * during a check, that check has failed, and the servers are started again; if that is not possible, all later checks are unknown.
- * A check that has failed while kvctl was suspended is repeated.
+ * A check that has failed while kvctl was suspended is repeated. If kvctl is suspended again, a failure that rests on a timeout or on
+ * measured times becomes unknown, and kvctl does not store the result. A wrong response remains a failure.
  */
 
 import { stillMsBetween } from '../io/suspension.ts';

@@ -50,8 +50,8 @@ export interface FollowerContext {
   /** The leader's newest version after all readings. */
   readonly lastHead: DumpedVersion;
   /**
-   * The version up to which the follower claimed to have every write in the first reading (docs/protocol.md, "Followers that were
-   * down"). Null for a database, where commits become visible in another order than their versions.
+   * The version up to which the follower claimed to have every write in the first reading (src/store/INTERNALS.md, "Links and
+   * catch-up"). Null for a database, where commits become visible in another order than their versions.
    */
   readonly watermark: DumpedVersion | null;
   /** True if the follower was read again although it has not reached the checkpoint, because it no longer applies the log. */

@@ -266,7 +266,8 @@ export class Monitor {
 
   /**
    * A replica can have received commits that it shows only after the next one (`mayHideCommits`), so the primary commits an empty
-   * transaction. One is enough, so a replica that is slow to apply it causes no more.
+   * transaction. One is enough, so a replica that is slow to apply it causes no more. Until the replica has applied that commit, it
+   * counts as behind.
    */
   async #revealCommits(node: number, phase: PrimaryPhase): Promise<void> {
     const { leadership, servers, engine } = this.#context;
