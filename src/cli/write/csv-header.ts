@@ -1,101 +1,92 @@
 /**
  * Finds the header of a CSV file for `put --from`, below a title, comments, Excel's `sep=` or PowerShell's `#TYPE`.
  *
- * Invariant: a row above the header that has a key and as many cells as the header is an error, unless it is a title or a
+ * Invariant: a row above the header that has a key, a value and as many cells as the header is an error, unless it is a
  * comment, or an empty row separates it from the header. Sorting leaves no empty row between entries.
  */
-import { CsvError, parse } from 'csv-parse/sync';
+import { type Info, parse } from 'csv-parse/sync';
 import { jsonStart } from '../../lib/text.ts';
 import { usage } from '../options/parsers.ts';
 import { type Fields, requiredNames } from './fields.ts';
 
-export interface CsvHeader {
+export interface CsvRow {
+  readonly cells: readonly string[];
   readonly delimiter: string;
+  /** The row as the file has it, with its line end. */
   readonly text: string;
-  /** The lines above the header. */
-  readonly preamble: readonly string[];
-  /** True if the line may be a comment or a title that names the columns, so that a later header wins. */
-  readonly mayBeComment: boolean;
+  readonly line: number;
+  readonly above: readonly CsvRow[];
 }
 
-/** The header must be within this many lines of the first text. */
+/** The header must be within this many lines and characters of the beginning. */
 export const MAX_HEADER_LINE = 100;
-export const LINE_ENDS = ['\r\n', '\n', '\r'];
+export const MAX_HEADER_CHARACTERS = 2 ** 20;
+/** Python on Windows can end each row with the first of these. */
+export const LINE_ENDS = ['\r\r\n', '\r\n', '\n', '\r'];
+const LINE_END = new RegExp(LINE_ENDS.join('|'));
 const DELIMITERS = [',', ';', '\t', '|'];
-const DECLARED_DELIMITER = /^"?sep=(.)/i;
-/** A first column may be named `#` or `# id`. */
-const COMMENT = /^#[^,;\t|]{0,200}(?::|\w \w)/;
-/** A key like `#fff` or `#general` does not begin a comment. */
-const HASH_KEY = /^#[\p{L}\d][^\s=]*(?<!:)$/u;
-/** A longer line is data, and parsing it with each delimiter would be slow. */
-const MAX_HEADER_LENGTH = 2 ** 20;
+const COMMENT = /^#(?:TYPE)? /;
 
-/** Returns the header if the row that ends with the last of the lines has the columns of the key and the value. */
-export function headerAtEnd(lines: readonly string[], fields: Fields): CsvHeader | null {
-  const start = startOfLastRow(lines);
-  const text = lines.slice(start).join('\n');
-  const delimiter = delimitersOf(lines).find((each) => {
-    const columns = cellsOf(text, each).map(columnName);
-    return requiredNames(fields).every((name) => columns.includes(columnName(name)));
-  });
-  if (delimiter === undefined) return null;
-  return { text, delimiter, preamble: lines.slice(0, start), mayBeComment: COMMENT.test(text) || !text.includes(delimiter) };
-}
-
-/** A quoted cell may contain line breaks. The first and the last line of such a row have an odd number of quotes. */
-function startOfLastRow(lines: readonly string[]): number {
-  const last = lines.length - 1;
-  const hasOddQuotes = (line = ''): boolean => line.length <= MAX_HEADER_LENGTH && line.split('"').length % 2 === 0;
-  const start = hasOddQuotes(lines[last]) ? lines.slice(0, last).findLastIndex(hasOddQuotes) : -1;
-  if (start === -1) return last;
-  const text = lines.slice(start).join('\n');
-  return delimitersOf(lines).some((delimiter) => cellsOf(text, delimiter).length > 0) ? start : last;
-}
-
-function rowTextsOf(lines: readonly string[]): string[] {
-  if (lines.length === 0) return [];
-  const start = startOfLastRow(lines);
-  return [...rowTextsOf(lines.slice(0, start)), lines.slice(start).join('\n')];
-}
-
-/** Returns the cells of the first row that is as wide as the row below it, for the message about a missing header. */
-export function guessColumns(lines: readonly string[]): string[] | null {
-  const filled = rowTextsOf(lines).filter((line) => line.trim() !== '' && !COMMENT.test(line));
-  for (const [index, line] of filled.entries()) {
-    for (const delimiter of delimitersOf(lines)) {
-      const cells = cellsOf(line, delimiter);
-      const names = cells.filter((cell) => cell !== '');
-      const below = cellsOf(filled[index + 1] ?? line, delimiter);
-      if (names.length > 1 && (below.length === cells.length || below.length === 0)) return names;
+/** Returns the rows of the beginning of a file as each delimiter gives them, in the order of their lines. */
+export function firstRowsOf(beginning: string): CsvRow[] {
+  const bytes = Buffer.from(beginning.slice(0, MAX_HEADER_CHARACTERS));
+  // A title need not be valid CSV, and the beginning may end within a cell.
+  const lenient = { relax_quotes: true, relax_column_count: true, skip_records_with_error: true };
+  const all = DELIMITERS.flatMap((delimiter) => {
+    const options = { ...lenient, delimiter, ltrim: delimiter !== '\t', record_delimiter: LINE_ENDS, to: MAX_HEADER_LINE, info: true };
+    const rows: CsvRow[] = [];
+    let [start, line] = [0, 1];
+    for (const { record, info } of parse(bytes, options) as unknown as { record: string[]; info: Info }[]) {
+      const text = bytes.toString('utf8', start, info.bytes);
+      rows.push({ cells: record, delimiter, text, line, above: [...rows] });
+      [start, line] = [info.bytes, line + lineCountOf(text) - 1];
     }
-  }
-  return null;
+    return rows;
+  });
+  return all.sort((a, b) => a.line - b.line);
 }
 
-/** Throws `usage` if skipping the lines above the header could lose an entry, as in a sorted export. */
-export function refuseEntriesAbove(
-  { text, delimiter, preamble }: CsvHeader,
-  fields: Fields,
-  { isDoubleSpaced }: { readonly isDoubleSpaced: boolean },
-): void {
-  const columns = cellsOf(text, delimiter).map(columnName);
-  const keyIndex = columns.indexOf(columnName(fields.key));
-  const lines = preamble.filter((line, index) => index > 0 || !/^"?sep=.["\s,;]*$/i.test(line));
-  const rows = rowsOf(`${lines.join('\n')}\n`, { delimiter }) ?? lines.map((line) => line.split(delimiter));
-  const written = isDoubleSpaced ? rows.filter((_, index) => index % 2 === 0) : rows;
-  const adjacent = written.slice(written.findLastIndex((cells) => cells.join('').trim() === '') + 1);
-  const entry = adjacent.find((cells) => cells.length === columns.length && cells[keyIndex] !== '' && !isTitleOrComment(cells, text));
+export function lineCountOf(text: string): number {
+  return text.split(LINE_END).length;
+}
+
+/** Returns the first row that names the columns. A title or a comment may name them, too, so it is the header only if no other row does. */
+export function headerOf(rows: readonly CsvRow[], fields: Fields): CsvRow | undefined {
+  const candidates = rows.filter(({ cells }) => requiredNames(fields).every((name) => cells.map(columnName).includes(columnName(name))));
+  return candidates.find((row) => !isTitle(row)) ?? candidates[0];
+}
+
+/** Returns the first row that is as wide as the row below it, for the message about a missing header. Names have no quotes, as JSON has. */
+export function likelyHeaderOf(rows: readonly CsvRow[]): CsvRow | undefined {
+  return rows.find((row) => {
+    const below = rows.find(({ above }) => above.at(-1) === row) ?? row;
+    return !isTitle(row) && below.cells.length === row.cells.length && !row.cells.join().includes('"');
+  });
+}
+
+/** Throws `usage` if skipping the rows above the header could lose an entry, as in a sorted export. */
+export function refuseEntriesAbove(header: CsvRow, fields: Fields): void {
+  const keyIndex = header.cells.map(columnName).indexOf(columnName(fields.key));
+  const adjacent = header.above.slice(header.above.findLastIndex(isEmpty) + 1);
+  const entry = adjacent.find(
+    (row) =>
+      row.cells.length === header.cells.length &&
+      row.cells[keyIndex] !== '' &&
+      (row.cells.length === 1 ? !COMMENT.test(row.text) : !isTitle(row)),
+  );
   if (entry === undefined) return;
   throw usage(
-    `line ${preamble.length + 1} is the header, but ${jsonStart(entry.join(delimiter), 60)} above it could be an entry: move the header to the top, or delete that line`,
+    `line ${header.line} is the header, but ${jsonStart(entry.text.trim(), 60)} in line ${entry.line} could be an entry: move the header to the top, or delete that line`,
   );
 }
 
-/** A title is one text: a spreadsheet pads it with empty cells, and prose has a space after each comma where the header has none. */
-function isTitleOrComment(cells: readonly string[], header: string): boolean {
-  const [first = '', ...others] = cells.filter((cell) => cell !== '');
-  if (first.startsWith('#') && !HASH_KEY.test(first)) return true;
-  return cells.length > 1 && others.every((cell) => cell.startsWith(' ') && !/[,;|] /.test(header));
+export function isEmpty({ cells }: CsvRow): boolean {
+  return cells.join('').trim() === '';
+}
+
+/** A title is one text, which a spreadsheet pads with empty cells. */
+function isTitle({ cells, text }: CsvRow): boolean {
+  return COMMENT.test(text) || cells.filter((cell) => cell !== '').length < 2;
 }
 
 /** Returns the names of the columns. Those that kvctl reads are spelt as in `fields`, whatever their case is. */
@@ -110,24 +101,4 @@ export function parseHeader(header: readonly string[], fields: Fields): string[]
 
 export function columnName(cell: string): string {
   return cell.replaceAll('"', '').trim().toLowerCase();
-}
-
-function delimitersOf([first = '']: readonly string[]): string[] {
-  return [...(DECLARED_DELIMITER.exec(first)?.slice(1) ?? []), ...DELIMITERS];
-}
-
-/** Returns no cells unless the text is exactly one row. */
-function cellsOf(text: string, delimiter: string): string[] {
-  const rows = text.length > MAX_HEADER_LENGTH ? null : rowsOf(text, { delimiter, ltrim: delimiter.trim() !== '' });
-  return rows?.length === 1 ? rows.flat() : [];
-}
-
-/** Returns null if a quote is never closed. A quote within a cell is text, because a title need not be valid CSV. */
-function rowsOf(text: string, options: { readonly delimiter: string; readonly ltrim?: boolean }): string[][] | null {
-  try {
-    return parse(text, { ...options, record_delimiter: LINE_ENDS, relax_quotes: true, relax_column_count: true });
-  } catch (error) {
-    if (error instanceof CsvError) return null;
-    throw error;
-  }
 }

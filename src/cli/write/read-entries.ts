@@ -15,13 +15,16 @@ import { count, jsonStart, parseJson } from '../../lib/text.ts';
 import { checkedKey } from '../../store/api/key.ts';
 import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
-import { CommaNumbers } from './comma-numbers.ts';
 import {
-  type CsvHeader,
+  type CsvRow,
   columnName,
-  guessColumns,
-  headerAtEnd,
+  firstRowsOf,
+  headerOf,
+  isEmpty,
   LINE_ENDS,
+  likelyHeaderOf,
+  lineCountOf,
+  MAX_HEADER_CHARACTERS,
   MAX_HEADER_LINE,
   parseHeader,
   refuseEntriesAbove,
@@ -58,6 +61,8 @@ export interface ReadOptions extends FieldOptions {
 const MAX_REMEMBERED_KEYS = 100_000;
 const MAX_NAMED_LINES = 5;
 const MAX_NAMED_KEYS = 5;
+/** As in 31,95, 1.031,95 and 1,234,567.50. */
+const NUMBER_WITH_COMMA = /^-?\d[\d.]{0,30},(?:\d{3},){0,10}\d[\d.]{0,30}$/;
 const BASE64 = /^[\w+/-]*={0,2}$/;
 /** Fields that only the exports of other stores have. Their values are base64, but they do not say so. */
 const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
@@ -89,7 +94,7 @@ export class EntryReader {
   #emptyCells = 0;
   /** The first CSV cell that is a number in JSON, and was stored as a string to keep its spelling. */
   #numberAsText: string | null = null;
-  readonly #commaNumbers = new CommaNumbers();
+  #numberWithComma: string | null = null;
   /** The lines above the header of a CSV file that are not blank. */
   #skippedLines: readonly string[] = [];
 
@@ -129,7 +134,10 @@ export class EntryReader {
         this.#numberAsText !== null,
         `numbers such as ${jsonStart(this.#numberAsText, 40)} were kept as text, because their spelling would change`,
       ],
-      ...this.#commaNumbers.warnings.map((warning): [boolean, string] => [true, warning]),
+      [
+        this.#numberWithComma !== null,
+        `numbers such as ${jsonStart(this.#numberWithComma, 40)} were kept as text, because they have a comma: write numbers like 1480.5`,
+      ],
       [this.#emptyCells > 0, `CSV has no null: ${count(this.#emptyCells, 'empty value')} became ""`],
     ];
     return candidates.filter(([holds]) => holds).map(([, text]) => text);
@@ -158,40 +166,29 @@ export class EntryReader {
     const first = (readAhead.at(-1) as string).trimStart();
     // A title may begin with a bracket, too.
     if (/^[{[]/.test(first) && !/^\[[^\]{"]{1,100}\] *\p{L}/u.test(first)) return yield* this.#readJson(lines.after(readAhead));
-    const header = await this.#findHeader(readAhead, lines);
-    // Python on Windows can end each row with \r\r\n, which reads as a further, empty row.
-    refuseEntriesAbove(header, this.#fields, { isDoubleSpaced: readAhead.some((line) => line.endsWith('\r\r')) });
-    this.#skippedLines = header.preamble.filter((line) => /[^\s,;]/.test(line));
-    // The preamble becomes blank lines, because it need not be valid CSV, and errors name their line.
-    const preamble = new RegExp(`^(?:[^\r\n]*(?:\r\n?|\n)){${header.preamble.length}}`);
-    const beginning = readAhead.join('\n').replace(preamble, '\n'.repeat(header.preamble.length));
-    yield* this.#readCsv(lines.after(beginning.split('\n')), header);
-  }
-
-  /** Adds the lines that it reads to `readAhead`. */
-  async #findHeader(readAhead: string[], lines: Lines): Promise<CsvHeader> {
-    // A carriage return alone ends a line, too.
-    const split = (line = ''): string[] => line.replace(/\r$/, '').split('\r', MAX_HEADER_LINE);
-    const searched = readAhead.slice(0, -1).flatMap((line) => split(line));
-    const start = searched.length;
-    let candidate: CsvHeader | null = null;
-    while (searched.length - start < MAX_HEADER_LINE) {
-      for (const line of split(readAhead.at(-1))) {
-        searched.push(line);
-        const header = headerAtEnd(searched, this.#fields);
-        if (header?.mayBeComment === false) return header;
-        candidate = header ?? candidate;
-      }
+    for (let length = 0; readAhead.length < MAX_HEADER_LINE && length < MAX_HEADER_CHARACTERS; ) {
       const next = await lines.next();
       if (next.done) break;
       readAhead.push(next.value);
+      length += next.value.length;
     }
-    if (candidate !== null) return candidate;
-    refuseTextAboveJson(searched);
-    const columns = guessColumns(searched.slice(start));
-    if (columns === null)
-      throw usage(`expected JSON like {"a": 1}, or CSV with a header like key,value, got ${jsonStart(searched[start], 60)}`);
-    throw usage(`the header: ${this.#missingFields(columns)}`);
+    const beginning = readAhead.join('\n');
+    const header = this.#findHeader(beginning);
+    refuseEntriesAbove(header, this.#fields);
+    this.#skippedLines = header.above.filter((row) => !isEmpty(row)).map(({ text }) => text.trim());
+    const start = header.above.reduce((length, { text }) => length + text.length, 0);
+    yield* this.#readCsv(lines.after([beginning.slice(start)]), header);
+  }
+
+  #findHeader(beginning: string): CsvRow {
+    const rows = firstRowsOf(beginning);
+    const header = headerOf(rows, this.#fields);
+    if (header !== undefined) return header;
+    const likely = likelyHeaderOf(rows);
+    if (likely !== undefined) throw usage(`line ${likely.line}: ${this.#missingFields(likely.cells.filter((cell) => cell !== ''))}`);
+    const { 0: text, index } = /\S.*/.exec(beginning) as RegExpExecArray;
+    const expected = 'expected JSON like {"a": 1}, or CSV with a header like key,value';
+    throw usage(`line ${lineCountOf(beginning.slice(0, index))}: ${expected}, got ${jsonStart(text, 60)}`);
   }
 
   async *#readJson(lines: AsyncIterable<readonly string[]>): AsyncGenerator<Entry> {
@@ -283,22 +280,23 @@ export class EntryReader {
     }
   }
 
-  async *#readCsv(lines: AsyncIterable<readonly string[]>, { text: header, delimiter }: CsvHeader): AsyncGenerator<Entry> {
+  async *#readCsv(lines: AsyncIterable<readonly string[]>, { text: header, delimiter, line: first }: CsvRow): AsyncGenerator<Entry> {
     // Spaces belong to a cell, unless the header shows that they follow each delimiter.
     const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
-    const options = { delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS };
-    const parser = parse({ ...options, skip_empty_lines: true, relax_column_count: true });
-    // An error of the input reaches the loop below, because it destroys the parser.
-    const rows: AsyncIterable<string[]> = pipeline(textsOf(lines), parser, () => {});
+    const parser = parse({ delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS, relax_column_count: true });
+    // An error of the input reaches the loop below, because it destroys the parser. The empty lines keep the numbers in its errors right.
+    const rows: AsyncIterable<string[]> = pipeline(textsOf('\n'.repeat(first - 1), lines), parser, () => {});
     let columns: readonly string[] | null = null;
+    let nextLine = 1;
     try {
       for await (const cells of rows) {
+        const line = nextLine;
+        nextLine += lineCountOf(cells.join());
         // Spreadsheets save empty rows as `,,`.
         if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
-        // The end of a code block whose beginning was skipped above the header.
-        if (cells.join() === '```' && this.#skippedLines.some((line) => line.startsWith('```'))) continue;
         if (columns === null) columns = parseHeader(cells, this.#fields);
-        else yield this.#parseRow(columns, cells);
+        else if (cells.length === columns.length) yield this.#parseRow(columns, cells);
+        else throw usage(`line ${line} has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
       }
     } catch (error) {
       if (!(error instanceof CsvError)) throw error;
@@ -308,8 +306,6 @@ export class EntryReader {
   }
 
   #parseRow(columns: readonly string[], cells: readonly string[]): Entry {
-    if (cells.length !== columns.length)
-      throw usage(`entry ${this.#entryCount + 1}: the row has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
     const named = columns
       .map((name, index) => [name, cells[index] as string] as const)
       .filter(([name, cell]) => name !== '' || cell !== '');
@@ -337,7 +333,7 @@ export class EntryReader {
   #parseCell(cell: string): unknown {
     if (this.#keepsCellsAsStrings) return cell;
     if (cell === '') this.#emptyCells += 1;
-    this.#commaNumbers.add(cell);
+    if (NUMBER_WITH_COMMA.test(cell)) this.#numberWithComma ??= cell;
     const value = parseJson(cell);
     if (value === undefined || value === null || typeof value === 'string') return cell;
     if (jsonStart(value, cell.length) !== cell) {
@@ -403,18 +399,9 @@ export class EntryReader {
   }
 }
 
-async function* textsOf(batches: AsyncIterable<readonly string[]>): AsyncGenerator<string> {
-  for await (const lines of batches) for (const line of lines) yield `${line}\n`;
-}
-
-/** Throws `usage` if JSON begins below other text. After a quote, such a line may belong to a cell of CSV. */
-function refuseTextAboveJson(lines: readonly string[]): void {
-  const start = lines.findIndex((line) => /^(?:\[ ?)?\{ ?(?:"|$)|^\[$/.test(line.trim()));
-  if (start === -1 || lines.slice(0, start).some((line) => line.includes('"'))) return;
-  const first = lines.findIndex((line) => line.trim() !== '');
-  throw usage(
-    `line ${first + 1} is not JSON: ${jsonStart(lines[first], 60)}; remove the text around the JSON that begins in line ${start + 1}`,
-  );
+async function* textsOf(first: string, batches: AsyncIterable<readonly string[]>): AsyncGenerator<string> {
+  yield first;
+  for await (const lines of batches) if (lines.length > 0) yield `${lines.join('\n')}\n`;
 }
 
 /** Keys are text and values are JSON, so only text can be stored. */

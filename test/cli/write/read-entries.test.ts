@@ -62,7 +62,7 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`[${ETCD_PAIR}]`, ['eA=='], [/^ignored fields/, /give the whole output of `etcdctl/, /^all values look like base64/]],
   [`{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg=="}],"more":true}`, ['x', ''], [/^the list is not complete: its field "more"/]],
   [`{${ETCD_HEADER}}`, [], []],
-  ['```csv\nkey,value\nt,x\n```', ['x'], [/^skipped 1 line/]],
+  ['#TYPE Pair`2[[String,Int32]]\r\n"Key","Value"\r\n"t","x"', ['x'], [/^skipped 1 line/]],
   ['# of items,key,value\r\n3,t,x\r\n4,u,y', ['x', 'y'], ['ignored field: "# of items"']],
   ['#Row No;key;value\r3;t;x', ['x'], ['ignored field: "#Row No"']],
   ['{"data":[{"id":1}]}', [[{ id: 1 }]], [/^the list "data" is stored as one value.*--key-field id$/s]],
@@ -85,11 +85,9 @@ test.each<[string, readonly unknown[], readonly (string | RegExp)[]]>([
   [`{"count":2,"digest":"0"}\n${LINES}`, ['x', 'é'], []],
   ['{"key":"t","value":1,"items":[{"key":"u","value":2}]}', [1], ['ignored field: "items"']],
   ['key,value,ttl\nt,x,5', ['x'], ['ignored field: "ttl"']],
-  ['key;value\na;31,95\nb;x,y', ['31,95', 'x,y'], [/"31,95" were kept as text, because they have a comma: write a decimal point to/]],
-  ['key;value\na;1,480', ['1,480'], [/write 1480 if it separates thousands, or 1\.48 if it is a decimal comma$/]],
-  ['key;value\na;1,234,567', ['1,234,567'], [/"1,234,567" .* leave out the separators of thousands/]],
-  ['key;value\na;1,480.50\nb;0,480', ['1,480.50', '0,480'], [/"1,480.50" .* leave out the separators/, /"0,480" .* write a decimal point/]],
-  ['key;value\na;1.031,95\nb;1,2,3', ['1.031,95', '1,2,3'], [/write a decimal point, and no separators of thousands,/]],
+  ['key;value\na;31,95\nb;x,y', ['31,95', 'x,y'], [/"31,95" were kept as text, because they have a comma: write numbers like 1480\.5$/]],
+  ['key;value\na;1,234,567.50', ['1,234,567.50'], [/"1,234,567.50" were kept as text/]],
+  ['key;value\na;1,2,3\nb;1.031,95', ['1,2,3', '1.031,95'], [/"1.031,95" were kept as text/]],
   ['{"items":[{"key":"t","value":null}],"next":"t"}', [null], [/^the list is not complete/]],
   [`${DUMP_HEADER}${LINES}{"key":"c","version":"1.3"}`, ['x', 'é'], ['ignored 1 deleted key of the dump']],
   [
@@ -120,9 +118,12 @@ test.each<[string, string | Buffer]>([
   ['entry 1: the decoded value is not text in UTF-8, so it can only be stored encoded', '{"key":"a","value":"/w==","base64":true}'],
   ['line 1: the list is never closed, so the end of the file may be missing', `[${LINES}`],
   ['the dump has 1 value, but its first line announces 2', `${DUMP_HEADER}{"key":"a","value":1}`],
-  ['expected JSON like {"a": 1}, or CSV with a header like key,value, got "a=1"', 'a=1'],
-  ['entry 1: the row has 3 cells, but the header has 2', 'key,value\na,1,5'],
-  ['line 2 is the header, but "a,1" above it could be an entry: move the header to the top, or delete that line', 'a,1\nkey,value\nz,2'],
+  ['line 2: expected JSON like {"a": 1}, or CSV with a header like key,value, got "a=1"', '\na=1'],
+  ['line 1: expected JSON like {"a": 1}, or CSV with a header like key,value, got "\\"Stock"', '"Stock\nkey,value\na,x'],
+  ['line 4 has 1 cell, but the header has 2', '```csv\nkey,value\nt,x\n```'],
+  ['line 6 has 3 cells, but the header has 2', 'Stock\r\n\r\nkey,value\r\na,"x\r\ny"\r\nb,1,5'],
+  ['line 2 has 3 cells, but the header has 2', 'key,value\na,1,5'],
+  ['line 2 is the header, but "a,1" in line 1 could be an entry: move the header to the top, or delete that line', 'a,1\nkey,value\nz,2'],
   ['the header has the column value twice', 'key,value,value\na,1,5'],
 ])('a file is refused: %s', async (message, content) => {
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
@@ -179,7 +180,7 @@ test.each([
   ['# Columns: id, key, value', ',', '\r'],
   ['# Columns are id, key, value', ',', '\n'],
   ['[2026-01-09] Stock, all shops', ',', '\n'],
-  ['sep=:', ':', '\r\n'],
+  ['sep=;', ';', '\r\n'],
   ['#TYPE System.Management.Automation.PSCustomObject', ',', '\r\n'],
 ])('the line %j above the header is skipped and named', async (line, delimiter, end) => {
   const text = [line, '', `"Key"${delimiter}"Value"`, `#a${delimiter}é`].join(end);
@@ -213,14 +214,16 @@ test.each([
   ['# test data', LINES],
   ['```json', JSON.stringify(TWO, null, 2)],
 ])('the line %j above JSON is named in the error', async (line, json) => {
-  await expect(read(`${line}\n${json}`)).rejects.toThrow(`line 1 is not JSON: "${line}"`);
+  await expect(read(`${line}\n${json}`)).rejects.toThrow(
+    `line 1: expected JSON like {"a": 1}, or CSV with a header like key,value, got "${line}"`,
+  );
 });
 
 test('an import of shuffled CSV lines yields every entry, or fails', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'a1,;"#\n '), maxLength: 5 });
   const key = fc.tuple(fc.constantFrom('k', ' k', 'New York'), text).map((parts) => parts.join(''));
-  // A row whose value is empty or begins with a space reads like a title.
-  const value = text.filter((each) => /^[^ ]/.test(each));
+  // A row whose value is blank reads like a title.
+  const value = text.filter((each) => each.trim() !== '');
   const files = fc.array(fc.record({ key, value }), { minLength: 1, maxLength: 4 }).chain((entries) => {
     const lines = ['key,value\n', ...entries.map((entry) => toCsv([entry]).replace(/^key,value\r?\n/, ''))];
     return fc.tuple(fc.constant(entries), fc.shuffledSubarray(lines, { minLength: lines.length }), fc.constantFrom('', '\n', 'Stock\n\n'));
@@ -235,30 +238,31 @@ test('an import of shuffled CSV lines yields every entry, or fails', async () =>
   );
 });
 
-test.each(['city,"Paris, France"', 'New York,8', '#fff,white', 'a,"open', 'Stock,\n,\na,1', 'a,1\nb,', 'a,1\r\r'])(
-  '%j above the header is refused, as in a sorted export',
+test.each([
+  'city,"Paris, France"',
+  'New York,8',
+  '#fff,white',
+  'Report of May 3, 2026',
+  '#a=1,b=2',
+  'Stock,\n,\na,1',
+  'a,1\nb,',
+  'a,1\r\r',
+])('%j above the header is refused, as in a sorted export', async (lines) => {
+  await expect(read(`${lines}\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
+});
+
+test.each(['Inventory,', 'Inventory,\n,', '"Report of May 3, 2026",', '# host=db1,port=5432', 'Exported,2026-05-03\n,'])(
+  '%j directly above the header is skipped and named',
   async (lines) => {
-    await expect(read(`${lines}\nkey,value\nz,1`)).rejects.toThrow('could be an entry');
+    const remark = `skipped 1 line above the header: ${JSON.stringify(lines.split('\n')[0])}`;
+    expect(await read(`${lines}\nkey,value\na,x`)).toEqual({ entries: [['a', 'x']], remarks: [remark] });
   },
 );
-
-test.each([
-  'Inventory,',
-  'Inventory,\n,',
-  'Report of May 3, 2026',
-  'Inventory, 2026',
-  '# host=db1,port=5432',
-  '#host=db1,port=5432',
-  '"Stock of May',
-  'Exported,2026-05-03\n,',
-])('%j directly above the header is skipped and named', async (lines) => {
-  const remark = `skipped 1 line above the header: ${JSON.stringify(lines.split('\n')[0])}`;
-  expect(await read(`${lines}\nkey,value\na,x`)).toEqual({ entries: [['a', 'x']], remarks: [remark] });
-});
 
 test.each<[string, ReadOptions, Read['entries']]>([
   ['Code,"Name, short"\n007,x', { keyField: 'code', valueField: 'Name, short' }, [['007', 'x']]],
   ['Code\n\nCode;n;base64\n7;1;x', { keyField: 'code' }, [['7', { Code: 7, n: 1, base64: 'x' }]]],
+  ['Code;\r\n;\r\nCode;n\r\n7;1', { keyField: 'code' }, [['7', { Code: 7, n: 1 }]]],
   ['key,value\na,1', { keyField: 'key', string: true }, [['a', { key: 'a', value: '1' }]]],
   ['key,value\na,b', { keyField: 'value', valueField: 'key' }, [['b', 'a']]],
   ['[{"id":7,"items":[{}]}]', { keyField: 'id' }, [['7', { id: 7, items: [{}] }]]],
@@ -310,6 +314,7 @@ test.each<[string, ReadOptions, string]>([
   ['{"key":"a","value":1}\n{"id":"b","value":2,"items":[]}', {}, 'entry 2'],
   ['{"error":"not_leader","message":"x"}', {}, 'the error of a failed export'],
   ['{"idd":1,"tags":[{"id":7}]}\n{"id":2}', { keyField: 'id' }, 'entry 1: expected the field "id"'],
+  ['a,1\r\r\nb,2\r\r\nkey,value\r\r\nz,3\r\r\n', {}, '"a,1" in line 1 could be an entry'],
   ['AT\ncode\nfr', { keyField: 'code' }, 'could be an entry'],
   ['New York, 8\nkey, value\na, 1', {}, 'could be an entry'],
 ])('%j is refused instead of being misread', async (content, options, message) => {
