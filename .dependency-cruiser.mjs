@@ -252,6 +252,8 @@ const INTERFACES = {
 
 /** Pure parts that need no package either: mathematics has no dependencies. */
 const BARE = ['lib', 'store/core'];
+/** The packages that they may import. These use no clock, no random numbers and no I/O, and also run in a browser. */
+const PURE_PACKAGES = ['tinyqueue', '@exodus/bytes'];
 
 const rows = Object.keys(TABLE);
 const modules = rows.filter((row) => !row.includes('/'));
@@ -370,11 +372,14 @@ export default {
     },
     { name: 'no-cycles', comment: 'Cut the cycle: one of the two knows too much', severity, from: {}, to: { circular: true } },
     {
-      name: 'bare-needs-no-package',
-      comment: 'lib and the protocol need no package',
+      name: 'bare-imports-pure-packages',
+      comment: 'lib and the protocol import only the packages of PURE_PACKAGES',
       severity,
       from: { path: BARE.map(pattern) },
-      to: { dependencyTypes: ['npm', 'npm-dev', 'npm-optional', 'npm-peer', 'npm-no-pkg'] },
+      to: {
+        dependencyTypes: ['npm', 'npm-dev', 'npm-optional', 'npm-peer', 'npm-no-pkg'],
+        pathNot: PURE_PACKAGES.map((name) => `node_modules/${name}/`),
+      },
     },
     {
       name: 'src-imports-src',

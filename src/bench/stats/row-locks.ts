@@ -2,7 +2,7 @@
  * What row locks cost. PostgreSQL locks a row until the commit of its write has returned, and a commit that waits for k standbys returns
  * after the k-th smallest delay. Writes of the same key therefore wait for each other, however many standbys answer how fast.
  */
-import { Heap } from '../../lib/heap.ts';
+import TinyQueue from 'tinyqueue';
 import type { Ms } from '../../lib/units.ts';
 import { mean } from './statistics.ts';
 
@@ -18,8 +18,7 @@ export interface LockedLoad {
 /** Returns how long a write waits on average for others of the same key, by a simulation of this load; 0 without writes. */
 export function lockWait({ keys, inFlight, writeMs }: LockedLoad): Ms {
   /** When each client may send its next write. */
-  const clients = new Heap<Ms>((a, b) => a < b);
-  for (let client = 0; client < inFlight; client++) clients.push(0);
+  const clients = new TinyQueue<Ms>(Array.from({ length: inFlight }, () => 0));
   const freeAt = new Map<string, Ms>();
   const waits = keys.map((key) => {
     // The client that had its answer first sends the next write.

@@ -4,7 +4,7 @@
  * Invariant: every time is a multiple of 1/1024 ms. A node's own clock is this time minus the time of its start, and floating-point numbers
  * subtract such multiples without a rounding error. Times are rounded up, so that a timer is never early.
  */
-import { Heap } from '../../lib/heap.ts';
+import TinyQueue from 'tinyqueue';
 import type { Ms } from '../../lib/units.ts';
 
 const STEPS_PER_MS = 1024;
@@ -18,7 +18,7 @@ interface Event {
 export class EventQueue {
   now: Ms = 0;
   #order = 0;
-  readonly #events = new Heap<Event>((a, b) => a.at < b.at || (a.at === b.at && a.order < b.order));
+  readonly #events = new TinyQueue<Event>([], (a, b) => a.at - b.at || a.order - b.order);
 
   /** `at` in the past means now. */
   push(at: Ms, run: () => void): void {

@@ -6,7 +6,7 @@
  * is a backlog: it holds back records whose delays are not over or that are not durable, and the link reads everything older from
  * the store.
  */
-import { Heap } from '../../lib/heap.ts';
+import TinyQueue from 'tinyqueue';
 import { Queue } from '../../lib/queue.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type KvRecord, sizeOf } from './record.ts';
@@ -31,9 +31,7 @@ export class SendQueue {
   readonly #drawRetransmitAt: (record: KvRecord, now: Ms) => Ms | null;
   readonly #backlog = new Backlog();
   /** Records of the stream whose delays are not over. */
-  readonly #waiting = new Heap<QueuedRecord>(
-    (a, b) => a.dueAt < b.dueAt || (a.dueAt === b.dueAt && isNewer(b.record.version, a.record.version)),
-  );
+  #waiting = new TinyQueue<QueuedRecord>([], byDueTime);
   /** Records of the stream that can be sent, in the order in which they became due. */
   readonly #ready = new Queue<QueuedRecord>();
   /** The approximate size of `#waiting` and `#ready`. */
@@ -57,7 +55,7 @@ export class SendQueue {
   }
 
   get size(): number {
-    return this.#backlog.size + this.#waiting.size + this.#ready.size;
+    return this.#backlog.size + this.#waiting.length + this.#ready.size;
   }
 
   /** Returns the version of the newest accepted record. */
@@ -150,9 +148,9 @@ export class SendQueue {
   stopStream(): void {
     if (!this.#isStreaming) return;
     this.#isStreaming = false;
-    const all = [...this.#waiting.values()];
+    const all = this.#waiting.data;
     for (let next = this.#ready.shift(); next !== undefined; next = this.#ready.shift()) all.push(next);
-    this.#waiting.clear();
+    this.#waiting = new TinyQueue([], byDueTime);
     this.#bytes = 0;
     for (const entry of all.sort((a, b) => compareVersions(a.record.version, b.record.version))) this.#backlog.push(entry);
     this.#limitBacklog();
@@ -172,6 +170,10 @@ export class SendQueue {
 interface QueuedRecord {
   readonly record: KvRecord;
   readonly dueAt: Ms;
+}
+
+function byDueTime(a: QueuedRecord, b: QueuedRecord): number {
+  return a.dueAt - b.dueAt || compareVersions(a.record.version, b.record.version);
 }
 
 /** A summary of consecutive records that were dropped from the backlog to save memory. */
