@@ -1,6 +1,8 @@
 /** The data of a recorded event, as JSON and EDN both provide it, with numbers that a double cannot hold kept as they were written. */
+
 import { Inexact } from '../lib/exact.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
+import { shortened } from '../lib/text.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -52,5 +54,5 @@ export function plainText(data: unknown): string {
 /** Returns the beginning of the data as JSON, for messages. */
 export function shortText(data: unknown, maxLength = 120): string {
   const text = data === undefined ? 'none' : canonicalText(data);
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+  return shortened(text, maxLength);
 }

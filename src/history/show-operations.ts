@@ -1,5 +1,5 @@
 /** Formats operations as text, and as plain data for a drawing. */
-import { visible } from '../lib/text.ts';
+import { shortened, visible } from '../lib/text.ts';
 import type { History, Operation, Value, Values } from './history.ts';
 import type { ShownOperation, ShownOperations } from './judgement.ts';
 import { isRefusal } from './model.ts';
@@ -7,8 +7,7 @@ import { isRefusal } from './model.ts';
 const MAX_CHARACTERS = 40;
 
 export function valueText(value: Value, values: Values): string {
-  const text = visible(values.textOf(value));
-  return text.length > MAX_CHARACTERS ? `${text.slice(0, MAX_CHARACTERS)}…` : text;
+  return shortened(visible(values.textOf(value)), MAX_CHARACTERS);
 }
 
 const OUTCOME_SUFFIX = { ok: '', fail: ' (failed)', info: ' (unknown)' } as const;

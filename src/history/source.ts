@@ -1,4 +1,5 @@
 /** Finds the events in the lines of a file: JSON objects or EDN maps, one after the other or in a list, or the rows of `history.txt`. */
+import { decoderFor } from '../lib/decode.ts';
 import { RecordSplitter, type RecordSyntax, type TextRecord } from '../lib/records.ts';
 import { fail, ok, type Result } from '../lib/result.ts';
 import { jsonStart } from '../lib/text.ts';
@@ -70,7 +71,7 @@ const LINE_FEED = 10;
 
 /** Yields the lines of a file of any size, which as a single string would be limited to 512 MB. Throws a TypeError if it is not UTF-8. */
 export function* linesOf(bytes: Uint8Array): Generator<string> {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
+  const decoder = decoderFor(bytes, { isStrict: true });
   for (let start = 0; start < bytes.length; ) {
     const found = bytes.indexOf(LINE_FEED, start);
     const end = found === -1 ? bytes.length : found;

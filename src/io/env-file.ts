@@ -2,6 +2,7 @@
 import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { parseEnv } from 'node:util';
+import { decodeLeniently } from '../lib/decode.ts';
 
 /** The files in which developers keep the addresses for their tests and their own servers. */
 const FILE_NAMES = ['.env', '.env.local', '.env.test', '.env.test.local', '.env.testing', 'prisma/.env'];
@@ -45,8 +46,7 @@ function readBeginning(path: string): string {
     descriptor = openSync(path, 'r');
     const buffer = Buffer.alloc(MAX_BYTES);
     const length = readSync(descriptor, buffer);
-    // Unlike `toString`, the decoder removes a byte order mark.
-    return new TextDecoder().decode(buffer.subarray(0, length));
+    return decodeLeniently(buffer.subarray(0, length));
   } catch {
     return '';
   } finally {

@@ -5,8 +5,10 @@
  * with or without a mark, or UTF-16 with its mark, as PowerShell writes it. Anything else is refused, because a damaged text
  * would be stored or judged as if it were meant.
  */
+
 import { constants, createReadStream, fstatSync, openSync, realpathSync, statSync } from 'node:fs';
 import { addAbortSignal, type Readable } from 'node:stream';
+import { getStreamAsBuffer, MaxBufferError } from 'get-stream';
 import { decodeText } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { fileError } from './file-error.ts';
@@ -31,14 +33,9 @@ export async function readStream(
   { besides = 0, signal }: IncomingLimits = {},
 ): Promise<Buffer> {
   if (signal !== undefined) addAbortSignal(signal, stream);
-  const pieces: Uint8Array[] = [];
-  let size = 0;
-  for await (const piece of stream) {
-    size += piece.length;
-    if (size > maxBytes + besides) throw tooLarge(what, maxBytes);
-    pieces.push(piece);
-  }
-  return Buffer.concat(pieces);
+  return getStreamAsBuffer(stream, { maxBuffer: maxBytes + besides }).catch((error: unknown) => {
+    throw error instanceof MaxBufferError ? tooLarge(what, maxBytes) : error;
+  });
 }
 
 /**

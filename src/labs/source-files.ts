@@ -7,7 +7,7 @@
 import { type Dirent, readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
-import { encodingOf } from '../lib/decode.ts';
+import { decodeLeniently } from '../lib/decode.ts';
 import { KvctlError } from '../lib/errors.ts';
 import { advised } from './grading-error.ts';
 import type { SourceFile } from './submission/source-settings.ts';
@@ -136,8 +136,7 @@ function entriesOf(directory: string): Dirent[] {
 function sourceText(file: string): string | null {
   try {
     if (statSync(file).size > MAX_SOURCE_BYTES) return null;
-    const bytes = readFileSync(file);
-    return new TextDecoder(encodingOf(bytes)).decode(bytes);
+    return decodeLeniently(readFileSync(file));
   } catch {
     return null;
   }

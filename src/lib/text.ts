@@ -94,7 +94,12 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** Returns the beginning of a value as JSON, for messages: at most `maxLength` characters, then `…`. It never throws. */
+/** Returns the first `kept` characters and `…`, or the whole text if it is no longer than that. An emoji is not cut in half. */
+export function shortened(text: string, kept: number): string {
+  return text.length <= kept + 1 ? text : `${text.slice(0, kept).replace(/[\ud800-\udbff]$/, '')}…`;
+}
+
+/** Returns the beginning of a value as JSON, for messages. It never throws. */
 export function jsonStart(value: unknown, maxLength = 120): string {
   let text: string;
   try {
@@ -103,7 +108,7 @@ export function jsonStart(value: unknown, maxLength = 120): string {
     // JSON.parse accepts deeper nesting than JSON.stringify can write without a stack overflow.
     return 'something that is nested too deeply to be shown';
   }
-  return text.length > maxLength ? `${text.slice(0, maxLength)}…` : text;
+  return shortened(text, maxLength);
 }
 
 /**

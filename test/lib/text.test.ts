@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { jsonStart, markdownText, shellWord, visible, visibleLines } from '../../src/lib/text.ts';
+import { jsonStart, markdownText, shellWord, shortened, visible, visibleLines } from '../../src/lib/text.ts';
 
 describe('text from outside', () => {
   test.each([
@@ -51,4 +51,12 @@ describe('the beginning of a value', () => {
   test('is told of what is nested deeper than the stack, too', () => {
     expect(jsonStart(JSON.parse('['.repeat(100_000) + ']'.repeat(100_000)))).toContain('too deeply');
   });
+});
+
+test.each([
+  ['abcd', 'abcd'],
+  ['abcde', 'abc…'],
+  ['ab😀e', 'ab…'],
+])('%j is shortened to %j', (text, expected) => {
+  expect(shortened(text, 3)).toBe(expected);
 });

@@ -10,7 +10,7 @@ import { explainRefusedSettings } from '../../cluster/spec/spec.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { list } from '../../lib/text.ts';
+import { list, shortened } from '../../lib/text.ts';
 import { ENGINES } from '../../store/api/store.ts';
 import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
@@ -296,6 +296,5 @@ function valueAt(data: unknown, path: Path): unknown {
 function describeValue(value: unknown): string {
   if (value === undefined) return 'nothing';
   if (typeof value === 'number' && !Number.isFinite(value)) return `${value}, which is not a finite number`;
-  const text = JSON.stringify(value);
-  return text.length > 60 ? `${text.slice(0, 60)}…` : text;
+  return shortened(JSON.stringify(value), 60);
 }

@@ -8,7 +8,7 @@ import { historyWarnings } from '../../bench/report/history/text.ts';
 import { requireWritablePageFile, writePage } from '../../bench/run-folder/overwrite-guard.ts';
 import { type HistoryVerdict, JUDGES, type JudgeName } from '../../history/judgement.ts';
 import { readFileWithin, readStream, textOf } from '../../io/incoming.ts';
-import { encodingOf } from '../../lib/decode.ts';
+import { decoderFor } from '../../lib/decode.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
@@ -79,5 +79,5 @@ async function read({ stdin, out }: Context, file: string): Promise<Uint8Array> 
       ? await readStream(stdin, 'the history from stdin', MAX_BYTES)
       : await readFileWithin(file, MAX_BYTES, `to read the history ${file}`);
   // The checker's thread decodes UTF-8 line by line.
-  return encodingOf(bytes) === 'utf-8' ? bytes : Buffer.from(textOf(bytes, file));
+  return decoderFor(bytes, { isStrict: true }).encoding === 'utf-8' ? bytes : Buffer.from(textOf(bytes, file));
 }

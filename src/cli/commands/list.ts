@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { host } from '../../io/host/host.ts';
 import { jsonText } from '../../lib/deep-json.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { shortened } from '../../lib/text.ts';
 import type { ListResponse, ReadFreshness, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
@@ -111,5 +112,5 @@ async function listRolledBack(context: Context, { client, node }: TargetNode, op
 /** Cuts a long key or value to its share of the terminal's width, so that the table is not broken. A file gets all of it. */
 function shorten(text: string, share: number, { out }: Context): string {
   const most = out.isTty ? Math.max(20, Math.floor(out.width * share)) : Number.POSITIVE_INFINITY;
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+  return shortened(text, most - 1);
 }

@@ -1,6 +1,8 @@
 /** The value and version of one key on several nodes, in each format of the command line. */
+
 import { freshnessOf, type KeyCopy } from '../../cluster/inspect/read-copies.ts';
 import { jsonText } from '../../lib/deep-json.ts';
+import { shortened } from '../../lib/text.ts';
 import type { CommandResult, Output } from '../output/output.ts';
 
 /** What the other columns may need of a terminal's width. */
@@ -18,8 +20,7 @@ export function showCopies(out: Output, key: string, copies: readonly KeyCopy[])
   const width = out.isTty && !out.isWide ? Math.max(MIN_VALUE_WIDTH, room) : Number.POSITIVE_INFINITY;
   const cells = rows.map(({ node, status, version, value }, index) => {
     const text = status === 'found' ? jsonText(value) : '-';
-    const shortText = text.length <= width ? text : `${text.slice(0, width - 1)}…`;
-    return [node, status, `${version ?? '-'}${notes[index]}`, shortText];
+    return [node, status, `${version ?? '-'}${notes[index]}`, shortened(text, width - 1)];
   });
   const nodes = rows.map((row, index) => ({ ...row, pending_version: pendingVersions[index] }));
   return { table: () => out.table(['node', 'status', 'version', 'value'], cells), json: { key, nodes }, rows, content: 'data' };

@@ -12,6 +12,7 @@
 
 import { promisify } from 'node:util';
 import { brotliDecompress, gunzip, inflate } from 'node:zlib';
+import { getStreamAsBuffer, MaxBufferError } from 'get-stream';
 import { sendRequest } from '../../io/http.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import type { RenderedRequest } from '../../store/api/labs/call.ts';
@@ -78,16 +79,11 @@ async function answerTo(
     timeout: { request: timeoutMs },
     signal,
   });
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  for await (const chunk of response.body) {
-    size += chunk.length;
-    if (size > MAX_BYTES) throw new Error(`more than ${MAX_BYTES / 2 ** 20} MB`);
-    chunks.push(chunk);
-  }
+  const bytes = await getStreamAsBuffer(response.body, { maxBuffer: MAX_BYTES }).catch((error: unknown) => {
+    throw error instanceof MaxBufferError ? new Error(`more than ${MAX_BYTES / 2 ** 20} MB`) : error;
+  });
   const decode = DECODERS[response.headers['content-encoding']?.toLowerCase() ?? ''];
-  const bytes = Buffer.concat(chunks);
-  const text = decode === undefined || size === 0 ? bytes : await decode(bytes, { maxOutputLength: MAX_BYTES });
+  const text = decode === undefined || bytes.length === 0 ? bytes : await decode(bytes, { maxOutputLength: MAX_BYTES });
   return { status: response.statusCode, text: text.toString(), location: response.headers.location };
 }
 

@@ -4,11 +4,12 @@
  * The response is untrusted, because any program may listen at the address. If there is no response, only a part of one, or one of another
  * program, the error is `unreachable`. It is indefinite: it is unknown whether a write has happened.
  */
+
 import type * as z from 'zod/mini';
 import { API_ERRORS, type ApiErrorCode, INTERNAL_ERRORS, type InternalErrorCode, KvctlError } from '../../lib/errors.ts';
 import { decodePlans } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { parseJson } from '../../lib/text.ts';
+import { parseJson, shortened } from '../../lib/text.ts';
 import { errorBody } from '../api/api.ts';
 import { UnverifiedPeerError } from '../handshake/handshake.ts';
 
@@ -75,7 +76,7 @@ export function isTimeout({ cause }: KvctlError): boolean {
 }
 
 function foreign(call: Call, status: number, body: string, why: string): KvctlError {
-  const start = body.length > 80 ? `${body.slice(0, 80)}…` : body;
+  const start = shortened(body, 80);
   return new KvctlError(
     'unreachable',
     `${call.method} ${call.path}: expected the answer of a kvctl node at ${call.url}, ` +

@@ -6,6 +6,7 @@
  *
  * Invariant: only a proof of the cluster's token counts, because another cluster may have the ports of one that is gone.
  */
+import getStream from 'get-stream';
 import { traitsOf } from '../../../databases/traits.ts';
 import { sendRequest } from '../../../io/http.ts';
 import { sameProcess } from '../../../io/process.ts';
@@ -37,11 +38,7 @@ async function read(url: string, path: string): Promise<string | null> {
   try {
     const request = { method: 'GET', path, headers: {}, agent: { http: false }, timeout: { request: RESPONSE_TIMEOUT_MS } } as const;
     const { statusCode, body } = await sendRequest(url, request);
-    let text = '';
-    for await (const chunk of body) {
-      text += Buffer.from(chunk).toString();
-      if (text.length > MAX_RESPONSE_LENGTH) return null;
-    }
+    const text = await getStream(body, { maxBuffer: MAX_RESPONSE_LENGTH });
     return statusCode === 200 ? text : null;
   } catch {
     return null;
