@@ -9,7 +9,7 @@ cluster:
 steps:
   - sweep: { quorum: [1, 3] }
     # With many keys, a later write seldom hides a lost one.
-    load: { rate: 20, duration: 6s, keys: 1000 }
+    load: { rate: 20, duration: 6s, keys: 100000 }
     during:
       - { at: 2s, kill: [n1, n2] }
       # Without force, kvctl refuses this promotion at quorum 1.

@@ -23,7 +23,7 @@ interface ManualChart {
 const CHARTS: Readonly<Record<string, ManualChart>> = {
   'latency-vs-quorum': { command: 'bench --quorums 1-5', chart: 'latency-vs-quorum' },
   series: { command: 'bench --quorums 1-5 --runs 5', chart: 'latency-vs-quorum' },
-  engines: { command: 'bench --engine kvctl,postgres,redis --quorums 1-5', chart: 'engines' },
+  engines: { command: 'bench --engine kvctl,postgres,redis --quorums 1-5', chart: 'latency-vs-quorum' },
   'loss-vs-latency': { command: 'bench --durability --quorums 0-5', chart: 'loss-vs-latency' },
   timeline: { command: 'run my-sweep.yaml', chart: 'timeline' },
   'replica-reads': { command: 'run replica-reads', chart: 'timeline' },

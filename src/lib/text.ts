@@ -128,3 +128,14 @@ export function utf8Length(text: string): number {
   }
   return length;
 }
+
+/** Breaks a text at its spaces into lines of at most `width` characters. A longer word gets a line of its own. */
+export function wrapWords(text: string, width: number): string[] {
+  const lines: string[] = [];
+  for (const word of text.split(' ')) {
+    const last = lines.at(-1);
+    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
+    else lines.push(word);
+  }
+  return lines;
+}

@@ -187,7 +187,7 @@ test('the failures, the reads and the lag that a series prints are in its CSV an
     await writeRunFolder(join(dir, `${seed}`), makeBenchRun({ quorums: [1, 2], seed, readShare: 0.4, failShare: () => 0.17, override }));
   }
   const printed = await succeed(home, 'report', dir, '--wide');
-  expect(printed).toMatch(/model +failed +reads +read mean +stale reads +its 95 % interval +max lag/);
+  expect(printed).toMatch(/model +failed +max lag +reads +read mean +stale reads +its 95 % interval/);
   const { spread } = JSON.parse(await succeed(home, 'report', dir, '--json'));
   expectSameFigures(printed, readFileSync(join(dir, 'summary.csv'), 'utf8'), spread);
   expect(readFileSync(join(dir, 'charts', 'latency-vs-quorum.vl.json'), 'utf8')).toContain(

@@ -73,8 +73,8 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   expect(result.sweeps.flatMap(({ results }) => results.map((row) => rowText(row, row.row !== 'crash')))).toMatchInlineSnapshot(`
     [
       "crash: quorum 1, delay 1, model none, led by n1, lost 0",
-      "sweep delay=1: quorum 1, delay 1, model 1.0, floor 1.0, 5 of 5 writes, 0 dropped, no reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
-      "sweep delay=2-8: quorum 1, delay 2-8, model 4.0, floor 3.0, 5 of 5 writes, 0 dropped, no reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
+      "sweep delay=1: quorum 1, delay 1, model 1.0, floor 1.0, 5 of 5 writes, 0 dropped, 4 reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
+      "sweep delay=2-8: quorum 1, delay 2-8, model 4.0, floor 3.8, 5 of 5 writes, 0 dropped, 4 reads, 10 acks, 0 missing, 2 sound, 0 wrong, 0 away",
     ]
   `);
   // Stale reads are measured at the followers that are up.
@@ -101,8 +101,8 @@ test('a sweep without a majority shows which quorums fail, and a later load has 
   const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
-  expect(stdout).toContain('In "sweep", the percentage of failed writes rises from 0 of ');
-  expect(stdout).toMatch(/^after +3 +5 +5 /m);
+  expect(stdout).toContain('10 of 15 writes failed.');
+  expect(stdout).toMatch(/^after +3 +5 /m);
   expect(stdout).toContain('\ninconclusive: sweep quorum=2: 5 of 5 writes failed, and 1 similar finding; to expect that');
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];
   expect((await runHere(home, ['run', file, '--dry-run', '--set', `expect=${advised}`])).stdout).toContain('sweep quorum=2: failed>0');

@@ -8,10 +8,8 @@
 export const EXTENDED_TESTS: readonly string[] = [
   'test/bench/analysis/quorum-tradeoffs.test.ts',
   'test/bench/report/audit.test.ts',
-  'test/bench/report/changes.test.ts',
+  'test/bench/report/layout.test.ts',
   'test/bench/report/charts.test.ts',
-  'test/bench/report/claims.test.ts',
-  'test/bench/report/headline-laws.test.ts',
   'test/bench/report/run-report.test.ts',
   'test/bench/report/sentences.test.ts',
   'test/bench/scenario/loader.test.ts',

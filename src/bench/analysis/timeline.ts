@@ -23,7 +23,7 @@ import { countStale, countUnjudged } from './followers/staleness.ts';
 import { type Load, withLoads } from './loads.ts';
 import { longFailures } from './rows/long-failures.ts';
 import { judgePhase } from './rows/row-reliability.ts';
-import type { Mark, Outage, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
+import type { Mark, Phase, RunResult, Timeline } from './schemas/result-schema.ts';
 import { outagesOf } from './write-outage.ts';
 
 type RequestsByRow = ReadonlyMap<string, readonly Sample[]>;
@@ -113,20 +113,7 @@ function buildTimeline(load: Load, marks: readonly Mark[], samples: RequestsByRo
   });
   const endedMs = requests.reduce((last, { endMs }) => Math.max(last, endMs), 0);
   const outages = outagesOf(writes, phases);
-  const withOutages = phases.map((phase, index) => {
-    const laterOutages = outages.filter(({ began_in: beganIn }) => beganIn > index);
-    return { ...phase, ...beforeOutage(cuts[index]?.requests ?? [], laterOutages) };
-  });
-  return { load: load.name, ended_ms: endedMs, ...(overheadMs !== null && { overhead_ms: overheadMs }), phases: withOutages, outages };
-}
-
-/** A write that is due just before `pause n1` waits through the pause, and so raises the mean of the phase before it. */
-function beforeOutage(requests: readonly Sample[], laterOutages: readonly Outage[]): Pick<Phase, 'before_outage'> {
-  const outageMs = Math.min(...laterOutages.map(({ from_ms: fromMs }) => fromMs));
-  const successes = requests.filter(({ op, ok }) => op === 'put' && ok);
-  const latencies = successes.filter(({ endMs }) => endMs <= outageMs).map(latencyOf);
-  if (latencies.length === successes.length) return {};
-  return { before_outage: { writes: latencies.length, mean_ms: summarise(latencies)?.mean ?? null, ci95_ms: meanInterval95(latencies) } };
+  return { load: load.name, ended_ms: endedMs, ...(overheadMs !== null && { overhead_ms: overheadMs }), phases, outages };
 }
 
 /** Returns when the events of a load began, also those after its end. The load began at `originMs`. */
@@ -235,7 +222,9 @@ function summarizePhase(
     ...(failedLater > 0 && { failed_later: failedLater }),
     mean_ms: latency?.mean ?? null,
     ci95_ms: meanInterval95(latencies),
+    median_ms: latency?.median ?? null,
     p95_ms: latency?.p95 ?? null,
+    p99_ms: latency?.p99 ?? null,
     reads: reads.length,
     reads_failed: reads.filter(({ ok }) => !ok).length,
     ...(stale !== undefined && { reads_stale: stale }),

@@ -70,7 +70,11 @@ export function groupByDifferingConditions<Item extends Conditioned>(
 export function titleWithWorkload(subject: string, sweeps: readonly BenchResult[]): string {
   const shared = sharedConditions(sweeps.flatMap(({ results }) => results));
   const ofLoad = pickConditions(shared, (name) => CONDITIONS[name].of === 'load');
-  return titled(subject, describeWithAmount(ofLoad, sweeps));
+  return titleWithConditions(subject, ofLoad, sweeps);
+}
+
+export function titleWithConditions(subject: string, conditions: Conditions, sweeps: readonly BenchResult[]): string {
+  return titled(subject, describeWithAmount(conditions, sweeps));
 }
 
 const IN_TITLES: readonly ConditionName[] = ['followers', 'down', 'faults', 'delay', 'loss'];

@@ -31,8 +31,6 @@ export interface ReportDocument {
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
   readonly sections: readonly ReportSection[];
-  /** Charts that get their files even if no block shows them, because scripts rely on their names. */
-  readonly fileCharts?: readonly Chart[];
 }
 
 export interface Headline {
@@ -91,11 +89,8 @@ interface TableBlock {
 }
 
 export interface ChartBlock {
-  readonly kind: 'charts';
-  /** The first chart is shown. The others, most of which are its panels, are only written as files. */
-  readonly charts: readonly [Chart, ...Chart[]];
-  /** Draws the first chart with characters. Without it, a terminal shows nothing. */
-  readonly draw?: (width: number) => string;
+  readonly kind: 'chart';
+  readonly chart: Chart;
 }
 
 /** Returns the blocks of all parts and then the summary, as one list. With `isExplained`, each part is followed by its explanation. */
@@ -112,18 +107,11 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
 export function chartsOf(document: ReportDocument): readonly Chart[] {
   // Only the charts above the sections need `large`, their variant for wide screens.
   const inSections = document.sections.flatMap(({ blocks }) => chartsIn(blocks));
-  const shown = [...chartsIn(mainBlocks(document)), ...inSections.map(({ large: _, ...chart }) => chart)];
-  const others: Chart[] = [];
-  for (const chart of document.fileCharts ?? []) {
-    const isListed = [...shown, ...others].some(({ name }) => name === chart.name);
-    if (!isListed) others.push(chart);
-  }
-  // No block shows the other charts, so they need none of their variants for the web page.
-  return [...shown, ...others.map(({ name, alt, spec }) => ({ name, alt, spec }))];
+  return [...chartsIn(mainBlocks(document)), ...inSections.map(({ large: _, ...chart }) => chart)];
 }
 
 export function chartsIn(blocks: readonly Block[]): Chart[] {
-  return blocks.flatMap((block) => (block.kind === 'charts' ? block.charts : []));
+  return blocks.flatMap((block) => (block.kind === 'chart' ? [block.chart] : []));
 }
 
 /** Returns the first sentence as the headline, and the others as its reason. */
@@ -148,9 +136,6 @@ export function titledBlocks(...tables: readonly (TitledTable | null)[]): Block[
   return tables.flatMap((each) => (each === null ? [] : [{ kind: 'table', ...each, isTitleShown: true }]));
 }
 
-export function chartBlocks(charts: readonly (Chart | null)[], draw?: ChartBlock['draw']): Block[] {
-  const [first, ...others] = charts.filter((chart) => chart !== null);
-  if (first === undefined) return [];
-  const block: ChartBlock = { kind: 'charts', charts: [first, ...others] };
-  return [draw === undefined ? block : { ...block, draw }];
+export function chartBlocks(...charts: readonly (Chart | null)[]): Block[] {
+  return charts.flatMap((chart) => (chart === null ? [] : [{ kind: 'chart', chart }]));
 }

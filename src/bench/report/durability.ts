@@ -14,7 +14,6 @@ import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schem
 import { roundUp, ticksTo } from './charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
 import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside } from './charts/curves.ts';
-import { drawLines } from './charts/terminal-chart.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
@@ -62,16 +61,6 @@ function safeText({ lost, trials, refused }: DurabilityRow['safe']): string | nu
   if (trials === 0 && refused === 0) return null;
   if (trials === 0) return `refused ${refused}/${refused}`;
   return `${lost}/${trials}${refused === 0 ? '' : `, refused ${refused}`}`;
-}
-
-export function durabilityTerminalChart(result: DurabilityResult, width: number): string {
-  const terminalLines = measuredRows(result).map(({ quorum, alone }) => ({
-    label: `quorum ${quorum}`,
-    value: alone.share === null ? null : alone.share * 100,
-    interval: alone.ci95 === null ? null : ([alone.ci95[0] * 100, alone.ci95[1] * 100] as const),
-    model: alone.expected * 100,
-  }));
-  return drawLines({ title: 'lost unsafely, %', names: { value: 'measured', model: 'expected' }, lines: terminalLines, top: 100 }, width);
 }
 
 /** Returns the rows in which a write was acknowledged, by ascending quorum. */

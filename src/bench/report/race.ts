@@ -5,18 +5,12 @@
  * The counts come from the leader's trace. A *value* is one key on one follower at the end of a load.
  */
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
-import { sweepCaption } from './captions.ts';
-import { barChart } from './charts/bars.ts';
-import { type Chart, COLORS, chart } from './charts/chart.ts';
 import { withSeparators } from './format.ts';
 import { rowsInRunOrder, type SweptRow, sweptHeading } from './sweep.ts';
-import { analyseSweep } from './sweep-analysis.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
 
 type Reordering = NonNullable<Row['reordering']>;
 type RowWithReordering = SweptRow & { readonly reordering: Reordering };
-
-const CHART_HEIGHT = 200;
 
 /** Returns the sum of the loads that have a complete trace; null if none of their messages arrived out of order. */
 export function totalReordering(rows: readonly Row[]): Reordering | null {
@@ -58,23 +52,6 @@ export function reorderingTable(sweep: BenchResult): Table {
     column('wrong without versions', 'wrong_values'),
   ];
   return tableOf(columns, rowsInRunOrder(sweep).filter(hasReordering));
-}
-
-/** Returns null unless messages arrived out of order in a sweep of several loads. */
-export function reorderingChart(sweep: BenchResult, prefix: string): Chart | null {
-  const facts = analyseSweep(sweep);
-  const [rows, total] = [facts.rows.filter(hasReordering), totalReordering(sweep.results)];
-  if (total === null || rows.length < 2) return null;
-  const wrongValuesText = ({ reordering: { wrong_values: wrong, values } }: RowWithReordering): string => `${wrong} of ${values}`;
-  const bars = rows.map((row) => ({ x: row.x, height: row.reordering.wrong_values, text: wrongValuesText(row), color: COLORS.model }));
-  const panel = {
-    title: `Without versions, ${withSeparators(total.wrong_values)} of ${withSeparators(total.values)} values would have ended wrong`,
-    subtitle: [sweepCaption(sweep)],
-    alt: `Values that would be wrong without versions. ${rows.map((row) => `${facts.name([row])}: ${wrongValuesText(row)}`).join('; ')}.`,
-    draw: (width: number, height: number) =>
-      barChart(facts, { width, height }, bars, 'values on followers that a late message would overwrite'),
-  };
-  return chart(`${prefix}reordering`, panel, CHART_HEIGHT);
 }
 
 function hasReordering(row: SweptRow): row is RowWithReordering {

@@ -7,18 +7,16 @@
 
 import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/schemas/result-schema.ts';
-import { classify } from './classify.ts';
+import { classify, isScenario } from './classify.ts';
 import { type Headline, type ReportDocument, type ReportSection, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
-import { benchReport } from './kinds/bench.ts';
 import { chaosReport } from './kinds/chaos.ts';
+import { clusterReport } from './kinds/cluster.ts';
 import { databaseReport } from './kinds/database.ts';
 import { durabilityReport } from './kinds/durability.ts';
-import { enginesReport } from './kinds/engines.ts';
 import type { ReportKind } from './kinds/kind.ts';
 import { programReport } from './kinds/program.ts';
-import { scenarioReport } from './kinds/scenario.ts';
 import { withoutFailureCaveats } from './loads/verdict.ts';
 import { referenceSections, startText } from './reference.ts';
 import { hasManyFollowers, parityTable } from './tables/parity-table.ts';
@@ -67,18 +65,14 @@ export function withHeadline(result: RunResult): RunResult {
 
 /** Groups the rows into loads. In a scenario, writes that failed after an event do not make the mean of the whole load unreliable. */
 function prepareRun(result: RunResult): Run {
-  return withLoads(classify(result).kind === 'scenario' ? withoutFailureCaveats(result) : result);
+  return withLoads(isScenario(result) ? withoutFailureCaveats(result) : result);
 }
 
 function reportForKind(result: Run): ReportKind {
   const run = classify(result);
   switch (run.kind) {
-    case 'bench':
-      return violationFirst(result, benchReport(result));
-    case 'scenario':
-      return violationFirst(result, scenarioReport(result));
-    case 'engines':
-      return violationFirst(result, enginesReport(result, run.names));
+    case 'cluster':
+      return violationFirst(result, clusterReport(result));
     case 'chaos':
       return violationFirst(result, chaosReport(result, run.chaos));
     case 'durability':

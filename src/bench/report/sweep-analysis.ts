@@ -8,7 +8,7 @@
  */
 
 import { toMeasurement } from '../analysis/metrics/measurement.ts';
-import { latencyNoiseMs, SAME_MODEL, zForAllPairs } from '../analysis/metrics/noise.ts';
+import { latencyNoiseMs, SAME_MODEL } from '../analysis/metrics/noise.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { BenchResult, Row } from '../analysis/schemas/result-schema.ts';
 import { nameRows, rowsInAxisOrder, type SweptRow } from './sweep.ts';
@@ -140,7 +140,7 @@ function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
 }
 
 function noiseBetween(first: Row, last: Row): number {
-  return latencyNoiseMs(toMeasurement(first), toMeasurement(last), zForAllPairs(2));
+  return latencyNoiseMs(toMeasurement(first), toMeasurement(last));
 }
 
 function outerRows(rows: readonly MeasuredRow[]): SweepFacts['ends'] {

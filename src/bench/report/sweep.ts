@@ -96,12 +96,6 @@ export function nameValues(parameter: Parameter, texts: readonly string[]): stri
   return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
 }
 
-/** Returns the position of a swept value on a numeric axis; NaN for a value like `0-100` or `redis`. */
-export function numberOnAxis(parameter: Parameter, value: string): number {
-  const text = withoutUnit(parameter, value);
-  return NUMBER.test(text) ? Number(text) : Number.NaN;
-}
-
 /** Converts a delay like `1s` to ms, because axes and sentences add that unit. Other values stay as they were written. */
 function withoutUnit(parameter: Parameter, value: string): string {
   if (parameter !== 'delay' || !TIME_WITH_UNIT.test(value)) return value;
@@ -128,6 +122,11 @@ export function isSwept({ is_split: isSplit, sweep: { parameter, values, fixed }
   // A single quorum still belongs to a sweep if its step sweeps other parameters, whose values are in `fixed`.
   const isLoneQuorum = parameter === 'quorum' && values.length <= 1 && fixed === undefined;
   return !isLoneQuorum;
+}
+
+/** Returns true for a sweep that plans several rows, and so is a line in a chart. */
+export function hasCurve(sweep: BenchResult): boolean {
+  return !sweep.is_split && sweep.sweep.values.length > 1;
 }
 
 /** Returns true if the quorum alone identifies a row of these sweeps. */

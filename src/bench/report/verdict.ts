@@ -10,6 +10,7 @@ import type { ExpectationResult, RunResult } from '../analysis/schemas/result-sc
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { describeMet, statedExpectations } from '../analysis/verdict/step-checks.ts';
+import { isScenario } from './classify.ts';
 import type { Block, Headline, TonedLine } from './document.ts';
 import { CAVEAT_MARK } from './tables/table.ts';
 
@@ -76,10 +77,15 @@ export function violationHeadline(reason: string): Headline {
   return { text: `Violation: ${reason}.`, reason: '', isBad: true };
 }
 
-/** Returns null for a run that is `ok` and has no finding. */
+/** Returns null for a run that is `ok` and has no finding, and if the table explains the verdict. */
 export function loadVerdict(result: RunResult): TonedLine | null {
   const { verdict, findings = [] } = result;
-  return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
+  return (verdict === 'ok' && findings.length === 0) || isExplainedInTable(findings, [result]) ? null : verdictLine(result);
+}
+
+/** An unreliable mean has its mark and its note in the table, so it gets a further line only if the user has set limits. */
+export function isExplainedInTable(findings: readonly Finding[], runs: readonly RunResult[]): boolean {
+  return decidingFindings(findings)[0]?.kind === 'unreliable_mean' && runs.every((run) => statedExpectations(run).length === 0);
 }
 
 /** Returns true for a benchmark of a cluster whose rows have the error codes of their failed writes. */
@@ -91,22 +97,20 @@ function hasFailureCodes({ kind, database, lab, sweeps }: RunResult): boolean {
 /** Missed thresholds, unreliable means and the failed writes of a benchmark are only counted, because the report lists them above. */
 function shownReason(result: RunResult): string {
   const deciding = decidingFindings(result.findings ?? []);
-  // A comparison of engines is stored with the kind of a scenario, `run`.
-  const isScenario = result.kind === 'run' && !result.compares_engines;
   switch (deciding[0]?.kind) {
     case 'missed_threshold':
       return describeFailures(result);
     case 'unreliable_mean': {
-      const next = isScenario ? 'to accept that, add `accept_inconclusive: true`' : 'the reason is below the latency table';
-      return `the latencies that are marked ${CAVEAT_MARK} are not reliable; ${next}`;
+      const next = isScenario(result) ? '; to accept that, add `accept_inconclusive: true`' : '';
+      return `the latencies that are marked ${CAVEAT_MARK} are not reliable${next}`;
     }
     case 'failed_writes':
-      if (isScenario) return reasonWithExpectLine(result, deciding);
+      if (isScenario(result)) return reasonWithExpectLine(result, deciding);
       return hasFailureCodes(result) ? 'writes failed; the reason is below the latency table' : result.reason;
     case 'lost_writes':
     case 'failed_reads':
     case 'dropped_requests':
-      return isScenario ? reasonWithExpectLine(result, deciding) : result.reason;
+      return isScenario(result) ? reasonWithExpectLine(result, deciding) : result.reason;
     default:
       return result.reason;
   }

@@ -8,13 +8,14 @@ import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { Row, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
-import { chartPrefix, mainChartName } from '../report/charts/sweep.ts';
+import { mainChartName } from '../report/charts/sweep.ts';
 import { chartsOf } from '../report/document.ts';
 import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
 import type { Pictures } from '../report/formats/html.ts';
 import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
 import { documentOf } from '../report/report.ts';
+import { hasCurve } from '../report/sweep.ts';
 import { cdfKth } from '../stats/order-statistic.ts';
 import type { RunDirectory } from './layout.ts';
 
@@ -47,7 +48,7 @@ export async function writeReport(
   const { sweeps, durability } = about.result;
   const result: RunResult = {
     ...about.result,
-    sweeps: sweeps.map((sweep) => ({ ...sweep, plot: pathOf(chartPrefix(about.result, sweep) + mainChartName(sweep)) })),
+    sweeps: sweeps.map((sweep) => ({ ...sweep, plot: hasCurve(sweep) ? pathOf(mainChartName(sweep)) : null })),
     durability: durability === null ? null : { ...durability, plot: pathOf(DURABILITY_CHART) },
   };
   for (const { file, text } of reportFiles(document, { ...input, result }, pictures, isWide)) await run.write(file, text);
@@ -70,17 +71,13 @@ export async function paintCharts(
   const failures = hasPng
     ? []
     : ['the pictures are SVG, not PNG: @resvg/resvg-js lacks its part for this machine, which npm installs with --include=optional'];
-  // Besides its file, a chart has variants for the web page: small pictures (`onPage`), and a `large` one. An overview shares its small
-  // pictures with the charts of its panels, so this set makes sure that each is drawn only once.
-  const drawn = new Set<string>();
+  // Besides its file, a chart has variants for the web page: small pictures (`onPage`), and a `large` one.
   const paint = async ({ name, spec, onPage = [], large }: Chart): Promise<(readonly [name: string, svg: string])[]> => {
     const svg = await renderSvg(spec);
     if (hasPng) await run.write(`charts/${name}.png`, await renderPng(svg));
     else await run.write(`charts/${name}.svg`, svg);
     const variants = large === undefined ? onPage : [...onPage, large];
-    const missing = variants.filter((picture) => !drawn.has(picture.name));
-    for (const picture of missing) drawn.add(picture.name);
-    const others = await Promise.all(missing.map(async (picture) => [picture.name, await renderSvg(picture.spec)] as const));
+    const others = await Promise.all(variants.map(async (picture) => [picture.name, await renderSvg(picture.spec)] as const));
     return [[name, svg], ...others];
   };
   // SVGs are drawn one after the other. Meanwhile, the PNGs of earlier ones are made on other threads.

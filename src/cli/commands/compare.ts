@@ -21,7 +21,6 @@ import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs
 import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-values.ts';
 import type { Row } from '../../bench/analysis/schemas/result-schema.ts';
 import { missingNumberText } from '../../bench/analysis/verdict/series.ts';
-import { classify } from '../../bench/report/classify.ts';
 import {
   comparisonSentence,
   comparisonTable,
@@ -232,7 +231,7 @@ const KIND_DESCRIPTIONS = {
 } as const;
 
 function describeKind({ result }: SavedRun): string {
-  return classify(result).kind === 'engines' ? 'a comparison of databases' : KIND_DESCRIPTIONS[result.kind];
+  return result.compares_engines ? 'a comparison of databases' : KIND_DESCRIPTIONS[result.kind];
 }
 
 function rowsOf(saved: SavedRun): ComparedRowData[] {

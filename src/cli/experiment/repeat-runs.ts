@@ -48,10 +48,10 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
       break;
     }
   }
-  const { verdict, reason, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
+  const { verdict, reason, findings, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
   const { startedAt = '', environment = {}, command = '' } = runs[0]?.about ?? {};
   const results = runs.map(({ result }) => result);
-  const input = { pooled: poolRuns(results), plannedRuns: times, verdict, reason, startedAt, environment, command };
+  const input = { pooled: poolRuns(results), plannedRuns: times, verdict, reason, findings, startedAt, environment, command };
   const series = { input, runFolders: runs.map(({ folder }) => folder) };
   const report = results.some(hasMeasurements) ? await tryWriteReport(context, options, series) : null;
   // An empty line separates the result from the list of steps.

@@ -48,8 +48,7 @@ export function blockText(out: Output, block: Block): string | null {
         block.isTitleShown ? block.title : undefined,
         block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table),
       );
-    case 'charts':
-      return block.draw?.(out.width) ?? null;
+    case 'chart':
     case 'terms':
       return null;
     case 'command':

@@ -1,6 +1,7 @@
 /** What `kvctl check` looks for, as it is listed before the first run: in the help, in the terminal, and as a page for students. */
 import type { CommandResult, Output } from '../../cli/output/output.ts';
 import { ASKED_OF_FILE } from '../../labs/compose/services.ts';
+import { wrapWords } from '../../lib/text.ts';
 import { CHECKS } from '../checks/all.ts';
 import { type Check, PART_TITLES } from '../harness/check.ts';
 import { checksIn, requirementsPage } from '../report/requirements.ts';
@@ -33,11 +34,5 @@ function listText(headingOf: (text: string) => string): string {
 
 /** Breaks a text into lines that fit beside the names. */
 function wrapped(text: string): string {
-  const lines = [''];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1) as string;
-    if (last !== '' && INDENT + last.length + 1 + word.length > WIDTH) lines.push(word);
-    else lines[lines.length - 1] = last === '' ? word : `${last} ${word}`;
-  }
-  return lines.join(`\n${' '.repeat(INDENT)}`);
+  return wrapWords(text, WIDTH - INDENT).join(`\n${' '.repeat(INDENT)}`);
 }

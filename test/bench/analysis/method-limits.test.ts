@@ -1,10 +1,11 @@
 /** Figures outside the range of their method, against simulations whose true values are known. */
 import { expect, test } from 'vitest';
 import { correlatedInterval } from '../../../src/bench/analysis/rows/method-limits.ts';
-import { detailsTable, latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
+import { detailsTable } from '../../../src/bench/report/tables/details-table.ts';
 import type { Interval } from '../../../src/bench/stats/confidence-intervals.ts';
 import { serialInterval95 } from '../../../src/bench/stats/statistics.ts';
 import { makeBench } from '../report/bench-fixture.ts';
+import { benchTable } from '../report/run-fixture.ts';
 import { exponential, type Random, seeded, shareOf, times } from '../simulated-latencies.ts';
 
 /** Returns 100 latencies with a true mean of 300 ms, each of which keeps 95 % of the deviation of the previous one. */
@@ -55,6 +56,6 @@ test.each([
   // By Little's law.
   const sustained = (1000 * load.concurrency) / row.avg_latency_ms!;
   expect(row.writes_per_s < 0.6 * sustained).toBe(isLow);
-  expect(latencyTable(result).table.notes.join('\n').includes('writes/s is too low')).toBe(isLow);
+  expect(benchTable(result).notes.join('\n').includes('writes/s is too low')).toBe(isLow);
   expect(row.verdict).toBe('ok');
 });

@@ -59,7 +59,7 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     (_, experiment) => range(0, experiment.followers).every((quorum) => tolerated(experiment, quorum) === 0),
   ],
   conclusion: [
-    String.raw`(?:Unreliable: t|T)he mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.?`,
+    String.raw`The mean latency (?:rises|falls) from (${TIME})(?: \(\?\))? at quorum (\d+) to (${TIME})(?: \(\?\))? at quorum (\d+)\.?`,
     ([from, low, to, high], experiment) =>
       isTime(from, meanOf(loadAt(experiment, Number(low)))) && isTime(to, meanOf(loadAt(experiment, Number(high)))),
   ],
@@ -154,7 +154,7 @@ export interface Audit {
 }
 
 export function audit(paragraphs: readonly string[], experiment: Experiment): Audit {
-  const sentences = paragraphs.flatMap((paragraph) => paragraph.split(/(?<=\.) (?=[A-Z])/));
+  const sentences = paragraphs.flatMap((paragraph) => paragraph.split(/(?<=\.) (?=[A-Z\d])/));
   const wrong: string[] = [];
   const confirmed: string[] = [];
   for (const [index, sentence] of sentences.entries()) {

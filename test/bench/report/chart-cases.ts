@@ -1,12 +1,11 @@
 /** The charts of very different runs, for tests of what holds for all charts. */
 import type { Chart } from '../../../src/bench/report/charts/chart.ts';
-import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { durabilityChart } from '../../../src/bench/report/durability.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { type Lab, makeBench } from './bench-fixture.ts';
 import { type DurabilityLab, makeDurability } from './durability-fixture.ts';
-import { makeRun, RUNS } from './run-fixture.ts';
+import { makeRun, RUNS, sweepCharts } from './run-fixture.ts';
 
 const LABS: Readonly<Record<string, Lab>> = {
   'the course lab': {},

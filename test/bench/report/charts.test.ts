@@ -6,7 +6,6 @@ import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts'
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
 import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
-import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
 import { assignLanes, type Span } from '../../../src/bench/report/charts/time-marks.ts';
 import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
@@ -201,16 +200,6 @@ test('the title of stale reads is the finding', () => {
   expect(titleText(staleReadsChart(makeStale({ afterMs: [0, 10] }).stale, '')!)).toMatch(
     /right after its ack, and still \d+\.\d % after 10\.0 ms$/,
   );
-});
-
-test('no line in a terminal is wider than it, nor ends in spaces', () => {
-  const { result } = makeBench({ failShare: (k) => (k === 2 ? 0.3 : 0) });
-  for (const width of [50, 60, 80, 120, 300]) {
-    for (const line of terminalChart(analyseSweep(result), width).split('\n')) {
-      expect(line.length).toBeLessThanOrEqual(Math.min(width, 100));
-      expect(line).toBe(line.trimEnd());
-    }
-  }
 });
 
 test('the quorum axis is linear with 31 followers, and has room for its labels', () => {

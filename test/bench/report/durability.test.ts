@@ -2,13 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { type DurabilityTrial, durabilityOf } from '../../../src/bench/analysis/durability.ts';
-import {
-  durabilityChart,
-  durabilityChartTitle,
-  durabilitySentence,
-  durabilityTable,
-  durabilityTerminalChart,
-} from '../../../src/bench/report/durability.ts';
+import { durabilityChart, durabilityChartTitle, durabilitySentence, durabilityTable } from '../../../src/bench/report/durability.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, flag, number } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -37,7 +31,6 @@ const durability = command({
     return [
       durabilitySentence(result),
       markdownTable(durabilityTable(result), true),
-      durabilityTerminalChart(result, 70),
       [`chart: ${titleText(chart)}`, ...labels.map((label) => `label: ${label.replaceAll('"', '').replaceAll(',', ', ')}`)].join('\n'),
     ].join('\n\n');
   },

@@ -1,10 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { enginesChart } from '../../../src/bench/report/charts/engines.ts';
-import { describeEngineLatencies } from '../../../src/bench/report/explain/engine.ts';
-import { headlineOf } from '../../../src/bench/report/report.ts';
-import { enginesTable } from '../../../src/bench/report/tables/engines-table.ts';
+import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
 import { waitsForDriveOn } from '../../../src/databases/traits.ts';
-import { titleText } from './chart-checks.ts';
 import { makeRun, quorumSweep, type Story } from './run-fixture.ts';
 
 describe('a comparison of databases', () => {
@@ -18,22 +15,20 @@ describe('a comparison of databases', () => {
       quorumSweep({ name: 'Redis', store: 'redis', ...redis }),
     ],
   });
-  const titleOf = (story: Story) => titleText(enginesChart(makeRun(story).result.sweeps)!);
+  const reportOf = (story: Story, system = '') => {
+    const document = documentOf({ ...makeRun(story).input, environment: { system } });
+    const [table] = mainBlocks(document).flatMap((block) => (block.kind === 'table' ? [block.table] : []));
+    return { headline: document.headline, table: table!, chart: chartsOf(document)[0]! };
+  };
 
-  test('doubts in headline, picture and table the means that cannot be trusted, and no others', () => {
-    const one = storyOf(doubted, {});
-    expect(headlineOf(makeRun(one).result).text).toMatch(/^A write with quorum 5 takes \d+ ms on kvctl, .* on Redis \(inconclusive\)\.$/);
-    const { table } = enginesTable(makeRun(one).result.sweeps);
-    expect(table.rows.map((row) => row.map((cell) => cell.endsWith('?')))).toEqual(Array(5).fill([false, false, false, true, false]));
-    expect(table.notes[0]).toMatch(/^\? Redis at quorums 1 to 5: the load generator was busy/);
-    for (const text of [titleOf(storyOf(doubted)), headlineOf(makeRun(storyOf(doubted)).result).text])
-      expect(text).toMatch(/^Unreliable: a write with quorum 5 takes/);
-  });
-
-  test('does not deny the quorums that two databases have in common if the third has none', () => {
-    const { sweeps } = makeRun(storyOf({})).result;
-    const withoutRedis = sweeps.map((sweep) => (sweep.name === 'Redis' ? { ...sweep, results: [] } : sweep));
-    expect(describeEngineLatencies(withoutRedis)).toBe('No quorum was measured on every database');
+  test('marks in the headline, the picture and the table the means that cannot be trusted, and no others', () => {
+    const { headline, table, chart } = reportOf(storyOf(doubted, {}));
+    expect(headline.text).toMatch(/^On kvctl, the mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/);
+    expect(headline.reason).toMatch(/^On PostgreSQL, [^?]+ On Redis, the mean latency rises from \d+ ms \(\?\) at quorum 1/);
+    const marked = table.rows.filter((row) => row.some((cell) => cell.endsWith('?')));
+    expect(marked.map(([store]) => store)).toEqual(Array(5).fill('Redis'));
+    expect(table.notes).toContainEqual(expect.stringMatching(/^\? Redis at quorums 1 to 5: the load generator was busy/));
+    expect(chart.alt).toMatch(/^Mean latency of a write: kvctl [^?]+; Redis \d+ ms\? at 1/);
   });
 
   test.for([
@@ -41,8 +36,9 @@ describe('a comparison of databases', () => {
     { system: 'Darwin 24.1.0 arm64', stores: ['kvctl', 'Redis'], isSaid: false },
     { system: 'Linux 6.1.0 x64', stores: ['kvctl', 'PostgreSQL'], isSaid: false },
   ])("says that PostgreSQL does not wait for the drive's cache only on macOS: $stores on $system", ({ system, stores, isSaid }) => {
-    const sweeps = makeRun(storyOf({})).result.sweeps.filter(({ name }) => stores.includes(name));
-    expect(enginesTable(sweeps, system).table.notes.some((note) => /^On macOS, .*PostgreSQL.*drive's cache/.test(note))).toBe(isSaid);
+    const story = storyOf({});
+    const { table } = reportOf({ ...story, sweeps: story.sweeps!.filter(({ name }) => stores.includes(name!)) }, system);
+    expect(table.notes.some((note) => /^On macOS, .*PostgreSQL.*drive's cache/.test(note))).toBe(isSaid);
     expect(waitsForDriveOn('postgres', system)).toBe(system.startsWith('Linux'));
   });
 });

@@ -1,6 +1,6 @@
 /**
  * Every sentence that the report of a scenario can begin with, with data that make it true, and with data just beside them for which it begins otherwise.
- * scenario.test.ts has those about failures, changes.test.ts those about the figures that differ, and golden/sentences/headlines.txt those of benchmarks.
+ * scenario.test.ts has those about failures, layout.test.ts those about several sweeps, and golden/sentences/headlines.txt those of benchmarks.
  */
 import { expect, test } from 'vitest';
 import { computeTradeoffs, type QuorumCost } from '../../../src/bench/analysis/quorums/quorum-tradeoffs.ts';
@@ -18,17 +18,7 @@ const steps = [stepOf('a', 'put', 0, 1)];
 
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
-  [
-    /^The percentage of stale reads falls from \d+ % after 0 ms to 0 % after 400 ms\.$/,
-    run({ sweeps: [], staleReads: [makeStale().stale] }),
-    run({}),
-  ],
-  [/^At 10 keys, the mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, grid([1, 3, 5]), grid([1, 3])],
-  [
-    /^The mean latency stays between \d+ ms and \d+ ms in both phases\.$/,
-    run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] }),
-    run({ sweeps: [singleLoad('a')], marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 1e8, until_ms: 1e9 }] }),
-  ],
+  [/^330 of 840 reads were stale\.$/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ steps })],
   [
     /^Expectation not met: mean<9 at a, which got 12\.$/,
@@ -38,19 +28,18 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
   [/^It holds\.$/, { ...run({}), shows: 'It holds.' }, { ...run({}), shows: 'It holds.', is_changed: true }],
   [
-    /^In "after", 10 of 10 writes failed\.$/,
-    run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
-    run({ sweeps: [quorumSweep({ failShare: () => 0.5 }), singleLoad('after', { writes: 10 })] }),
+    /^10 of 110 writes failed\.$/,
+    run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
+    run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10 })] }),
   ],
+  [/^At 10 keys, the mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, grid([10, 100]), run({})],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 
-/** Sweeps the quorum, and within each quorum the number of keys, which has no effect. */
-function grid(quorums: readonly number[]): RunResult {
-  const sweepAt = (quorum: number) =>
-    quorumSweep({ name: `grid quorum=${quorum}`, parameter: 'keys', values: ['10', '100'], each: () => ({ quorums: [quorum] }) });
-  const result = run({ sweeps: quorums.map(sweepAt) });
-  const sweeps = result.sweeps.map((each, index) => ({ ...each, sweep: { ...each.sweep, fixed: { quorum: `${quorums[index]}` } } }));
+/** Sweeps the number of keys, and the quorum for each of them. */
+function grid(keys: readonly number[]): RunResult {
+  const result = run({ sweeps: keys.map((each) => quorumSweep({ name: `grid keys=${each}`, keys: each })) });
+  const sweeps = result.sweeps.map((each, index) => ({ ...each, sweep: { ...each.sweep, fixed: { keys: `${keys[index]}` } } }));
   return { ...result, sweeps };
 }
 

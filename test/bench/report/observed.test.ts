@@ -63,48 +63,10 @@ function failing(endMs: number): Partial<Sample> {
   return { endMs, ok: false, error: 'quorum_not_met', version: null, floorMs: null };
 }
 
-/** The leader is paused from 4 to 5 s, and responds to all waiting writes afterwards. */
-function withPause(latencyAt: (dueMs: number) => number): Story {
-  const request = (dueMs: number): Partial<Sample> => {
-    const usual = taking(latencyAt(dueMs), dueMs);
-    return dueMs < 5000 && dueMs + latencyAt(dueMs) > 4000 ? { ...usual, endMs: Math.max(5001, dueMs + latencyAt(dueMs)) } : usual;
-  };
-  return { events: { 2000: 'network delay 400', 4000: 'pause n1', 5000: 'resume n1' }, request };
-}
-
-test('a rise is named also if an outage follows', () => {
-  const text = headline(runOf(withPause((dueMs) => (dueMs < 2000 ? 25 : 400))));
-  expect(text).toMatch(/outage of writes after "pause n1".* rises from 25\.0 ms to \d+ ms after "network delay 400"/);
-});
-
-test('a mean that only the writes waiting for the next outage have raised is no rise', () => {
-  const result = runOf(withPause(() => 900));
-  const [first, second] = result.timelines?.[0]?.phases ?? [];
-  expect(second?.mean_ms).toBeGreaterThan(1.2 * (first?.mean_ms ?? Infinity));
-  expect(headline(result)).not.toContain('after "network delay 400"');
-});
-
-test('a rise of stale reads is named also if an outage follows', () => {
-  const request = (dueMs: number, { op }: Sample): Partial<Sample> => {
-    if (op === 'get') return { isStale: dueMs >= 2000 && dueMs < 4000 };
-    return dueMs >= 4000 ? failing(dueMs + 1) : {};
-  };
-  const result = runOf({ events: { 2000: 'partition n3', 4000: 'kill n1' }, request, lab: { readShare: 0.5 } });
-  const stale = {
-    ...result,
-    sweeps: result.sweeps.map((sweep) => ({ ...sweep, workload: { ...sweep.workload, read_from: 'followers' } })),
-  };
-  expect(headline(stale)).toMatch(/stale reads rises from 0 % to 100 % after "partition n3"/);
-});
-
-test.each([2, 5])('a sweep of %i equal rows whose phases differ is not called steady', (rows) => {
-  const result = runOf({ events: { 2000: 'network delay 300' }, request: (dueMs) => taking(dueMs < 2000 ? 25 : 300, dueMs), rows });
-  expect(headline(result)).toMatch(/the mean latency rises from 25\.0 ms to 300 ms after "network delay 300"/);
-  expect(headline(result)).not.toMatch(/stays|noise/);
-});
-
-test('a sweep whose phases are equal, too, is steady', () => {
-  expect(headline(runOf({ events: { 2000: 'network loss 0' }, rows: 5 }))).toMatch(/^The mean latency (?:is|stays) .* in the 5 loads\.$/);
+test('a sweep with actions has a line for each row, and its phases with --wide', () => {
+  const result = runOf({ events: { 2000: 'network delay 300' }, request: (dueMs) => taking(dueMs < 2000 ? 25 : 300, dueMs), rows: 2 });
+  expect(screen(result)).not.toContain('+2.0 s');
+  expect(screen(result, { isWide: true, width: 200 }).match(/^\+2\.0 s network delay 300 .* 300 +300 +300 /gm)).toHaveLength(2);
 });
 
 test.each([
@@ -116,15 +78,15 @@ test.each([
   const lab = (quorum: string): Lab => ({ followers: 2, delay, quorums: [Number(quorum)] });
   const asSweep = [quorumSweep({ followers: 2, delay, values: ['1', '2'], each: lab })];
   const asSteps = ['1', '2'].map((quorum): SweptLab => ({ ...singleLoad(`q${quorum}`), followers: 2, delay, each: () => lab(quorum) }));
-  const verdicts = [asSweep, asSteps].map((sweeps) => headline(makeRun({ sweeps, expectations: [] }).result).includes(' rises '));
-  expect(verdicts).toEqual([differs, differs]);
+  const [ofSweep, ofSteps] = [asSweep, asSteps].map((sweeps) => makeRun({ sweeps, expectations: [] }).result);
+  expect([headline(ofSweep!).includes(' rises '), / \+[\d.]+$/m.test(screen(ofSteps!))]).toEqual([differs, differs]);
 });
 
-test('on a database, a phase whose mean is mostly overhead is marked, and its drift is no change', () => {
+test('on a database, a phase whose mean is mostly overhead is marked, and its drift is noise', () => {
   const request = (dueMs: number): Partial<Sample> => ({ endMs: dueMs + (dueMs < 2000 ? 140 : 100), floorMs: null });
   const result = runOf({ events: { 2000: 'kill n3' }, request, lab: { store: 'redis', delay: '50' } });
   expect(result.timelines?.[0]?.phases.map((phase) => phase.is_unreliable)).toEqual([true, true]);
-  expect(headline(result)).not.toContain('falls');
+  expect(screen(result, { width: 200 })).toMatch(/kill n3 .* ~/);
 });
 
 test('on PostgreSQL, the waits for one row do not mark a phase', () => {
@@ -153,7 +115,7 @@ test('an outage that lasts to the end has no length, which would include the las
 });
 
 test('the table says where the reads went', () => {
-  expect(screen(runOf({ events: { 1000: 'kill n1' }, lab: { readShare: 0.5 } }))).toContain('The reads went to the leader.');
+  expect(screen(runOf({ events: { 1000: 'kill n1' }, lab: { readShare: 0.5 } }))).toContain('50 % reads at the leader');
   expect(screen(runOf({ events: { 1000: 'kill n1' } }))).not.toContain('reads');
 });
 

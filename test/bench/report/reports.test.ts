@@ -156,10 +156,9 @@ test('a chart of each kind', async () => {
   const charts = new Map(
     inputs
       .toReversed()
-      .flatMap((input) => chartsOf({ ...documentOf(input), fileCharts: [] }))
+      .flatMap((input) => chartsOf(documentOf(input)))
       .map((chart) => [chart.name.replace(/^(?:calm|kvctl|redis)-/, ''), chart]),
   );
-  charts.delete('overview');
   const mixed = singleLoad('mixed', { delay: '0-400', writes: 60, readShare: 0.4, failShare: () => 0.2 });
   const { result, input } = makeRun({
     sweeps: [mixed],

@@ -2,6 +2,7 @@
 
 import { type StaleRead, stalePoints } from '../../../src/bench/analysis/followers/stale-reads.ts';
 import type {
+  BenchResult,
   ExpectationResult,
   Mark,
   ParityColumn,
@@ -11,7 +12,11 @@ import type {
   StepResult,
 } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { addTimelines } from '../../../src/bench/analysis/timeline.ts';
+import type { Chart } from '../../../src/bench/report/charts/chart.ts';
+import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
+import type { Table } from '../../../src/bench/report/tables/table.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
@@ -19,6 +24,7 @@ import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 import { parseDistribution, quantileOf } from '../../../src/lib/distribution.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import { parityRow } from '../../support/parity-row.ts';
+import type { MadeBench } from './bench-fixture.ts';
 import { type Lab, makeBench, makeSweep, type SweptLab } from './bench-fixture.ts';
 import { type DurabilityLab, makeDurabilityRun } from './durability-fixture.ts';
 
@@ -69,6 +75,24 @@ export function makeBenchRun(lab: Lab = {}): MadeRun {
   const result: RunResult = { ...NOTHING, kind: 'bench', scenario: 'bench', sweeps: [sweep], parity };
   const byRow = Map.groupBy(samples, (sample) => sample.row);
   return { result, samples, trace, input: { result, ...rawInput(result, byRow), ...CIRCUMSTANCES, command: 'kvctl bench --seed 1' } };
+}
+
+/** Returns the input of the report of a benchmark with this sweep. */
+function benchInput({ result: sweep, distributions = [] }: Pick<MadeBench, 'result'> & Partial<MadeBench>): ReportInput {
+  const result: RunResult = { ...NOTHING, kind: 'bench', scenario: 'bench', sweeps: [sweep] };
+  return { result, requests: [], distributions: new Map([[sweep.name, distributions]]), ...CIRCUMSTANCES, command: 'kvctl bench' };
+}
+
+/** Returns the first table of a benchmark with this sweep. */
+export function benchTable(sweep: BenchResult, marks: readonly Mark[] = []): Table {
+  const input = benchInput({ result: sweep });
+  const blocks = mainBlocks(documentOf({ ...input, result: { ...input.result, marks: [...marks] } }));
+  return blocks.flatMap((block) => (block.kind === 'table' ? [block.table] : []))[0]!;
+}
+
+/** Returns the charts of a benchmark with this sweep. */
+export function sweepCharts(result: BenchResult, distributions: MadeBench['distributions']): readonly Chart[] {
+  return chartsOf(documentOf(benchInput({ result, distributions })));
 }
 
 /** Returns a durability run as `bench --durability` stores it. */

@@ -128,7 +128,7 @@ test('several sweeps of the quorum, and several steps of stale reads, have chart
   const sweeps = ['a', 'b'].map((name) => quorumSweep({ name, values: ['1', '2'] }));
   const staleReads = [makeStale({ name: 'once', afterMs: [0] }).stale, makeStale({ name: 'twice', afterMs: [0, 200] }).stale];
   const names = chartsOf(documentOf(makeRun({ sweeps, staleReads }).input)).map(({ name }) => name);
-  expect(names).toEqual(expect.arrayContaining(['latency-by-quorum', 'stale-reads', 'twice-stale-reads']));
+  expect(names).toEqual(expect.arrayContaining(['latency-vs-quorum', 'stale-reads', 'twice-stale-reads']));
   expect(names).toEqual([...new Set(names)]);
 });
 
@@ -139,7 +139,9 @@ test('the description of a chart of several sweeps names unreliable means, and r
     quorumSweep({ name: 'b', values, failShare: (quorum) => quorum - 1 }),
   ];
   const [chart] = chartsOf(documentOf(makeRun({ sweeps }).input));
-  expect(chart?.alt).toMatch(/a: \d+ ms \(not reliable\) at 1, \d+ ms at 2; b: \d+ ms at 1, every write failed at 2\.$/);
+  expect(chart?.alt).toMatch(
+    /: a \d+ ms\? at 1 and \d+ ms at 2; b \d+ ms at 1\. Failed writes: a 0 % at 1 and 0 % at 2; b 0 % at 1 and 100 % at 2\./,
+  );
 });
 
 test('the page and the Markdown begin with the tables of latency and parity, outside of any closed section', () => {
@@ -155,14 +157,14 @@ test('the download link holds the result', () => {
   expect(JSON.parse(decodeURIComponent(encoded!))).toEqual({ result: input.result, environment: input.environment });
 });
 
-test('a sweep with actions begins with its timelines, keeps its other chart files, and has titles that hold for all rows', () => {
+test('a sweep with actions has its chart and its timelines, and a title that holds for all rows', () => {
   const sweeps = [quorumSweep({ parameter: 'rate', values: ['10', '20'], each: (rate) => ({ rate: Number(rate), readShare: 0.5 }) })];
   const marks = makeRun({ sweeps }).result.sweeps[0]!.results.map((row) => markOf('heal', 'heal all', row.began_ms + 2000));
   const { input } = makeRun({ sweeps, marks });
-  const [first, ...others] = chartsOf(documentOf(input)).map(({ name }) => name);
-  expect(first).toBe('timeline');
-  expect(others).toEqual(expect.arrayContaining(['time', 'latency-vs-rate', 'throughput']));
-  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe('## Loads at quorum 3: 5 followers, delay 0-1000 ms');
+  expect(chartsOf(documentOf(input)).map(({ name }) => name)).toEqual(['changes-by-rate', 'timeline', 'time', 'overview']);
+  expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe(
+    '## Latency in ms: 100 writes per row, on 10 keys, 50 % reads at the leader, quorum 3, 5 followers, delay 0-1000 ms, sqlite',
+  );
 });
 
 test('the main plot has one line of subtitle, and the same digits as the table and the headline', () => {
@@ -199,7 +201,9 @@ test.each([quorumSweep, (lab: object) => singleLoad('', lab)])(
   (step) => {
     const { input } = makeRun({ sweeps: [step({ name: 'near', delay: '0-110' }), step({ name: 'far', delay: '0-370' })] });
     const [first] = chartsOf(documentOf(input));
-    expect(first?.onPage?.[0]?.subtitle[0]).toContain('; delay 0-110 ms in "near"; delay 0-370 ms in "far"');
+    expect([(first!.spec['title'] as { subtitle: string | string[] }).subtitle].flat().join(' ')).toContain(
+      '; delay 0-110 ms in "near"; delay 0-370 ms in "far"',
+    );
   },
 );
 
@@ -214,13 +218,13 @@ test('a timeline draws at most ten loads, and says so', () => {
   const values = Array.from({ length: 12 }, (_, index) => `${index + 1}`);
   const sweeps = [quorumSweep({ parameter: 'keys', values, each: (keys) => ({ keys: Number(keys), writes: 10 }) })];
   const { input } = makeRun({ sweeps, marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] });
-  const [timeline] = chartsOf(documentOf(input));
+  const [, timeline] = chartsOf(documentOf(input));
   // Each strip has a second view for its heading.
   expect(timeline?.spec['vconcat']).toHaveLength(20);
   expect(JSON.stringify(timeline?.spec['title'])).toContain('Only 10 of 12 loads are drawn.');
 });
 
-test('a sweep with stale reads has their share beside the latency in its headline, its first table and its first chart', () => {
+test('a sweep with stale reads has their total in its headline, and their percentage in its first table and its first chart', () => {
   // Quorum 1 has fewer stale reads, but a greater share.
   const countsAt = (quorum: number) =>
     quorum === 1 ? { requests: 20, successes: 20, stale: 10 } : { requests: 200, successes: 200, stale: 20 };
@@ -230,8 +234,8 @@ test('a sweep with stale reads has their share beside the latency in its headlin
     override: (row) => ({ reads: { ...row.reads!, ...countsAt(row.quorum) } }),
   });
   const document = documentOf(input);
-  expect(document.headline.reason).toBe('The percentage of stale reads falls from 50 % at quorum 1 to 10 % at quorum 3.');
+  expect(document.headline.reason).toBe('30 of 220 reads were stale.');
   expect(/^\| 1 \|.*/m.exec(markdownOf(input))?.[0]).toContain('| 50 % |');
-  expect(chartsOf(document)[0]?.alt).toMatch(/^Mean latency of a write: .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
-  expect(chartsOf(document).map(({ name }) => name)).toContain('latency-vs-quorum');
+  expect(chartsOf(document)[0]?.alt).toMatch(/^Mean write latency .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
+  expect(chartsOf(document)[0]?.name).toBe('latency-vs-quorum');
 });

@@ -12,6 +12,7 @@ import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
+import { headingOf, type Table } from '../../../src/bench/report/tables/table.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 import { command, flag } from '../../support/datadriven/command.ts';
@@ -55,6 +56,13 @@ function marksOf(lines: readonly string[], beganMs: number, isOld: boolean): Mar
   });
 }
 
+/** Keeps the columns that the drawn writes decide. The other values of a row are those of the fixture. */
+function timedColumns({ columns, rows }: Table): Table {
+  const unrelated = ['median', 'p95', 'p99', 'writes/s', 'increase', 'max lag', 'lag of', 'done s', 'leader'];
+  const isKept = (_: unknown, index: number): boolean => !unrelated.includes(headingOf(columns[index]!));
+  return { columns: columns.filter(isKept), rows: rows.map((cells) => cells.filter(isKept)), notes: [] };
+}
+
 const run = command({
   options: { lost: numbers.default([]), old: flag, expect: z.string().optional() },
   body: 'required',
@@ -91,9 +99,12 @@ const run = command({
     const result: RunResult = addTimelines({ ...recorded, ...conclusion }, samples);
     const document = documentOf({ ...made.input, result, ...rawInput(result, samples) });
     const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
-    const tables = blocks.flatMap((block) =>
-      block.kind === 'table' && /^(Loads|Outages)/.test(block.title) ? [markdownTable({ ...block.table, notes: [] }, true)] : [],
-    );
+    // The first table has the phases of a single load. Those of a sweep are in a table of their own.
+    const tables = blocks
+      .filter((block) => rows.length > 1 || !('title' in block && block.title?.startsWith('Phases')))
+      .flatMap((block) =>
+        block.kind === 'table' && /^(Latency in|Phases|Outages)/.test(block.title) ? [markdownTable(timedColumns(block.table), true)] : [],
+      );
     const advice = blocks.flatMap((block) =>
       block.kind === 'table' ? block.table.notes.filter((note) => /^(To expect|During|The phases)/.test(note)) : [],
     );

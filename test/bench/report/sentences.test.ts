@@ -5,8 +5,6 @@ import { z } from 'zod';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
-import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
 import { explainDatabase } from '../../../src/bench/report/existing-database.ts';
 import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
 import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from '../../../src/bench/report/explain/latency.ts';
@@ -14,10 +12,11 @@ import { explainFailures } from '../../../src/bench/report/explain/load.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
 import { recommendationLines } from '../../../src/bench/report/explain/recommendation.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
+import { explainTotals } from '../../../src/bench/report/headline/totals.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
 import { analyseSweep, type SweepFacts } from '../../../src/bench/report/sweep-analysis.ts';
 import { candidatesTable, linesText, settingChanges } from '../../../src/bench/report/tables/advice-tables.ts';
-import { detailsTable, latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
+import { detailsTable } from '../../../src/bench/report/tables/details-table.ts';
 import { failoverTable, quorumLegend } from '../../../src/bench/report/tables/quorum-tables.ts';
 import { mainColumns } from '../../../src/bench/report/tables/table.ts';
 import { estimate } from '../../../src/bench/testbeds/database/estimate.ts';
@@ -33,7 +32,7 @@ import { defined, numbers, pairs } from '../../support/datadriven/values.ts';
 import { expectSoundText } from '../../support/sound-text.ts';
 import { type Lab, type MadeBench, makeSweep } from './bench-fixture.ts';
 import { titleText } from './chart-checks.ts';
-import { makeRun, NOTHING, quorumSweep } from './run-fixture.ts';
+import { benchTable, makeRun, NOTHING, quorumSweep, sweepCharts } from './run-fixture.ts';
 
 const maybe = number.optional();
 
@@ -283,9 +282,16 @@ function chartTitle(name: string, options: Experiment): string {
   return titleText(chart);
 }
 
+const PANELS = { distribution: 1, throughput: 2, parity: 3 } as const;
+
+/** Returns the title of a panel of the overview. */
+function panelTitle(name: keyof typeof PANELS, options: Experiment): string {
+  const { result, distributions } = sweepOf(options);
+  return sweepCharts(result, distributions).at(-1)!.onPage![PANELS[name]]!.title;
+}
+
 const TEXTS: Readonly<Record<string, (facts: SweepFacts) => string | null>> = {
-  conclusion: (facts) => explainConclusion(facts).join(' '),
-  extremes: ({ result }) => headlineOf({ ...NOTHING, sweeps: [result] }).text,
+  conclusion: (facts) => [...explainConclusion(facts), ...explainTotals({ sweeps: [facts.result] })].join(' '),
   rise: explainRise,
   replication: explainReplication,
   'quorum-zero': explainQuorumZero,
@@ -294,12 +300,14 @@ const TEXTS: Readonly<Record<string, (facts: SweepFacts) => string | null>> = {
   loss: explainLoss,
   failures: explainFailures,
   'row-locks': explainRowLocks,
-  doubts: ({ result }) => mainColumns(latencyTable(result).table).notes.join('\n') || null,
+  doubts: ({ result }) =>
+    mainColumns(benchTable(result))
+      .notes.filter((note) => !quorumLegend(result).includes(note))
+      .join('\n') || null,
   workload: ({ result }) => sweepCaption(result),
-  'quorum-table': ({ result }) => markdownTable(latencyTable(result, { legend: quorumLegend(result) }).table, true),
+  'quorum-table': ({ result }) => markdownTable(benchTable(result), true),
   'details-table': ({ result }) => markdownTable(detailsTable(result), false),
   'failover-table': ({ result }) => (result.answer === undefined ? null : markdownTable(failoverTable(result.answer).table, true)),
-  terminal: (facts) => terminalChart(facts, 80),
 };
 
 const explanations = Object.entries(TEXTS).map(([name, explain]) => [
@@ -318,6 +326,11 @@ goldenTests(import.meta, () => ({
     existing: command({ options: DATABASE, run: existing }),
     settings: command({ options: DATABASE, run: settings }),
     'chart-title': command({ args: { chart: text }, options: EXPERIMENT, run: ({ chart, ...options }) => chartTitle(chart, options) }),
+    'panel-title': command({
+      args: { panel: z.enum(['distribution', 'throughput', 'parity']) },
+      options: EXPERIMENT,
+      run: ({ panel, ...options }) => panelTitle(panel, options),
+    }),
     ...Object.fromEntries(explanations),
   },
   checkOutput: expectSoundText,

@@ -1,13 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { BenchResult, Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { sweepCharts } from '../../../src/bench/report/charts/sweep.ts';
-import { terminalChart } from '../../../src/bench/report/charts/terminal-chart.ts';
+import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
-import { latencyTable } from '../../../src/bench/report/tables/latency-tables.ts';
 import { fitTable, headingLines, type Table, tableOf } from '../../../src/bench/report/tables/table.ts';
 import { makeBench, makeSweep } from './bench-fixture.ts';
-
-const benchTable = (sweep: BenchResult, marks: readonly Mark[] = []): Table => latencyTable(sweep, { marks }).table;
+import { benchTable, sweepCharts } from './run-fixture.ts';
 
 const cell = (table: Table, row: number, heading: string): string | undefined =>
   table.rows[row]?.[table.columns.findIndex((column) => column.heading === heading)];
@@ -19,7 +15,7 @@ test('a table that is too wide first breaks its headings, then loses its least i
   expect(headingsAt(82)).toEqual([...measured, 'copies', 'followers that may be down']);
   expect(headingsAt(70)).toEqual([...measured, 'copies', 'followers that/may be down']);
   expect(headingsAt(48)).toEqual(measured);
-  expect(headingsAt(1)).toEqual(['quorum', 'mean']);
+  expect(headingsAt(1)).toEqual(['quorum', 'mean', 'p95']);
 });
 
 test('a text in the last column is broken into lines only if the table is too wide', () => {
@@ -34,14 +30,14 @@ test('how long no write succeeded is a column where something was broken meanwhi
     quorums: [1, 5],
     override: ({ quorum }) => (quorum === 5 ? { gap: { ms: 4980.7, at_ms: 90, is_over: false } } : {}),
   });
-  const [first, last] = result.results;
+  const [, last] = result.results;
   const kill = (at_ms: number): Mark => ({ kind: 'kill', text: 'kill n1', nodes: ['n1'], at_ms, until_ms: at_ms + 10 });
   const during = benchTable(result, [kill(last!.began_ms + 1)]);
-  expect([cell(during, 0, 'longest outage'), cell(during, 1, 'longest outage')]).toEqual([first!.gap!.ms.toFixed(0), 'to the end']);
-  expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('longest outage');
+  expect([cell(during, 0, 'write outage'), cell(during, 1, 'write outage')]).toEqual(['-', 'to the end']);
+  expect(fitTable(during, 80, 2).columns.map(({ heading }) => heading)).toContain('write outage');
   for (const marks of [[], [kill(last!.ended_ms + 1)], [{ ...kill(last!.began_ms + 1), kind: 'quorum', until_ms: null }]]) {
     expect(benchTable(result, marks)).toEqual(benchTable(result));
-    expect(benchTable(result, marks).columns.map(({ heading }) => heading)).not.toContain('longest outage');
+    expect(benchTable(result, marks).columns.map(({ heading }) => heading)).not.toContain('write outage');
   }
 });
 
@@ -51,11 +47,10 @@ describe('a sweep of delays that are numbers', () => {
   const made = delays('1000', '1', '100', '10');
 
   test('is drawn on an axis of ratios, in the order of the numbers', () => {
-    const spec = sweepCharts(made.result, made.distributions).find(({ name }) => name === 'latency-vs-delay')!.spec;
+    const spec = sweepCharts(made.result, made.distributions).find(({ name }) => name === 'changes-by-delay')!.spec;
     const { x } = spec['encoding'] as { x: { scale: { type: string; domain: number[] }; axis: { values: number[] } } };
     expect(x.scale.type).toBe('log');
     expect(x.axis.values).toEqual([1, 10, 100, 1000]);
-    expect(terminalChart(analyseSweep(made.result), 80).split('\n')[1]).toMatch(/^delay 1 ms /);
   });
 
   test('stays in the order in which it ran in tables', () => {

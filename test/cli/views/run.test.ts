@@ -113,8 +113,8 @@ test('the Markdown of a benchmark shows how long no write succeeded during a tak
   const { result } = makeBenchRun({ quorums: [1], ...SMALL });
   const atMs = result.sweeps[0]!.results[0]!.began_ms + 1;
   const takeover = { kind: 'takeover', text: 'n2 took over', nodes: ['n2'], at_ms: atMs, until_ms: atMs + 10 } as const;
-  expect(printed(result, 'md')).not.toContain('| longest outage');
-  expect(printed({ ...result, marks: [takeover] }, 'md')).toContain('| longest outage');
+  expect(printed(result, 'md')).not.toContain('| write outage');
+  expect(printed({ ...result, marks: [takeover] }, 'md')).toContain('| write outage');
 });
 
 test('the whole result of a sweep of five quorums is in view at 80 × 24, above the next prompt', () => {

@@ -18,7 +18,16 @@ import { documentOf } from '../../../src/bench/report/report.ts';
 import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
-import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../../bench/report/run-fixture.ts';
+import {
+  makeBenchRun,
+  makeDurabilityDocument,
+  makeRun,
+  makeStale,
+  markOf,
+  quorumSweep,
+  RUNS,
+  singleLoad,
+} from '../../bench/report/run-fixture.ts';
 import { seriousViolations } from '../../support/accessibility.ts';
 import { CHROME, hasBrowser } from '../../support/browser-path.ts';
 import { requireOrSkip } from '../../support/require.ts';
@@ -38,11 +47,11 @@ const pageOf = (input: ReportInput, title: string): Page => {
   const document = documentOf(input);
   const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
-    if (block.kind !== 'charts') return [];
-    const [{ onPage, large, ...chart }] = block.charts;
+    if (block.kind !== 'chart') return [];
+    const { onPage, large, ...chart } = block.chart;
     return mainBlocks(document).includes(block) && large !== undefined ? [large] : (onPage ?? [chart]);
   });
-  const forPhones = mainBlocks(document).flatMap((block) => (block.kind === 'charts' ? (block.charts[0].onPage ?? []) : []));
+  const forPhones = mainBlocks(document).flatMap((block) => (block.kind === 'chart' ? (block.chart.onPage ?? []) : []));
   return { charts, forPhones, html: (pictures) => reportHtml(document, input, pictures), title };
 };
 
@@ -52,7 +61,7 @@ const PAGES: Readonly<Record<string, () => Page>> = {
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
     const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3', '5'] }), singleLoad('crash', { readShare: 0.3 })];
-    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'the percentage of stale reads');
+    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'reads were stale');
   },
   'a judged history': () => {
     const file = new URL('../../history/testdata/split-brain-bad.ndjson', import.meta.url);
@@ -99,7 +108,7 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
     await tab.evaluate(OPEN_ALL);
     const headings = (table: number) => tab.locator('table').nth(table).locator('th').filter({ visible: true }).allTextContents();
     expect(await headings(0)).toEqual(['quorum', 'mean', 'median', 'p95', 'p99']);
-    expect(await headings(1)).toEqual(['quorum', 'in sync', 'all in sync after']);
+    expect(await headings(1)).toEqual(['quorum', 'n2', 'n3', 'n4', 'n5', 'n6', 'all in sync after']);
     expect(await headings(3)).toEqual(['quorum', 'mean ms', '±95 % ms', 'model ms']);
     const places = await tab
       .locator('figure')
@@ -110,7 +119,7 @@ test('on a phone a benchmark begins with a table that compares quorums, and its 
           return { left, top, bottom, width, hidden: (figure as unknown as Box).scrollWidth - (figure as unknown as Box).clientWidth };
         }),
       );
-    expect(places).toHaveLength(6);
+    expect(places).toHaveLength(5);
     for (const [i, { left, top, width, hidden }] of places.entries()) {
       expect([left, hidden]).toEqual([places[0]!.left, 0]);
       expect(width).toBeGreaterThan(350);
@@ -133,6 +142,18 @@ test('a window of 1280 px cuts off no table of a scenario whose loads differ in 
   await tab.evaluate(OPEN_ALL);
   const hiddenPx = await tab.evaluate<number[]>("[...document.querySelectorAll('.wide')].map((box) => box.scrollWidth - box.clientWidth)");
   expect(new Set(hiddenPx)).toEqual(new Set([0]));
+});
+
+test('in a window of 1280 px, a timeline has the whole width, so that its text can be read', async (ctx) => {
+  requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
+  const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '2'] }), singleLoad('crash')];
+  const atMs = makeRun({ sweeps }).result.sweeps[1]!.results[0]!.began_ms + 500;
+  const { charts, forPhones = [], html } = pageOf(makeRun({ sweeps, marks: [markOf('quorum', 'quorum 3', atMs)] }).input, '');
+  await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
+  const scale = await tab.evaluate<number>(`
+    [...document.querySelectorAll('#figure-timeline svg')].map((svg) => svg.getBoundingClientRect().width / svg.viewBox.baseVal.width)[0]`);
+  expect(scale).toBeGreaterThan(0.95);
 });
 
 test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot is the largest of charts with one size of type', async (ctx) => {

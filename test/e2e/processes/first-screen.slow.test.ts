@@ -73,12 +73,10 @@ async function checkedRun(words: readonly string[], scenario?: object): Promise<
   const races = loads.map(raceOf).filter(({ messages }) => messages > 0);
   const sum = (figure: keyof (typeof races)[number]): string => races.reduce((all, race) => all + race[figure], 0).toLocaleString('en-US');
   for (const text of [stdout, markdown]) {
-    // A load with actions has a table of its phases instead, which random-scenarios.slow.test.ts checks.
-    if (!/^(## )?Loads/m.test(text)) {
+    // A scenario has further columns and lines, which random-scenarios.slow.test.ts checks.
+    if (scenario === undefined) {
       const latencies = printedRows(text, 'Latency in ms');
-      expect(Object.keys(latencies[0] ?? {}).join()).toMatch(
-        /mean,median,p95,(p99,)?writes\/s,copies,(followers that may be down|more followers that may fail)$/,
-      );
+      expect(Object.keys(latencies[0] ?? {}).join()).toBe('quorum,mean,median,p95,p99,writes/s,copies,followers that may be down');
       expectCells(latencies, loads.map(latencyCells));
     }
     // The terminal has one line instead if the load had a fault.
@@ -135,7 +133,7 @@ test.each(sweeps.map((sweep, index) => ({ ...sweep, busy: index })))(
   },
 );
 
-test(`with two dead followers, the table, the CSV and the JSON subtract them from those that may be down (seed ${seed})`, async () => {
+test(`with two dead followers, the CSV and the JSON subtract them from those that may be down (seed ${seed})`, async () => {
   const steps = [{ kill: ['n4', 'n5'] }, { sweep: { quorum: '1-3' }, load: { writes: 20, concurrency: 20, keys: 2 } }];
   const { stdout, folder } = await checkedRun(['run'], { seed, cluster: { followers: 4, delay: '0-400' }, steps });
   const [heading = [], ...rows] = readFileSync(join(folder, 'summary.csv'), 'utf8')

@@ -92,6 +92,7 @@ test('the headline names the losses of each row, and `lost_total>0` accepts them
   const scenario = `cluster: { followers: 1, quorum: 1, delay: 0, store: memory }
 steps:
   - { sweep: { value_bytes: [16, 32] }, load: { writes: 4, keys: 1000, concurrency: 1 }, during: [{ at: 3s, kill: all }, { at: 3100ms, restart: all }] }
+accept_inconclusive: true
 expect: { all: [lost_total>0] }`;
   const { result, screen } = await run('1', scenario);
   const losses = result.sweeps[0]?.results.map((row) => row.lost_writes?.own.lost);

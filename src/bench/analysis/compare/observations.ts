@@ -86,7 +86,11 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
  * Returns true if a difference is worth showing. Lost writes, failed reads and stale reads (`isClientFailure`) are shown whenever only one
  * side has any. Every other difference must exceed the noise, at a confidence of 95 %.
  */
-function isNotable({ isClientFailure, isBeyondNoise }: ReportedMetric, a: MetricValue | undefined, b: MetricValue | undefined): boolean {
+function isNotable(
+  { isClientFailure, isBeyondNoise = () => true }: ReportedMetric,
+  a: MetricValue | undefined,
+  b: MetricValue | undefined,
+): boolean {
   if (isClientFailure && isAboveZero(a) !== isAboveZero(b)) return true;
   if (a === undefined || b === undefined || a.value === b.value) return false;
   return a.value > b.value ? isBeyondNoise(a, b, Z95) : isBeyondNoise(b, a, Z95);

@@ -1,6 +1,5 @@
 /** The measurements from which metrics are read. Reports treat all of them alike. A field that is absent was not measured. */
 import type { Trials } from '../../stats/confidence-intervals.ts';
-import type { Conditions } from '../conditions.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
@@ -9,21 +8,15 @@ import type { Bound } from './bound.ts';
 
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 
-export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag' | 'before_outage'>> {
+export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
   /** The mean latency beyond the simulated delays, without waits for row locks; absent if it is not known. */
   readonly overheadMs?: number | undefined;
   readonly isMeanUnreliable?: boolean;
   /** The longest time without an acknowledged write, or the one that had not ended. */
   readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
-  /** True if its load had an outage. The metric `outage` then counts as the explanation of its failed writes. */
-  readonly isInLoadWithOutage?: boolean;
   readonly lost?: LossCount | undefined;
   /** For the metrics that only a whole row has, such as its rate. */
   readonly wholeRow?: RowValues | undefined;
-  /** The conditions with which its load began. */
-  readonly conditions?: Conditions;
-  /** True if its reads went to followers, so that fresh reads are a result, too. */
-  readonly readsAtFollowers?: boolean;
 }
 
 /** The value of a metric in one measurement. */

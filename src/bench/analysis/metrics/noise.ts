@@ -22,45 +22,25 @@ const MIN_LAG_CHANGE_MS = 50;
  * show. So this fraction of it counts as noise: 4 ms in one load may be 2 ms in the next.
  */
 export const VARYING_FRACTION = 0.5;
-/** A read takes a few ms, all of which are overhead. A smaller change comes from the scheduling of the processes. */
-const MIN_READ_CHANGE_MS = 2;
 /**
  * The accepted probability of reporting a difference where there is none. It is below the usual 5 %, because the intervals of a few
- * requests are too narrow, and because stale reads come in bursts.
+ * requests are too narrow.
  */
 const FALSE_POSITIVE_RATE = 0.02;
-
-/**
- * Returns the `z` for comparing each of so many measurements with every other one. Each further pair is another chance of a false
- * difference.
- */
-export function zForAllPairs(measurements: number): number {
-  const pairs = Math.max(1, (measurements * (measurements - 1)) / 2);
-  return normalQuantile(1 - FALSE_POSITIVE_RATE / pairs / 2);
-}
-
-/** Takes half a request off a count. Without this correction, one failure among three requests would exceed a fraction of 2 %. */
-export function withContinuityCorrection(high: MetricValue): MetricValue {
-  const { counts } = high;
-  return counts === undefined ? high : { ...high, counts: { ...counts, hits: Math.max(0, counts.hits - 0.5) } };
-}
+const Z = normalQuantile(1 - FALSE_POSITIVE_RATE / 2);
 
 /** Treats the requests as independent. */
 export function isHigherFraction({ counts: high }: MetricValue, { counts: low }: MetricValue, z: number): boolean {
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
 }
 
-export function isHigherLatency(high: MetricValue, low: MetricValue, z: number): boolean {
-  return high.value - low.value > latencyNoiseMs(high.measurement, low.measurement, z);
-}
-
 /**
- * Returns by how much two mean latencies of a run can differ without a cause; Infinity if one of them has no interval. The reports of
- * `bench` and of scenarios both decide with it. It treats the means as independent, and allows for an overhead that varies by itself.
+ * Returns by how much two mean latencies of a run can differ without a cause; Infinity if one of them has no interval. The sentence of
+ * a sweep and the column `increase` both decide with it. It treats the means as independent, and allows for an overhead that varies by itself.
  */
-export function latencyNoiseMs(first: Measurement, second: Measurement, z: number): number {
+export function latencyNoiseMs(first: Measurement, second: Measurement): number {
   const [low, high] = (first.mean_ms ?? 0) <= (second.mean_ms ?? 0) ? [first, second] : [second, first];
-  const chanceMs = Math.hypot(marginOfErrorMs(high, z), marginOfErrorMs(low, z));
+  const chanceMs = Math.hypot(marginOfErrorMs(high), marginOfErrorMs(low));
   // The rest allows for the machine, which is not the cause of a rise that the simulated delays predict.
   if (predictsRise(low, high)) return chanceMs;
   // Only the part of the overhead that exceeds `chanceMs` widens the margin. With an overhead of 10 ms and 4 ms of chance, the means must
@@ -74,40 +54,21 @@ function predictsRise({ wholeRow: from }: Measurement, { wholeRow: to }: Measure
   return from?.model_ms != null && to?.model_ms != null && to.model_ms - from.model_ms > SAME_MODEL * to.model_ms;
 }
 
-/** The latency of a read is all overhead, so the higher value must still exceed the lower one without the part that varies. */
-export function isHigherReadLatency(high: MetricValue, low: MetricValue): boolean {
-  return (1 - VARYING_FRACTION) * high.value > low.value + MIN_READ_CHANGE_MS;
-}
-
-/** In a closed loop, the rate follows from the mean latency, so both have the same relative error. A fixed rate has no such error. */
-export function isHigherRate(high: MetricValue, low: MetricValue, z: number): boolean {
-  const marginOfError = ({ measurement, value }: MetricValue): number => {
-    const relativeError = marginOfErrorMs(measurement, z) / (measurement.mean_ms ?? 1);
-    return isClosedLoop(measurement) && Number.isFinite(relativeError) ? relativeError * value : 0;
-  };
-  return high.value - low.value > Math.max(NEARLY_EQUAL * low.value, Math.hypot(marginOfError(high), marginOfError(low)));
-}
-
 /** A lag is no more precise than its polls. */
 export function isHigherLag(high: MetricValue, low: MetricValue): boolean {
   const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, high.measurement.lag?.poll_ms ?? 0, low.measurement.lag?.poll_ms ?? 0);
   return high.value >= MIN_LAG_RATIO * low.value && high.value - low.value >= resolutionMs;
 }
 
-/** Returns true if the load had no fixed rate, so that each client waited for its response before it sent again. */
-export function isClosedLoop({ conditions }: Measurement): boolean {
-  return conditions?.rate == null;
-}
-
 /** Returns how far the mean may be too low by chance. */
-function marginOfErrorMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement, z: number): number {
+function marginOfErrorMs({ ci95_ms: interval, mean_ms: meanMs, writes, failed }: Measurement): number {
   if (interval == null || meanMs == null) return Number.POSITIVE_INFINITY;
   // The interval comes from the means of `BATCHES` batches of consecutive writes, or from fewer values if there are fewer writes.
   // Student's t has one degree of freedom less than there are values.
   const freedom = Math.max(1, Math.min(writes - failed, BATCHES) - 1);
   // The upper half of the 95 % interval is the standard error times the quantile for 95 %. Dividing by that quantile gives the standard
-  // error, and multiplying by the quantile for `z` gives the margin at the wanted confidence.
-  return ((interval[1] - meanMs) * studentQuantile(z, freedom)) / studentQuantile(Z95, freedom);
+  // error, and multiplying by the quantile for `Z` gives the margin at the wanted confidence.
+  return ((interval[1] - meanMs) * studentQuantile(Z, freedom)) / studentQuantile(Z95, freedom);
 }
 
 /** Returns about the quantile of Student's t that equals this normal one: the first term of Fisher's expansion. */

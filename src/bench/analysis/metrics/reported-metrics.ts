@@ -1,5 +1,5 @@
 /**
- * The metrics that tables, the headline, the plots and the observations of `compare` show. Each has one entry here, and row-metrics.ts
+ * The metrics that tables, plots and the observations of `compare` show. Each has one entry here, and row-metrics.ts
  * lists the same entries among the other metrics.
  *
  * An entry has two readers. `value` reads a row, for thresholds and CSV. `read` reads any measurement (a row or a phase), for reports.
@@ -8,18 +8,15 @@
  *
  * A `share` is a fraction from 0 to 1.
  */
-import { count } from '../../../lib/text.ts';
-import type { Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag, lagBound } from '../followers/lag.ts';
 import { staleBound } from '../followers/staleness.ts';
 import { totalOf } from '../loads.ts';
 import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { Bound } from './bound.ts';
 import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
-import { isClosedLoop, isHigherFraction, isHigherLag, isHigherLatency, isHigherRate, isHigherReadLatency } from './noise.ts';
+import { isHigherFraction, isHigherLag } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
 
-type Measurements = readonly Measurement[];
 type ReadValue = Omit<MetricValue, 'measurement'> | null;
 
 export interface ReportedMetric extends RowMetric {
@@ -32,20 +29,17 @@ export interface ReportedMetric extends RowMetric {
   readonly title: string;
   /** The label of its axis. */
   readonly axis: string;
-  /** Words the requests behind a fraction. */
-  readonly countText?: (counts: Trials) => string;
   /** Its name in the observations of `compare`; absent if it has none there. */
   readonly observedAs?: string;
   /** True if any value above 0 is a failure for the clients, as for lost writes or an outage. */
   readonly isClientFailure?: true;
   /** Returns null if it was not measured. */
   readonly read: (measurement: Measurement) => ReadValue;
-  /** Returns true if `high` exceeds `low` by more than noise. `z` standard errors count as chance. Bounds are ignored. */
-  readonly isBeyondNoise: (high: MetricValue, low: MetricValue, z: number) => boolean;
-  /** Returns true if the metric adds nothing to another metric or a setting: under a fixed rate, the throughput is that rate. */
-  readonly isRedundant?: (measurements: Measurements) => boolean;
-  /** Returns true if the run was set up to measure it, so that equal values are a result, too. */
-  readonly isPurposeOfRun?: (measurements: Measurements) => boolean;
+  /**
+   * Returns true if `high` exceeds `low` by more than noise, for the observations of `compare`. `z` standard errors count as chance, and
+   * bounds are ignored. Without it, any difference counts.
+   */
+  readonly isBeyondNoise?: (high: MetricValue, low: MetricValue, z: number) => boolean;
 }
 
 const LOST_LOWER_BOUND: Bound = {
@@ -54,20 +48,14 @@ const LOST_LOWER_BOUND: Bound = {
   doubt: 'whether more writes are lost: a later write of its key can hide a loss',
 };
 const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
-/** A lag is notable by itself if it has this length, and is this many times the mean latency. */
-const LONG_LAG_MS = 500;
-const LONG_LAG_RATIO = 10;
 
 const FAILURE_FRACTION = { unit: 'share', isClientFailure: true, isBeyondNoise: isHigherFraction } as const;
 const RATE = {
   noun: 'throughput',
   subject: 'the throughput',
   title: 'Throughput',
-  isBeyondNoise: isHigherRate,
-  isPurposeOfRun: () => true,
 };
 
-/** In the order of a headline, which begins with the gravest failure. */
 const ENTRIES = {
   lost: {
     names: ['lost'],
@@ -90,8 +78,6 @@ const ENTRIES = {
     isClientFailure: true,
     // A report uses the ledger's own count where the run has one, and that count says whether it is exact.
     read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
-    // Each lost write is proven, so any difference counts.
-    isBeyondNoise: () => true,
   },
   failed: {
     names: ['failed_share'],
@@ -104,14 +90,11 @@ const ENTRIES = {
     subject: 'the percentage of failed writes',
     title: 'Failed writes',
     axis: 'writes that failed, %',
-    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'write')} failed`,
     read: failedWrites,
-    // If writes failed only in loads with an outage, the metric `outage` already explains them.
-    isRedundant: (measurements) => measurements.every(({ failed, isInLoadWithOutage }) => failed === 0 || isInLoadWithOutage),
   },
   outage: {
     names: ['gap'],
-    headings: ['write outage', 'longest outage'],
+    headings: ['write outage'],
     meaning: 'longest time of the row in which writes were due and none succeeded, even if the table shows no outage (downtime)',
     needsOnly: 'timed requests',
     column: 'gap_ms',
@@ -125,8 +108,6 @@ const ENTRIES = {
     axis: 'longest time without a successful write, ms',
     isClientFailure: true,
     read: ({ outage }) => (outage == null ? null : { value: outage.ms, bound: outage.is_over ? null : OUTAGE_LOWER_BOUND }),
-    // One outage does not show how much the next one would differ.
-    isBeyondNoise: () => false,
   },
   failedReads: {
     names: ['reads_failed_share'],
@@ -140,7 +121,6 @@ const ENTRIES = {
     subject: 'the percentage of failed reads',
     title: 'Failed reads',
     axis: 'reads that failed, %',
-    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} failed`,
     observedAs: 'reads_failed',
     read: failedReads,
   },
@@ -156,10 +136,8 @@ const ENTRIES = {
     subject: 'the percentage of stale reads',
     title: 'Stale reads',
     axis: 'reads that missed an acknowledged write, %',
-    countText: ({ hits, trials }) => `${hits} of ${count(trials, 'read')} ${hits === 1 ? 'was' : 'were'} stale`,
     observedAs: 'reads_stale',
     read: staleReads,
-    isPurposeOfRun: readAtFollowers,
   },
   throughput: {
     names: ['rate'],
@@ -177,8 +155,6 @@ const ENTRIES = {
     axis: 'acknowledged writes per second',
     // With `is_ramp_down`, the load mostly waited for its last responses, so its rate is too low, and is marked as unreliable.
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(throughputIn(row), row.is_ramp_down)),
-    // With a fixed number of clients, the throughput follows from the latency, and with a fixed rate it equals that rate.
-    isRedundant: (measurements) => !variesRateOrConcurrency(measurements) || areOnlyReads(measurements),
   },
   // Only reports show this metric. Thresholds and CSV do not have it.
   requests: {
@@ -189,7 +165,6 @@ const ENTRIES = {
     unit: 'requests/s',
     axis: 'successful writes and reads per second',
     read: ({ wholeRow: row }) => (row === undefined ? null : exact(requestsPerSecond(row), row.is_ramp_down)),
-    isRedundant: (measurements) => !needsReadsInThroughput(measurements),
   },
   latency: {
     names: ['mean', 'avg'],
@@ -208,8 +183,6 @@ const ENTRIES = {
     title: 'Mean latency of a write',
     axis: 'mean latency of a write, ms',
     read: (measurement) => exact(measurement.mean_ms, measurement.isMeanUnreliable),
-    isBeyondNoise: isHigherLatency,
-    isPurposeOfRun: () => true,
   },
   lag: {
     names: ['lag_max'],
@@ -232,7 +205,6 @@ const ENTRIES = {
     observedAs: 'lag_max',
     read: ({ lag }) => (lag?.max_ms == null ? null : { value: lag.max_ms, bound: lagBound(lag) }),
     isBeyondNoise: isHigherLag,
-    isPurposeOfRun: (measurements) => readAtFollowers(measurements) || measurements.some(hasLongLag),
   },
   readLatency: {
     names: ['reads_mean'],
@@ -249,14 +221,11 @@ const ENTRIES = {
     axis: 'mean latency of a read, ms',
     // A measurement has one flag for an unreliable mean. It applies to the reads only if the measurement has no writes.
     read: ({ wholeRow, writes, isMeanUnreliable }) => exact(wholeRow?.reads?.avg_latency_ms, writes === 0 && isMeanUnreliable),
-    isBeyondNoise: isHigherReadLatency,
-    isPurposeOfRun: (measurements) => areOnlyReads(measurements) || varies(measurements, 'read_share') || varies(measurements, 'read_from'),
   },
 } satisfies Record<string, ReportedMetric>;
 
-export type ReportedMetricName = keyof typeof ENTRIES;
+type ReportedMetricName = keyof typeof ENTRIES;
 export const REPORTED_METRICS: Readonly<Record<ReportedMetricName, ReportedMetric>> = ENTRIES;
-export const REPORTED_METRIC_NAMES = Object.keys(ENTRIES) as readonly ReportedMetricName[];
 
 /** Returns the values of the measurements that have one, in their order. */
 export function readMetricValues<Of extends Measurement>({ read }: ReportedMetric, measurements: readonly Of[]): MetricValue<Of>[] {
@@ -297,33 +266,4 @@ function staleReads({ reads, reads_failed: failed, reads_stale: stale, reads_unj
 function idealRate({ row, offeredRate }: RowEvidence): number | null {
   if (offeredRate != null) return offeredRate;
   return row.floor_ms ? (row.writes_per_s * (row.avg_latency_ms ?? 0)) / row.floor_ms : null;
-}
-
-function hasLongLag({ lag, mean_ms: meanMs }: Measurement): boolean {
-  return meanMs != null && (lag?.max_ms ?? 0) >= Math.max(LONG_LAG_MS, LONG_LAG_RATIO * meanMs);
-}
-
-function readAtFollowers(measurements: Measurements): boolean {
-  return measurements.some(({ readsAtFollowers }) => readsAtFollowers);
-}
-
-function areOnlyReads(measurements: Measurements): boolean {
-  return measurements.every(({ writes }) => writes === 0);
-}
-
-function variesRateOrConcurrency(measurements: Measurements): boolean {
-  return varies(measurements, 'concurrency') || varies(measurements, 'rate');
-}
-
-/**
- * Returns true if the throughput must include the reads: the loads only read and differ in rate or concurrency, or they differ in their
- * fraction of reads, so that the same clients make fewer writes as they make more reads.
- */
-function needsReadsInThroughput(measurements: Measurements): boolean {
-  if (areOnlyReads(measurements)) return variesRateOrConcurrency(measurements);
-  return varies(measurements, 'read_share') && measurements.every(isClosedLoop) && !variesRateOrConcurrency(measurements);
-}
-
-function varies(measurements: Measurements, name: 'concurrency' | 'rate' | 'read_share' | 'read_from'): boolean {
-  return new Set(measurements.map(({ conditions }) => conditions?.[name])).size > 1;
 }

@@ -34,11 +34,9 @@ const phase = z.object({
   /** The 95 % interval of the mean; null with fewer than two writes, and absent if it was not recorded. */
   ci95_ms: interval.nullable().optional(),
   p95_ms: z.number().nullable(),
-  /**
-   * Present if successful writes of this phase waited through an outage that began in a later phase. It describes the other successful
-   * writes, whose latency that outage cannot have raised.
-   */
-  before_outage: z.object({ writes: count, mean_ms: z.number().nullable(), ci95_ms: interval.nullable() }).optional(),
+  /** The median and p99 are absent if they were not recorded. */
+  median_ms: z.number().nullable().optional(),
+  p99_ms: z.number().nullable().optional(),
   /** Present if too much of the mean is overhead, which is latency beyond the simulated delays. It has no effect on the verdict. */
   is_unreliable: z.literal(true).optional(),
   reads: count,

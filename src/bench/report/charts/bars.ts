@@ -50,7 +50,7 @@ interface Bar {
 }
 
 /** Draws one bar per row, with its text above it if all texts have room. */
-export function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
+function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
   const heights = bars.map(({ height }) => height);
   const { top, encoding: y } = fromZeroWithLabelRoom(heights, title, 'height');
   const showsTexts = doTextsFit(bars, facts, size, top);

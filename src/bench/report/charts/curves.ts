@@ -123,6 +123,17 @@ export function endLabels(
   return namesBeside(rightmostEnds, plot);
 }
 
+/** Puts the name of each series at the right edge, where it crosses no line, at the height of its last point. */
+export function edgeLabels(curves: readonly ChartCurve[], { xValues, formatValue = numberText, ...plot }: PlotArea): ChartSpec[] {
+  const x = xValues.at(-1) ?? 0;
+  const ends = curves.flatMap(({ points, label, ...line }) => {
+    const end = points.at(-1);
+    if (end === undefined) return [];
+    return [{ ...line, x, y: end.y, label: `${label}: ${pointText(end, formatValue)}${end.x === x ? '' : ` at ${end.x}`}` }];
+  });
+  return namesBeside(ends, plot);
+}
+
 /** Puts the name of each series beside its last point, wherever the series ends. */
 export function labelsAtEachEnd(curves: readonly ChartCurve[], plot: PlotArea): ChartSpec[] {
   const byEnd = Map.groupBy(curves, ({ points }) => points.at(-1)?.x);
@@ -164,7 +175,7 @@ const MAX_OVERHANG_PX = { top: 6, right: 12 };
  * the others.
  */
 export function pointLabels(points: readonly ChartPoint[], color: string, plot: PlotArea, { toPx }: SweptAxis): ChartSpec {
-  const { top, height, foot = 0 } = plot;
+  const { top, height, foot = 0, formatValue = numberText } = plot;
   const labelled = points.length > MAX_LABELLED_POINTS ? [] : points.slice(0, -1);
   const rightLimitPx = toPx(points.at(-1)?.x ?? 0) + MAX_OVERHANG_PX.right;
   // Vertical positions in px count downwards from the top of the plot.
@@ -172,7 +183,7 @@ export function pointLabels(points: readonly ChartPoint[], color: string, plot: 
   const taken: LabelBox[] = [];
   const labels: PointLabel[] = [];
   for (const [i, point] of labelled.entries()) {
-    const text = pointText(point, numberText);
+    const text = pointText(point, formatValue);
     const width = labelWidth(text);
     const [x, y] = [toPx(point.x), height * (1 - point.y / top)];
     const candidates = candidateOffsets(point, points[i + 1] as ChartPoint, top, width).map(({ dx, dy }): LabelBox => {

@@ -41,7 +41,7 @@ export function meanVsModel(facts: SweepFacts): Panel | null {
 
 /** Returns the conditions of the sweep, and a legend of the marks that `drawLatency` makes. */
 function latencyCaption(facts: SweepFacts): string {
-  const caveats = facts.measured.some(({ verdict }) => verdict !== 'ok') ? [`${CAVEAT_MARK} not reliable`] : [];
+  const caveats = facts.measured.some(({ verdict }) => verdict !== 'ok') ? [`${CAVEAT_MARK} or a hollow point: not reliable`] : [];
   return [sweepCaption(facts.result), ...caveats, ...failureLegend(facts)].join(' · ');
 }
 
@@ -102,10 +102,10 @@ function latencyAlt(facts: SweepFacts): string {
   return `Mean write latency against the ${noun}. ${points.length === 0 ? 'No write succeeded.' : `${points.join('; ')}.`}`;
 }
 
-/** The title states the trend only for a sweep of the quorum in which no fault or change of the leader fell into a load. */
+/** The title states the trend only for a steady sweep of the quorum, and only if the trend does not rest on an unreliable mean. */
 function latencyTitle(facts: SweepFacts): string {
   const title = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
   const hasDisturbedLoad = facts.rows.some(({ load }) => isDisturbed(load));
   if (hasDisturbedLoad) return `${title}, over all phases of a row`;
-  return facts.isQuorumSweep ? describeTrend(facts) : title;
+  return facts.isQuorumSweep && !facts.isUnreliable ? describeTrend(facts) : title;
 }

@@ -7,7 +7,17 @@
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { fromZero } from './axes.ts';
 import { type ChartSpec, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
-import { type ChartCurve, curveLayers, endLabels, errorBars, type IntervalPoint, pointLabels } from './curves.ts';
+import {
+  type ChartCurve,
+  type ChartPoint,
+  curveLayers,
+  edgeLabels,
+  endLabels,
+  errorBars,
+  hollowPoints,
+  type IntervalPoint,
+  pointLabels,
+} from './curves.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
 import { type SweptAxis, sweptAxis } from './swept-axis.ts';
 
@@ -19,12 +29,17 @@ interface LinePlot {
   /** The 95 % intervals of each strong line. */
   readonly intervals: readonly (readonly IntervalPoint[])[];
   readonly marksFailures: boolean;
+  /** Formats the value of a point; by default as a number with three digits. */
+  readonly formatValue?: (value: number) => string;
 }
 
 /** Height of the marks of failed writes, in px. */
 const FAILURES_HEIGHT = 18;
 
-export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFailures }: LinePlot): Panel['draw'] {
+export function linePlot(
+  facts: Pick<SweepFacts, 'rows' | 'result'>,
+  { axis, series, intervals, marksFailures, ...format }: LinePlot,
+): Panel['draw'] {
   const values = series.flatMap(({ points }) => points.map((point) => point.y));
   const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const failing = marksFailures ? facts.rows.filter(({ fails }) => fails > 0) : [];
@@ -32,23 +47,30 @@ export function linePlot(facts: SweepFacts, { axis, series, intervals, marksFail
   const named = series.filter(({ style }) => style !== 'faint');
   return (width, height) => {
     const x = sweptAxis(facts, width);
-    const plot = { top: y.top, height, foot: failing.length > 0 ? FAILURES_HEIGHT : 0, xValues: facts.rows.map((row) => row.x) };
+    const plot = { ...format, top: y.top, height, foot: failing.length > 0 ? FAILURES_HEIGHT : 0, xValues: facts.rows.map((row) => row.x) };
     return {
       encoding: { x: x.encoding, y: y.encoding },
       layer: [
         ...curveLayers(series),
         ...intervals.flatMap((bars, index) => (bars.length === 0 ? [] : errorBars(bars, lineColor(index)))),
+        ...hollowPoints(marked(strong, 'isOpen'), 'triangle-up'),
+        ...hollowPoints(marked(strong, 'mark'), 'circle'),
         // The values of several lines would overlap.
         ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
-        ...endLabels(named, plot),
+        ...(strong.length === 1 ? endLabels(named, plot) : edgeLabels(named, plot)),
         ...(marksFailures ? [failureMarks(failing, x)] : []),
       ],
     };
   };
 }
 
+/** Returns the points that are lower bounds (`isOpen`), or not reliable (`mark`), in the colours of their lines. */
+function marked(curves: readonly ChartCurve[], sign: 'isOpen' | 'mark'): ChartPoint[] {
+  return curves.flatMap(({ points, color }) => points.filter((point) => point[sign]).map((point) => ({ ...point, color })));
+}
+
 /** Explains the crosses of failed writes, which lose their words in a crowded plot. */
-export function failureLegend({ rows }: SweepFacts): string[] {
+export function failureLegend({ rows }: Pick<SweepFacts, 'rows'>): string[] {
   return rows.some((row) => row.fails > 0) ? ['× writes failed'] : [];
 }
 

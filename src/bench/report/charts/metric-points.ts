@@ -24,7 +24,7 @@ function longestUnendedOutageMs({ gap, began_ms: beganMs, conditions: { duration
 }
 
 /** Returns a note like `n4, down` if the metric is the lag, and the slowest follower was down or cut off; otherwise null. */
-export function metricNote(row: SweptRow, metric: ReportedMetric): string | null {
+function metricNote(row: SweptRow, metric: ReportedMetric): string | null {
   if (metric !== REPORTED_METRICS.lag) return null;
   const { lag } = toMeasurement(row);
   // `away` says that the follower was down or cut off. It is absent for a follower that was only slow.

@@ -9,35 +9,28 @@
  * - `exception` is a pair of neighbouring rows that contradicts the trend.
  */
 
-import { capitalised, count } from '../../../lib/text.ts';
-import { totalOf } from '../../analysis/loads.ts';
+import { capitalised } from '../../../lib/text.ts';
 import { NEARLY_EQUAL } from '../../analysis/metrics/noise.ts';
 import { latencyText, ms, msRange } from '../format.ts';
 import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 
 /**
- * Returns how the latency changes with the quorum, and then what limits that statement: failed writes and exceptions.
+ * Returns how the latency changes with the quorum, and then the exception that limits this statement.
  * @param sampleOption the setting that makes the means more precise
- * @param step the name of the sweep's step, if the run has other sweeps
+ * @param place words like `in "slow"`, if the run has other sweeps
  */
-export function explainConclusion(
-  facts: SweepFacts,
-  sampleOption = '--writes',
-  step: string | null = null,
-): readonly [string, ...string[]] {
-  const { rows, measured, trend } = facts;
-  const fails = totalOf(rows, 'fails');
-  const failures = fails === 0 || measured.length === 0 ? [] : [`${fails} of ${count(totalOf(rows, 'requests'), 'write')} failed.`];
+export function explainConclusion(facts: SweepFacts, sampleOption = '--writes', place = ''): readonly [string, ...string[]] {
+  const { rows, trend } = facts;
   // An unreliable row has its own advice.
   const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? `: increase ${sampleOption}` : '';
-  const inStep = step === null ? '' : ` (step "${step}")`;
-  return [`${describeTrend(facts)}${advice}${inStep}.`, ...failures, ...exceptionText(facts)];
+  const statement = conclusion(facts, ` (${CAVEAT_MARK})`);
+  return [capitalised(`${place === '' ? '' : `${place}, `}${statement}${advice}.`), ...exceptionText(facts)];
 }
 
-/** Returns the words that the headline of a benchmark and the title of its plot share. */
+/** Returns the conclusion as the title of a plot, whose points have the marks of unreliable means. */
 export function describeTrend(facts: SweepFacts): string {
-  return facts.isUnreliable ? `Unreliable: ${conclusion(facts)}` : capitalised(conclusion(facts));
+  return capitalised(conclusion(facts, ''));
 }
 
 /** Returns a sentence about the rows that contradict what the first and the last row show; nothing if all rows agree. */
@@ -48,14 +41,19 @@ function exceptionText({ exception, name }: SweepFacts): string[] {
   return [`However, at ${name([to])} a write takes ${ms(Math.abs(changeMs))} ${changeMs > 0 ? 'more' : 'less'} than at ${name([from])}.`];
 }
 
-/** Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one. */
-function conclusion(facts: SweepFacts): string {
+/**
+ * Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one.
+ * @param mark follows an unreliable mean
+ */
+function conclusion(facts: SweepFacts, mark: string): string {
   const { ends, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
+  const meanText = (row: MeasuredRow): string => latencyText(row.avg_latency_ms) + (row.verdict === 'ok' ? '' : mark);
+  const meanAt = (row: MeasuredRow): string => `${meanText(row)} at ${name([row])}`;
   if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made';
   if (only === undefined) return 'no write succeeded at any quorum';
-  if (ends === null) return `at ${name([only])} a write takes ${latencyText(only.avg_latency_ms)} on average`;
-  const span = `from ${meanText(facts, ends[0])} to ${meanText(facts, ends[1])}`;
+  if (ends === null) return `at ${name([only])} a write takes ${meanText(only)} on average`;
+  const span = `from ${meanAt(ends[0])} to ${meanAt(ends[1])}`;
   switch (trend) {
     case 'rising':
       return `the mean latency rises ${span}`;
@@ -64,16 +62,10 @@ function conclusion(facts: SweepFacts): string {
     case 'flat':
       // A rise beyond the noise also counts as flat if it is far smaller than the rise that the delays predict.
       if (Math.abs(facts.changeMs) > noiseMs) return `the mean latency hardly rises ${span}${predictedChangeClause(facts)}`;
-      return `the mean latency is the same within the noise${predictedChangeClause(facts)}: ${ends.map((row) => meanText(facts, row)).join(' and ')}`;
+      return `the mean latency is the same within the noise${predictedChangeClause(facts)}: ${ends.map(meanAt).join(' and ')}`;
     default:
       return `${facts.isSeries ? 'these runs do' : 'this run does'} not show whether the mean latency changes ${span}`;
   }
-}
-
-/** Returns `86.0 ms at quorum 1`. An unreliable mean has a mark, unless the whole statement begins with "Unreliable". */
-function meanText({ isUnreliable, name }: SweepFacts, row: MeasuredRow): string {
-  const mark = row.verdict === 'ok' || isUnreliable ? '' : ` (${CAVEAT_MARK})`;
-  return `${latencyText(row.avg_latency_ms)}${mark} at ${name([row])}`;
 }
 
 /**

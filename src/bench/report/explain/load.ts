@@ -46,7 +46,7 @@ export function explainFailures({ rows }: Pick<SweepFacts, 'rows'>): string | nu
   return [`${causes.join('; ')}.`, ...explainUnreplicated(rows)].join(' ');
 }
 
-export function explainUnreplicated(rows: readonly Row[]): string[] {
+function explainUnreplicated(rows: readonly Row[]): string[] {
   const writes = totalOf(rows, 'unreplicated');
   if (writes === 1) return ['1 failed write is unreplicated: committed without its copies.'];
   return writes === 0 ? [] : [`${writes} failed writes are unreplicated: committed without their copies.`];

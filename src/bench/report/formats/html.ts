@@ -227,7 +227,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   body:has(.split) .finding { max-width: none; margin-bottom: .2rem; }
   .split, .halves { display: grid; grid-template-columns: minmax(0, 1fr) minmax(0, 1fr); grid-auto-flow: dense; column-gap: 2rem; }
   .split > * { grid-column: 1 / -1; }
-  .split > .charts { grid-column: 1; }
+  .split > .chart { grid-column: 1; }
   .split > .answer { grid-column: 1; align-self: center; }
   .split:not(:has(.part)) > .table { grid-column: 2; margin-top: 0; }
   .split figure { margin: .8rem 0 0; }

@@ -29,7 +29,7 @@ export function reportMarkdown(document: ReportDocument, isWide: boolean): strin
 /** Returns what a terminal shows, for `-o md`: the summary and, with `isWide`, the details. Charts are files, so they are left out. */
 export function screenMarkdown(document: ReportDocument, isWide: boolean): string {
   const partsOf = (blocks: readonly Block[], hashes: string): string[] =>
-    blocks.flatMap((block) => (block.kind === 'charts' ? [] : blockParts(block, hashes, isWide)));
+    blocks.flatMap((block) => (block.kind === 'chart' ? [] : blockParts(block, hashes, isWide)));
   // A section is either a `detail` or a `reference`, which a terminal never shows.
   const details = document.sections.filter(({ level }) => isWide && level === 'detail');
   return [
@@ -62,9 +62,8 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
       return [...heading(block.isTitleShown ? block.title : undefined), markdownTable(block.table, isWide)];
     case 'configuration':
       return [...heading(block.title), markdownTable(block.table, isWide)];
-    case 'charts':
-      // Only the first chart is shown. The others are only written as files.
-      return [`![${markdownText(block.charts[0].alt)}](charts/${block.charts[0].name}.svg)`];
+    case 'chart':
+      return [`![${markdownText(block.chart.alt)}](charts/${block.chart.name}.svg)`];
     case 'terms':
       return [
         Object.entries(block.terms)

@@ -5,7 +5,7 @@
  * variants for the page: `large` for a wide screen, and `onPage`, which is one small picture for each of its panels. The `answer` of a
  * table is the note that states its result.
  */
-import type { Picture } from '../charts/chart.ts';
+import type { Chart, Picture } from '../charts/chart.ts';
 import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
@@ -21,7 +21,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
   const blocks = summary.map((block) => {
     if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
-    const html = block.kind === 'charts' ? summaryChart(block, pictures, block === summary[0]) : blockHtml(block, pictures, 'h2');
+    const html = block.kind === 'chart' ? summaryChart(block, pictures, block === summary[0]) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));
@@ -51,16 +51,15 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
 
 /**
  * Lays out a part in two halves. The plot is on the left and the explanation on the right; without a plot, the explanation is on the left.
- * Narrow tables go into the right half, and wide tables below both halves. A chart with several panels takes the whole width.
+ * Narrow tables go into the right half, and wide tables below both halves. Any other chart takes the whole width.
  */
 function partHtml({ title, explanation, blocks }: ReportPart, pictures: Pictures): string {
   const answers = blocks.flatMap((block) => (block.kind === 'table' ? (block.table.answer ?? []) : []));
   const text = [...answers.map((answer) => paragraph(answer, 'result')), ...explanation.map((each) => paragraph(each))].join('');
-  const plot = blocks.map((block) => (block.kind === 'charts' ? summaryChart(block, pictures, true) : '')).join('');
-  const tables = blocks.map((block) => (block.kind === 'charts' ? '' : blockHtml(withoutAnswer(block), pictures, 'h3'))).join('');
+  const plot = blocks.map((block) => (block.kind === 'chart' ? summaryChart(block, pictures, true) : '')).join('');
+  const tables = blocks.map((block) => (block.kind === 'chart' ? '' : blockHtml(withoutAnswer(block), pictures, 'h3'))).join('');
   const heading = `<h2>${escapeHtml(title)}</h2>`;
-  const hasPanels = chartsIn(blocks).some(({ onPage = [] }) => onPage.length > 1);
-  if (hasPanels) return `<section class="part">${heading}\n${plot}${tables}${text}</section>`;
+  if (!chartsIn(blocks).every(fitsHalfScreen)) return `<section class="part">${heading}\n${plot}${tables}${text}</section>`;
   const isNarrow = blocks.every((block) => block.kind !== 'table' || fits(mainColumns(block.table), HALF_SCREEN, CELL_GAP));
   const [left, right] = plot === '' ? [text, ''] : [plot, text];
   const contents = isNarrow ? [left, right + tables] : [left, right];
@@ -82,9 +81,15 @@ function tableWithAnswerHeading(answer: string, block: Block, pictures: Pictures
 
 /** On a wide screen, the charts are beside the tables if all tables are narrow, and if there is at most one table more than charts. */
 function hasChartsBesideTables(summary: readonly Block[]): boolean {
-  const charts = summary.filter((block) => block.kind === 'charts' && block.charts[0].large !== undefined);
+  const charts = chartsIn(summary);
+  if (!charts.every(fitsHalfScreen)) return false;
   const tables = summary.flatMap((block) => ('table' in block ? [block.table] : []));
   return charts.length > 0 && tables.length <= charts.length + 1 && tables.every((each) => fits(mainColumns(each), HALF_SCREEN, CELL_GAP));
+}
+
+/** The text of a timeline, or of a chart with several panels, would be too small in half of the screen. */
+function fitsHalfScreen({ large }: Chart): boolean {
+  return large !== undefined;
 }
 
 function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string {
@@ -98,7 +103,7 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
       return heading(block.isTitleShown ? block.title : undefined) + table(mainColumns(block.table), block.title);
     case 'configuration':
       return heading(block.title) + table(block.table, block.title);
-    case 'charts':
+    case 'chart':
       return sectionChart(block, pictures);
     case 'terms':
       return `<dl>${Object.entries(block.terms)
@@ -120,7 +125,7 @@ function listItem({ text, tone }: TonedLine): string {
  * @param isBelowHeading true if the chart begins the page or a part. The heading above it then serves as its title
  */
 function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boolean): string {
-  const [mainChart] = block.charts;
+  const mainChart = block.chart;
   const { large } = mainChart;
   const figureHtml = (picture: Picture | undefined): string | null => {
     if (picture === undefined) return null;
@@ -139,7 +144,7 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boo
 }
 
 /** Returns the small pictures of a chart's panels. A chart without them is shown whole, in a frame that a phone can scroll. */
-function sectionChart({ charts: [{ name, alt, onPage = [] }] }: ChartBlock, pictures: Pictures): string {
+function sectionChart({ chart: { name, alt, onPage = [] } }: ChartBlock, pictures: Pictures): string {
   const small = onPage.flatMap((picture) => {
     const svg = pictures.get(picture.name);
     return svg === undefined ? [] : [titledFigure(svg, picture)];

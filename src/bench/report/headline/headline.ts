@@ -1,110 +1,90 @@
 /**
- * The headline of a scenario: its failure, or else the claim of its file, or else how its measurements differ. Lost writes and outages
- * are named in each case.
+ * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, the outages, the
+ * latency of each steady sweep of the quorum, and the totals of failed and stale requests. It compares nothing else, because the data do
+ * not say which comparison the user wants.
  */
 
+import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
-import type { ReportedMetricName } from '../../analysis/metrics/reported-metrics.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
+import { isCompared } from '../../analysis/rows/row-values.ts';
+import type { BenchResult, ParityColumn } from '../../analysis/schemas/result-schema.ts';
+import { isScenario } from '../classify.ts';
 import { type Headline, headlineFrom } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
-import { explainUnreplicated } from '../explain/load.ts';
 import { explainSlowFollower } from '../explain/recommendation.ts';
-import { areSteady, findLoadExperiments, isQuorumSweep, type LoadExperiment } from '../loads/experiments.ts';
-import { distinctSweeps, type LabelledLoad } from '../loads/labels.ts';
+import { explainSteps } from '../explain/run.ts';
+import { hasWrites } from '../loads/exposure.ts';
+import { distinctSweeps, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
 import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
-import { isSwept } from '../sweep.ts';
+import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { explainExperiment, explainMetric } from './comparisons.ts';
-import { chooseMetrics, findWorst, showsFailedRequests } from './named-metrics.ts';
 import { explainOutages } from './outages.ts';
+import { explainNoFailures, explainTotals } from './totals.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
-/** @param focus the experiment whose measurements it compares; null if nothing was measured */
-export function scenarioHeadline(result: Run, loads: LabelledLoads, focus: LoadExperiment | null): Headline {
-  const { shows, verdict } = result;
-  const failures = failureSentences(result);
-  if (failures.length > 0)
-    return { ...headlineFrom([...failures, ...explainLossesAndOutages(result, loads)]), isBad: verdict !== 'interrupted' };
-  if (shows !== undefined && mayShowClaim(result)) return headlineFrom(withClaim(shows, result, loads));
-  const results = [...explainLossesAndOutages(result, loads), ...explainFocus(focus, loads)];
-  if (results.length === 0) return headlineFrom(explainSteps(result));
-  return headlineFrom([...results, ...explainUnreplicated(loads.flatMap(({ rows }) => rows))]);
+/** The tables have the earlier ones. */
+const MAX_PARITY_STEPS = 3;
+
+export function loadsHeadline(run: Run): Headline {
+  const loads = labelledLoads(run);
+  const failures = failureOf(run);
+  const claim = failures.length === 0 && run.shows !== undefined && mayShowClaim(run) ? [run.shows] : [];
+  const facts = [
+    ...failures,
+    ...lossSentences(run, loads),
+    ...claim,
+    ...explainOutages(loads),
+    ...explainUnknownLosses(run, loads),
+    ...explainQuorumSweeps(run, loads),
+    ...explainTotals(run),
+  ];
+  const headline = headlineFrom(facts.length > 0 ? facts : explainUneventfulRun(run));
+  return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
 }
 
-/** Returns the sentences about lost writes and outages. */
-export function explainLossesAndOutages(result: Run, loads: LabelledLoads): string[] {
-  const losses = lossSentences(result, loads);
-  const unknownLosses = explainUnknownLosses(result, loads);
-  const outages = explainOutages(loads);
-  // The first sentence becomes the headline. Unless a loss is proven, an outage matters more than the remark that losses are unknown.
-  return losses.length > 0 ? [...losses, ...unknownLosses, ...outages] : [...outages, ...unknownLosses];
+/** The verdict of `bench` says why it failed. A comparison of engines goes on after an engine has failed, so its headline names that one. */
+function failureOf(run: Run): readonly string[] {
+  if (isScenario(run)) return failureSentences(run);
+  return run.compares_engines ? explainSteps(run) : [];
 }
 
-/** Returns the sentences of a headline that states the claim of the file (`shows`). Only lost writes come before the claim. */
-function withClaim(claim: string, result: Run, loads: LabelledLoads): string[] {
-  return [...lossSentences(result, loads), claim, ...explainOutages(loads), ...explainUnknownLosses(result, loads)];
+export function explainLossesAndOutages(run: Run, loads: LabelledLoads): string[] {
+  return [...lossSentences(run, loads), ...explainOutages(loads), ...explainUnknownLosses(run, loads)];
 }
 
-function explainFocus(focus: LoadExperiment | null, all: LabelledLoads): string[] {
-  if (focus === null) return [];
-  return isLikeBench(focus) ? explainQuorumSweep(focus.loads, all) : explainExperiment(focus);
+function explainQuorumSweeps(run: Run, loads: LabelledLoads): string[] {
+  const sweeps = distinctSweeps(loads).filter((sweep) => {
+    const ofSweep = loads.filter((load) => load.sweep === sweep);
+    if (sweep.sweep.parameter !== 'quorum' || !ofSweep.some(hasWrites)) return false;
+    // A benchmark is a sweep even with one quorum, and plans no event.
+    return !isScenario(run) || (hasCurve(sweep) && ofSweep.every(isSteady));
+  });
+  const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
+  const placeOf = ({ name, step, sweep }: BenchResult): string =>
+    run.compares_engines ? `on ${name}` : whereClause({ step: hasSeveralSteps ? step : '', swept: sweep.fixed ?? {} }).trim();
+  // A conclusion may advise more writes, which a scenario file sets with a field.
+  const sampleOption = isScenario(run) ? '`writes`' : '--writes';
+  return sweeps.flatMap((sweep) => [
+    ...explainConclusion(analyseSweep(sweep), sampleOption, placeOf(sweep)),
+    ...explainSlowFollower(sweep.answer),
+  ]);
 }
 
-/** Returns the metrics whose values the headline gives about this experiment. */
-export function namedMetricNames(experiment: LoadExperiment): ReportedMetricName[] {
-  if (isLikeBench(experiment)) return ['latency'];
-  return chooseMetrics(experiment).map(({ name }) => name);
+/** Returns the results of the `parity` steps, or else that no request failed. */
+function explainUneventfulRun(run: Run): string[] {
+  // The moment `looked` marks a comparison that a `parity` step has made.
+  const comparisons = run.parity.filter(({ moment, rows }) => moment === 'looked' && rows.length > 0);
+  if (comparisons.length > 0) return comparisons.slice(-MAX_PARITY_STEPS).map(describeParity);
+  const requests = explainNoFailures(run);
+  return requests.length === 0 && isScenario(run) && run.steps.length > 0 ? ['The scenario ran to its end.'] : requests;
 }
 
-/**
- * Returns true for a steady sweep of the quorum without failures. It gets the sentences of `bench`, which compare the latencies with those
- * that the delays predict.
- */
-function isLikeBench(experiment: LoadExperiment): boolean {
-  return isQuorumSweep(experiment.loads) && areSteady(experiment.loads) && !chooseMetrics(experiment).some(showsFailedRequests);
-}
-
-/** Returns the sentences that `bench` would print. `loads` are those of this sweep, and `all` those of the whole run. */
-function explainQuorumSweep(loads: LabelledLoads, all: LabelledLoads): string[] {
-  const [first] = loads;
-  if (first === undefined) return [];
-  const { sweep } = first;
-  const isOnlySweep = distinctSweeps(all).filter(isSwept).length === 1;
-  // The conclusion may advise more writes. A scenario file sets them with a field, and not with the option `--writes`.
-  const sampleOption = '`writes`';
-  const conclusion = explainConclusion(analyseSweep(sweep), sampleOption, isOnlySweep ? null : sweep.step);
-  return explainOnlyReads(loads) ?? [...conclusion, ...explainSlowFollower(sweep.answer), ...explainStaleReads(loads)];
-}
-
-/** Returns a sentence if a read of a load was stale. */
-export function explainStaleReads(loads: LabelledLoads): string[] {
-  return explainWorst('stale', loads);
-}
-
-/** Returns the result of a run whose loads made no write; null for any other run. */
-export function explainOnlyReads(loads: LabelledLoads): string[] | null {
-  if (loads.length === 0 || !loads.every(({ rows }) => rows.every(hasOnlyReads))) return null;
-  const experiments = findLoadExperiments(loads);
-  const stalest = findWorst('stale', experiments) ?? experiments[0];
-  const staleReads = stalest === undefined ? [] : explainMetric('stale', stalest);
-  return [...explainWorst('failedReads', loads), ...explainWorst('readLatency', loads), ...staleReads];
-}
-
-/** Returns the sentences about the experiment with the greatest value of a metric; none if no value is above 0. */
-function explainWorst(name: ReportedMetricName, loads: LabelledLoads): string[] {
-  const worst = findWorst(name, findLoadExperiments(loads));
-  return worst === undefined ? [] : explainMetric(name, worst);
-}
-
-/** Returns the headline of a scenario without measurements: how many `get` steps missed a write, or else that the scenario ended. */
-function explainSteps({ steps }: Run): string[] {
-  const reads = steps.filter(({ kind, status }) => kind === 'get' && status !== 'skipped');
-  // A `get` step has a `contradiction` if its response contradicts an acknowledged write.
-  const missing = reads.filter(({ contradiction }) => contradiction !== undefined);
-  if (missing.length > 0) return [`${missing.length} of ${count(reads.length, 'read')} missed an acknowledged write.`];
-  return steps.length === 0 ? [] : ['The scenario ran to its end.'];
+function describeParity({ step, rows }: ParityColumn): string {
+  const matching = rows.filter(hasCaughtUp).length;
+  const others = rows.filter((row) => !isCompared(row)).length;
+  const doubt = others === 0 ? '' : `, and ${others} could not be compared`;
+  return `At step "${step}", ${matching} of ${count(rows.length, 'follower')} matched the leader${doubt}.`;
 }

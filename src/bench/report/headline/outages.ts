@@ -7,18 +7,16 @@
 import { capitalised, count, list } from '../../../lib/text.ts';
 import { durationText, rangeText } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
-import { loadMeasurements } from '../loads/load-measurements.ts';
-import { joinWords } from './places.ts';
 
 /** A sentence gives the range of more outages than this. The table has each of them. */
-const MAX_OUTAGES = 3;
+const MAX_OUTAGES = 5;
 
 /** An outage, with the load and the phase in which it began. */
 interface ShownOutage {
   readonly load: LabelledLoad;
   readonly ms: number;
   readonly hasEnded: boolean;
-  /** Like `after "kill n1"`. Empty if it began in the first phase, or if the table has no phases. */
+  /** Like `after "kill n1"`. Empty if it began in the first phase. */
   readonly when: string;
 }
 
@@ -36,10 +34,12 @@ export function explainOutages(loads: readonly LabelledLoad[]): string[] {
 }
 
 function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
-  return loadMeasurements(loads).flatMap((measurement) => {
-    const when = measurement.events.length === 0 ? '' : `after "${eventsText(measurement)}"`;
-    return measurement.outages.map(({ ms, ended_in: endedIn }) => ({ load: measurement.load, ms, hasEnded: endedIn !== null, when }));
-  });
+  return loads.flatMap((load) =>
+    (load.timeline?.outages ?? []).map(({ ms, began_in: beganIn, ended_in: endedIn }) => {
+      const phase = load.timeline?.phases[beganIn];
+      return { load, ms, hasEnded: endedIn !== null, when: phase?.events.length ? `after "${eventsText(phase)}"` : '' };
+    }),
+  );
 }
 
 /** Words outages that lasted until the end of their loads. It gives no length, which would only say how long the load was. */
@@ -79,4 +79,8 @@ function commonTime(outages: readonly ShownOutage[]): string {
 /** Names the row of the sweep in which the outage happened. It leaves out the step, with which the sentence already begins. */
 function describeRow({ load }: ShownOutage): string {
   return whereClause({ step: '', swept: load.swept }).trim();
+}
+
+function joinWords(words: readonly string[]): string {
+  return words.filter((word) => word !== '').join(' ');
 }

@@ -30,7 +30,7 @@ function chaosBody({ result, requests }: RunInput, chaos: ChaosResult): ReportBo
       ...judged,
       ...listBlocks(replicaLines(result, chaos)),
       ...titledBlocks(mismatchTable(result)),
-      ...chartBlocks([timeChart(result, requests)]),
+      ...chartBlocks(timeChart(result, requests)),
       ...titledBlocks({ title: 'Faults by kind', table: faultsTable(chaos) }),
       ...listBlocks(faultLines(result, chaos)),
       ...titledBlocks({ title: 'Requests by kind', table: operationsTable(chaos) }),

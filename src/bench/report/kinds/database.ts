@@ -5,7 +5,7 @@
  * the present replication setting and the other possible ones.
  */
 import type { Advice } from '../../../databases/advice/topology.ts';
-import { withLoads } from '../../analysis/loads.ts';
+import { type Run, withLoads } from '../../analysis/loads.ts';
 import { existingAdvice } from '../../analysis/quorums/advice.ts';
 import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -22,13 +22,12 @@ import {
 import { explainConclusion } from '../explain/latency.ts';
 import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
-import { explainOnlyReads } from '../headline/headline.ts';
+import { explainOnlyReads, explainTotals } from '../headline/totals.ts';
 import type { RunInput } from '../input.ts';
-import { labelledLoads } from '../loads/labels.ts';
+import { loadTable } from '../loads/load-table.ts';
 import { warmUpTerms } from '../method.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { ESTIMATE_MARK, estimateNote } from '../tables/advice-tables.ts';
-import { latencyTable } from '../tables/latency-tables.ts';
 import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
@@ -40,12 +39,12 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const [sweep] = measuredSweeps(result);
   const advice = sweep && existingAdvice(database, sweep);
   // Null unless the run made only reads.
-  const readSentences = explainOnlyReads(labelledLoads(withLoads(result)));
+  const readSentences = explainOnlyReads(result);
   const warnings = [database.outage, database.risk].filter((warning) => warning !== undefined);
   const headline =
     sweep === undefined
       ? headlineFrom(warnings)
-      : databaseHeadline(database, sweep, advice, readSentences ?? explainConclusion(analyseSweep(sweep)));
+      : databaseHeadline(database, sweep, advice, readSentences ?? [...explainConclusion(analyseSweep(sweep)), ...explainTotals(result)]);
   return { headline, body: (input) => databaseBody(input, database, advice) };
 }
 
@@ -69,9 +68,9 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
     headlineAt: 'top',
     summary: [
       ...settings,
-      ...(sweep === undefined ? [] : latencyBlocks(sweep, estimated)),
+      ...(sweep === undefined ? [] : latencyBlocks(timed, sweep, estimated)),
       ...listBlocks(settings.length === 0 ? notes : []),
-      ...chartBlocks([firstChart]),
+      ...chartBlocks(firstChart),
       ...readsBlocks(result),
       ...parityBlocks(timed),
       ...expectationBlocks(result),
@@ -82,14 +81,14 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
     circumstances: [...result.sweeps.flatMap(captionParts), `seed ${result.seed}`],
     sections: [
       ...(advice === undefined ? [] : [changeSection(advice, store)]),
-      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: [firstChart] })]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title, sentences: explainDetails(sweep), shown: firstChart })]),
       expectationSection(result),
     ],
     method: { ...databaseMethod(database, result.sweeps[0]?.cluster), ...warmUpTerms(result) },
   };
 }
 
-function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[] {
+function latencyBlocks(run: Run, sweep: BenchResult, estimated: readonly number[]): Block[] {
   if (sweep.results.every(hasOnlyReads)) return [];
   const marking =
     estimated.length === 0
@@ -97,7 +96,9 @@ function latencyBlocks(sweep: BenchResult, estimated: readonly number[]): Block[
       : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
   // `answer` has the tradeoffs between the quorums, so a sweep with fewer than two quorums lacks it.
   const comparesQuorums = sweep.answer !== undefined;
-  const { title, table } = latencyTable(sweep, { showsProtection: false, legend: comparesQuorums ? [LEGEND + marking] : [] });
+  const latencies = loadTable(run, [], comparesQuorums ? [LEGEND + marking] : []);
+  if (latencies === null) return [];
+  const { title, table } = latencies;
   const meanColumn = table.columns.findIndex(({ heading }) => heading === 'mean');
   const rows = table.rows.map((cells) => {
     const quorum = Number(cells[0]);

@@ -1,10 +1,10 @@
-/** The report of `bench --durability`. A terminal begins with its headline, which introduces the chart. */
+/** The report of `bench --durability`. A terminal begins with its headline, which introduces the table. */
 import { describeStore } from '../../../store/api/store.ts';
 import { networkConditions } from '../../analysis/rows/row-conditions.ts';
 import type { DurabilityResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithCluster } from '../captions.ts';
 import { chartBlocks, tableBlock, textBlocks } from '../document.ts';
-import { durabilityChart, durabilitySentence, durabilityTable, durabilityTerminalChart } from '../durability.ts';
+import { durabilityChart, durabilitySentence, durabilityTable } from '../durability.ts';
 import { DURABILITY_TERMS, TIME_TERMS } from '../method.ts';
 import { verdictLine } from '../verdict.ts';
 import { clusterCircumstances, type ReportBody, type ReportKind } from './kind.ts';
@@ -14,7 +14,7 @@ export function durabilityReport(result: RunResult, durability: DurabilityResult
 }
 
 function durabilityBody(result: RunResult, durability: DurabilityResult): ReportBody {
-  const chart = chartBlocks([durabilityChart(durability)], (width) => durabilityTerminalChart(durability, width));
+  const chart = chartBlocks(durabilityChart(durability));
   const table = tableBlock(durabilityTable(durability), 'One row per write quorum');
   const storage = durability.cluster.fsync === false ? [describeStore(durability.cluster)] : [];
   return {

@@ -9,12 +9,11 @@ import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
-import { explainOnlyReads } from '../headline/headline.ts';
+import { explainOnlyReads } from '../headline/totals.ts';
 import type { RunInput } from '../input.ts';
-import { labelledLoads } from '../loads/labels.ts';
+import { loadTable } from '../loads/load-table.ts';
 import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program/program.ts';
 import { exampleOfDifference } from '../program/program-differences.ts';
-import { latencyTable } from '../tables/latency-tables.ts';
 import { loadVerdict } from '../verdict.ts';
 import { expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
 import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
@@ -22,7 +21,7 @@ import { mainChart, measuredSweeps, parityBlocks, readsBlocks, sweepSection } fr
 export function programReport(result: Run, lab: LabResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   // Null unless the run made only reads.
-  const readSentences = explainOnlyReads(labelledLoads(result));
+  const readSentences = explainOnlyReads(result);
   const headline = sweep !== undefined && readSentences === null ? labHeadline(lab, sweep) : headlineFrom(readSentences ?? []);
   return { headline, body: (input) => programBody(input, lab) };
 }
@@ -39,8 +38,8 @@ function programBody(input: RunInput, lab: LabResult): ReportBody {
   return {
     title: planned === undefined ? 'Write quorum and latency' : labTitle(lab, planned),
     summary: [
-      ...chartBlocks([shown]),
-      ...(sweep === undefined || sweep.results.every(hasOnlyReads) ? [] : titledBlocks(latencyTable(sweep))),
+      ...chartBlocks(shown),
+      ...(sweep === undefined || sweep.results.every(hasOnlyReads) ? [] : titledBlocks(loadTable(result, ['model']))),
       ...listBlocks(failedWriteLines(lab.failed_write)),
       ...readsBlocks(result),
       ...parityBlocks(result),
@@ -52,7 +51,7 @@ function programBody(input: RunInput, lab: LabResult): ReportBody {
     verdict: loadVerdict(result),
     circumstances: [...result.sweeps.flatMap(captionParts), `seed ${result.seed}`],
     sections: [
-      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown: [shown] })]),
+      ...(sweep === undefined ? [] : [sweepSection(input, sweep, { title: 'Distribution and throughput', sentences: [], shown })]),
       expectationSection(result),
     ],
     method: labMethod(lab),

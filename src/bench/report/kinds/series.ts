@@ -6,27 +6,26 @@
 
 import { count } from '../../../lib/text.ts';
 import { sharedConditions } from '../../analysis/conditions.ts';
-import { withLoads } from '../../analysis/loads.ts';
 import type { PooledRuns } from '../../analysis/pool-runs.ts';
 import { isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { groupByDifferingConditions, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
-import { seriesChart } from '../charts/runs.ts';
+import { seriesChart } from '../charts/metric-panels.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
-import { describeEngineLatencies } from '../explain/engine.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
-import { explainOnlyReads, explainStaleReads } from '../headline/headline.ts';
+import { explainNoFailures, explainOnlyReads, explainTotals } from '../headline/totals.ts';
 import type { ReportInput } from '../input.ts';
-import { labelledLoads } from '../loads/labels.ts';
 import { referenceSections, startText } from '../reference.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { repeatedParityTable } from '../tables/parity-table.ts';
 import { estimateNotes, seriesTable } from '../tables/series-table.ts';
-import { uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
+import { isExplainedInTable, uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
 import { measuredSweeps } from './loads.ts';
 
-export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>, Pick<RunResult, 'verdict' | 'reason'> {
+export interface SeriesInput
+  extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>,
+    Pick<RunResult, 'verdict' | 'reason' | 'findings'> {
   readonly pooled: PooledRuns;
   readonly plannedRuns: number;
 }
@@ -48,7 +47,7 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
   const [first, ...others] = sweeps;
   const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
   const plotted = { runs: sweepsOfRuns, staleIntervals, caption: caption.join(' · ') };
-  const plot = first && seriesChart({ ...plotted, sweeps: [first, ...others] }, findings.text.replace(/\.$/, ''));
+  const plot = first && seriesChart({ ...plotted, sweeps: [first, ...others] });
   const latencies = first === undefined ? null : seriesTable(pooled);
   const isViolation = verdict === 'violation';
   return {
@@ -56,9 +55,12 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
     headline: isViolation ? violationHeadline(reason) : findings,
     headlineAt: isViolation ? 'verdict' : 'end',
     parts: [],
-    summary: [...chartBlocks([plot ?? null]), ...titledBlocks(latencies, repeatedParityTable(results)), ...uncheckedBlocks(...results)],
+    summary: [...chartBlocks(plot ?? null), ...titledBlocks(latencies, repeatedParityTable(results)), ...uncheckedBlocks(...results)],
     advice: [],
-    verdict: verdict === 'ok' ? null : { text: withVerdict(verdict, reason), tone: VERDICT_TONES[verdict] },
+    verdict:
+      verdict === 'ok' || isExplainedInTable(input.findings ?? [], results)
+        ? null
+        : { text: withVerdict(verdict, reason), tone: VERDICT_TONES[verdict] },
     circumstances: [...caption, startText(input.startedAt)],
     sections: referenceSections(METHOD, { ...input, command: `${input.command} --runs ${input.plannedRuns}` }, results[0]),
   };
@@ -84,14 +86,11 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
 }
 
 function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
-  const [sweep] = sweeps;
-  const losses = lossesOfRuns(results);
-  if (sweep === undefined) return headlineFrom(losses);
-
-  const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps }));
-  const writeSentences = sweeps.length === 1 ? explainTrend(sweep, results) : [`${describeEngineLatencies(sweeps)}.`];
-  const findings = explainOnlyReads(loads) ?? [...writeSentences, ...explainStaleReads(loads)];
-  return headlineFrom([...losses, ...findings]);
+  const trends = sweeps
+    .filter(({ sweep }) => sweep.parameter === 'quorum')
+    .flatMap((sweep) => explainTrend(sweep, results, sweeps.length === 1 ? '' : `on ${sweep.name}`));
+  const facts = [...lossesOfRuns(results), ...(explainOnlyReads({ sweeps }) ?? [...trends, ...explainTotals({ sweeps })])];
+  return headlineFrom(facts.length > 0 ? facts : explainNoFailures({ sweeps }));
 }
 
 /** Returns a sentence if writes were lost. That can happen if the pooled runs are runs of a scenario. */
@@ -108,12 +107,14 @@ function lossesOfRuns(results: readonly RunResult[]): string[] {
  * Says how the latency changes with the quorum. The pooled interval of two or three runs is very wide, so the pooled trend is often
  * `undecided`. If every complete run shows the same trend by itself, that trend is stated nevertheless.
  */
-function explainTrend(pooled: BenchResult, results: readonly RunResult[]): readonly string[] {
+function explainTrend(pooled: BenchResult, results: readonly RunResult[], place: string): readonly string[] {
   if (pooled.results.every(isUntimed)) return ['The writes were not timed: the report of each run says why.'];
   const facts = analyseSweep(pooled);
-  const complete = results.flatMap(measuredSweeps).filter((run) => run.results.length === pooled.results.length);
+  const complete = results
+    .flatMap(measuredSweeps)
+    .filter((run) => run.name === pooled.name && run.results.length === pooled.results.length);
   const trendsOfRuns = [...new Set(complete.map((run) => analyseSweep(run).trend))];
   const commonTrend = trendsOfRuns.length === 1 ? trendsOfRuns[0] : undefined;
   const trend = facts.trend === 'undecided' && commonTrend !== undefined ? commonTrend : facts.trend;
-  return explainConclusion({ ...facts, isSeries: true, trend }, '--runs');
+  return explainConclusion({ ...facts, isSeries: true, trend }, '--runs', place);
 }

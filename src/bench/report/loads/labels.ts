@@ -6,7 +6,6 @@
 
 import { list } from '../../../lib/text.ts';
 import {
-  CONDITIONS,
   type ConditionName,
   type Conditions,
   describeConditions,
@@ -14,10 +13,11 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
-import type { BenchResult, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Mark, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
+import { beginningOf } from '../../analysis/timeline.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
 import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
-import type { ColumnDefinition, TableColumn } from '../tables/table.ts';
+import type { ColumnDefinition } from '../tables/table.ts';
 
 export interface LabelledLoad extends Load {
   /** Its first row, with its place in the sweep. */
@@ -28,16 +28,29 @@ export interface LabelledLoad extends Load {
   readonly swept: Conditions;
   /** The conditions with which it began. */
   readonly conditions: Conditions;
+  /** True if a fault began, or the leader changed, while it ran. */
+  readonly hasFault: boolean;
 }
 
-export function labelledLoads({ loads, sweeps }: Run): LabelledLoad[] {
+export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   return loads.map((load) => {
     const { sweep } = load;
     const row = firstRowOf(load);
     const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
-    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions };
+    const hasFault = marks.some((mark) => isFault(mark) && row.began_ms <= beginningOf(mark) && beginningOf(mark) <= load.lastRow.ended_ms);
+    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault };
   });
+}
+
+/** A fault is a mark with an end, or a change of the leader. `takeover` is the stored name of an automatic failover. */
+export function isFault({ kind, until_ms: untilMs }: Mark): boolean {
+  return untilMs !== null || kind === 'promote' || kind === 'takeover';
+}
+
+/** Returns true if the load had no planned action, and no other event. */
+export function isSteady({ has_actions: hasActions, timeline }: Load): boolean {
+  return !hasActions && timeline === undefined;
 }
 
 export function distinctSweeps(loads: readonly LabelledLoad[]): BenchResult[] {
@@ -86,12 +99,6 @@ export function labelledConditions(loads: readonly LabelledLoad[]): ConditionNam
 /** A swept value is shown as it was written. */
 export function conditionIn({ swept, conditions }: LabelledLoad, name: ConditionName): string | null | undefined {
   return swept[name] ?? conditions[name];
-}
-
-/** A narrow terminal keeps what was swept. It leaves out the conditions of the load before those of the cluster. */
-export function conditionPriority(name: ConditionName, loads: readonly LabelledLoad[]): TableColumn['priority'] {
-  if (loads.some(({ swept }) => name in swept)) return 'essential';
-  return CONDITIONS[name].of === 'cluster' ? 'high' : 'low';
 }
 
 type Labelled = Pick<LabelledLoad, 'step' | 'swept' | 'conditions'>;

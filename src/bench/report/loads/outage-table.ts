@@ -3,8 +3,8 @@
 import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
 import type { Outage } from '../../analysis/schemas/result-schema.ts';
 import { BOUND_NOTE, secondsText } from '../format.ts';
-import { lostCell } from '../tables/columns.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../tables/table.ts';
+import { lostCell } from './columns.ts';
 import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
 
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';

@@ -8,7 +8,6 @@
 
 import { list } from '../../../lib/text.ts';
 import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
-import { NO_REQUESTS } from '../../analysis/metrics/measurement.ts';
 import { injectedFaults, networkConditions } from '../../analysis/rows/row-conditions.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
@@ -19,7 +18,6 @@ import { numberText } from '../format.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { chartNote, loadLabel, whereClause } from './labels.ts';
-import type { PlacedMeasurement } from './placed-measurement.ts';
 
 interface StaleRow {
   /** The stored result of one step at one quorum. */
@@ -44,29 +42,6 @@ function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
     const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...swept };
     return { measured, step: hasSeveralSteps ? measured.step : '', swept, conditions };
   });
-}
-
-/** Returns the measurements of each step. A row has one for its writes, and one for its reads at each time. */
-export function staleMeasurements(result: RunResult): PlacedMeasurement[][] {
-  const byStep = Map.groupBy(staleRows(result), ({ measured }) => measured.step);
-  return [...byStep.values()].map((rows) => rows.flatMap((row) => measureRow(row, rows.length === 1)));
-}
-
-/**
- * Returns one measurement for the writes of a row, and one for its reads at each time. If the step has only this row, the headline compares
- * the stale reads of all its times. If the step has several rows, it compares the rows, so only the earliest time gets its stale reads.
- */
-function measureRow({ measured, swept }: StaleRow, isOnlyRow: boolean): PlacedMeasurement[] {
-  const { step, writes = 0, failed = 0, points } = measured;
-  // The headline names a measurement by its place. Only a phase of a load has `events`, and only reads have a time after the ack.
-  const place = { step, swept: isOnlyRow ? {} : swept, events: null, afterMs: null };
-  const inOrder = points.toSorted((a, b) => a.after_ms - b.after_ms);
-  const ofReads = inOrder.map(({ reads, reads_failed: failedReads = 0, stale, after_ms: afterMs }, index): PlacedMeasurement => {
-    const isComparedInHeadline = isOnlyRow || index === 0;
-    const counts = { reads: reads + failedReads, reads_failed: failedReads, reads_stale: isComparedInHeadline ? stale : undefined };
-    return { ...NO_REQUESTS, ...counts, readsAtFollowers: true, place: { ...place, afterMs } };
-  });
-  return [{ ...NO_REQUESTS, writes, failed, place }, ...ofReads];
 }
 
 function failureNotes(result: RunResult): string[] {
@@ -97,7 +72,7 @@ function singleCurveBlocks(row: StaleRow, failures: readonly string[]): Block[] 
   const { measured } = row;
   const place = measured.nodes === undefined ? [] : [`Read at ${readNodesText(measured)}.`];
   const table = { ...staleTable(measured), notes: [...place, `Cluster: ${clusterNote([row])}.`, ...failures] };
-  return [...chartBlocks([curveChart(row)]), ...titledBlocks({ title: TITLE, table })];
+  return [...chartBlocks(curveChart(row)), ...titledBlocks({ title: TITLE, table })];
 }
 
 /** Shows all rows in one chart, and in one table with a line for each row. */
@@ -108,7 +83,7 @@ function comparisonBlocks(rows: readonly StaleRow[], failures: readonly string[]
   const byTime = tableByTime(labelColumns(rows), rows, times, clusterNote(rows));
   const table = { ...byTime, notes: [...byTime.notes, ...failures] };
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
-  return [...chartBlocks([chart]), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
+  return [...chartBlocks(chart), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
 }
 
 /** With several times of reading, each row is a curve over these times. With one time, each step is a curve over its quorums. */
@@ -139,7 +114,7 @@ export function staleSections(result: RunResult): ReportSection[] {
     const { measured } = row;
     const chart = measured.points.length > 1 ? curveChart(row) : null;
     const table = tableBlock(staleTable(measured), `Stale reads of ${measured.name}, one row per time after the acknowledgement`);
-    return { title: `${measured.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks([chart]), table] };
+    return { title: `${measured.name}: reads after the acknowledgement`, level: 'detail', blocks: [...chartBlocks(chart), table] };
   });
 }
 

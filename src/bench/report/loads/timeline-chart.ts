@@ -66,13 +66,8 @@ interface Strip extends TimelinePlot {
 }
 
 /** Returns null without requests. */
-export function timelineChart(
-  candidates: readonly LabelledLoad[],
-  requests: readonly RawRequest[],
-  lag?: LagSamples,
-  preferred: readonly LabelledLoad[] = [],
-): Chart | null {
-  const loads = chooseLoads(candidates, preferred);
+export function timelineChart(candidates: readonly LabelledLoad[], requests: readonly RawRequest[], lag?: LagSamples): Chart | null {
+  const loads = candidates.slice(0, MAX_LOADS);
   const byRow = Map.groupBy(requests, ({ row }) => row);
   const recordings = loads.map((load) => loadRecording(load, byRow, lag?.get(load.name) ?? []));
   const all = recordings.flatMap(({ writes, reads }) => [...writes, ...reads]);
@@ -100,13 +95,6 @@ export function timelineChart(
   notes.push(...legendNotes(all, lagSamples));
   const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
   return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
-}
-
-/** Chooses at most `MAX_LOADS` candidates: the preferred ones, and then the first of the others. They keep the order of `candidates`. */
-function chooseLoads(candidates: readonly LabelledLoad[], preferred: readonly LabelledLoad[]): LabelledLoad[] {
-  const preferredFirst = new Set([...preferred.filter((load) => candidates.includes(load)), ...candidates]);
-  const chosen = [...preferredFirst].slice(0, MAX_LOADS);
-  return candidates.filter((load) => chosen.includes(load));
 }
 
 /** Explains only the signs that these requests and samples need. */

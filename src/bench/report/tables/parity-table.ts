@@ -88,7 +88,7 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const label = labelColumn(run.loads);
   const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceWord(node, load.name, run));
   const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
-  const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, isBrief: true, value: inSyncText }];
+  const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
   const timeHeading = loads.some(reachedOnlySome) ? 'reachable nodes in sync after' : 'all in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
@@ -147,7 +147,7 @@ export function parityStepsTable(run: RunResult): TitledTable | null {
   const columns: readonly ColumnDefinition<ParityColumn>[] = [
     { heading: 'step', value: ({ step }) => step },
     ...followerColumns<ParityColumn>(allRows, stepCell, ({ rows }) => rows),
-    { heading: 'keys compared', isNumber: true, isBrief: true, value: fewestComparedKeys },
+    { heading: 'keys compared', isNumber: true, value: fewestComparedKeys },
   ];
   return { title: 'Parity: keys that differed from the leader at a step', table: tableOf(columns, steps) };
 }
@@ -247,6 +247,7 @@ function followerColumns<Row>(
   return nodes.map((node) => ({
     heading: node,
     isNumber: true,
+    isBrief: true,
     value: (row) => cell(row, node),
     isBad: (row) => finalComparison(row).some((each) => each.node === node && !hasCaughtUp(each)),
   }));
@@ -257,6 +258,7 @@ function summaryColumns(loads: readonly Load[]): ColumnDefinition<Load>[] {
   const keysColumn = (heading: string, pick: (...values: number[]) => number): ColumnDefinition<Load> => ({
     heading,
     isNumber: true,
+    isBrief: true,
     value: (load) => {
       const keys = load.atLastAck.filter(isCompared).map(differingKeys);
       return hasAcknowledgedWrite(load) && keys.length > 0 ? `${pick(...keys) || IN_SYNC}` : null;

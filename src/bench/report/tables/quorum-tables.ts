@@ -5,16 +5,40 @@
  * `QuorumTradeoffs` has one entry, a *tradeoff*, for each quorum: its latency, and the failures that it survives.
  */
 import { traitsOf } from '../../../databases/traits.ts';
+import { percent } from '../../../lib/units.ts';
 import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
-import { chooseColumns, type QuorumEntry, type TableId } from './columns.ts';
+import { signed } from '../format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
-export const QUORUM_COLUMN: ColumnDefinition<QuorumEntry> = {
-  heading: 'quorum',
+type TradeoffColumn = ColumnDefinition<QuorumTradeoffs['quorums'][number]>;
+
+const QUORUM: TradeoffColumn = { heading: 'quorum', isNumber: true, value: ({ quorum }) => `${quorum}` };
+
+const FAILOVER_COLUMNS: readonly TradeoffColumn[] = [
+  { heading: 'nodes that may fail, with the leader', isNumber: true, wrapAt: 21, value: ({ survives }) => survives?.toString() ?? null },
+  { heading: 'followers that must respond', isNumber: true, wrapAt: 14, value: (tradeoff) => `${tradeoff.takeover_needs ?? 'not safe'}` },
+  { heading: 'lost by an unsafe promotion', isNumber: true, wrapAt: 16, value: (tradeoff) => percent(tradeoff.lost_alone) },
+];
+
+const MEAN: TradeoffColumn = { heading: 'mean', unit: 'ms', isNumber: true, isBrief: true, value: ({ ms }) => ms };
+/** `more` is the increase of the mean over the quorum before. */
+const INCREASE: TradeoffColumn = {
+  heading: 'increase',
+  unit: 'ms',
   isNumber: true,
-  // A measured table has the quorum in its rows. A table that is only computed has it in the tradeoffs.
-  value: ({ row, tradeoff }) => `${row?.quorum ?? tradeoff?.quorum}`,
+  priority: 'high',
+  value: ({ more }) => more && signed(more.ms),
 };
+const PROTECTION_COLUMNS: readonly TradeoffColumn[] = [
+  { heading: 'copies', isNumber: true, priority: 'low', value: ({ quorum }) => `${quorum + 1}` },
+  {
+    heading: 'followers that may be down',
+    isNumber: true,
+    wrapAt: 14,
+    priority: 'low',
+    value: (tradeoff) => tradeoff.may_be_away?.toString() ?? null,
+  },
+];
 
 /** Says what a quorum waits for, and what happens to a write without it. Nothing for a program, whose rules are unknown. */
 export function quorumLegend({ cluster: { store } }: BenchResult): string[] {
@@ -32,18 +56,12 @@ const QUORUM_LEGENDS = {
 } as const;
 
 /** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
-export function failoverTable(tradeoffs: QuorumTradeoffs): TitledTable {
-  return { title: 'What a failover needs to keep acknowledged writes', table: tradeoffTable('failover', tradeoffs, []) };
+export function failoverTable({ quorums }: QuorumTradeoffs): TitledTable {
+  return { title: 'What a failover needs to keep acknowledged writes', table: tableOf([QUORUM, ...FAILOVER_COLUMNS], quorums) };
 }
 
 /** Returns the table of --dry-run: the latency that the delays predict for each quorum, and what the quorum protects. */
-export function forecastTable(tradeoffs: QuorumTradeoffs): Table {
-  const { withoutQuorum } = traitsOf(tradeoffs.store);
-  return tradeoffTable('forecast', tradeoffs, [QUORUM_LEGENDS[withoutQuorum]]);
-}
-
-function tradeoffTable(id: TableId, { quorums }: QuorumTradeoffs, notes: readonly string[]): Table {
-  const entries = quorums.map((tradeoff) => ({ tradeoff }));
-  const columns = chooseColumns(id, { entries, hasKnownRules: true, showsProtection: true, isDisturbed: false });
-  return tableOf([QUORUM_COLUMN, ...columns], entries, notes);
+export function forecastTable({ store, quorums }: QuorumTradeoffs): Table {
+  const increase = quorums.some(({ more }) => more !== null) ? [INCREASE] : [];
+  return tableOf([QUORUM, MEAN, ...increase, ...PROTECTION_COLUMNS], quorums, [QUORUM_LEGENDS[traitsOf(store).withoutQuorum]]);
 }

@@ -5,6 +5,7 @@ import { isDisturbed } from '../../analysis/loads.ts';
 import { followersOf, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { Row, RunResult, Workload } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER, type OlderValues } from '../../analysis/schemas/sweep-schema.ts';
+import { isScenario } from '../classify.ts';
 import { explainCaveats } from '../explain/load.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 
@@ -25,10 +26,9 @@ export function readNotes(result: RunResult): string[] {
   return [...distortionNotes(result), ...caveatsWithoutWrites(result.sweeps)];
 }
 
-export function distortionNotes({ sweeps, kind, compares_engines: comparesEngines }: RunResult): string[] {
-  const isScenario = kind === 'run' && !comparesEngines;
-  const option = (name: string): string => (isScenario ? `\`${name}\`` : `--${name}`);
-  const rows = sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
+export function distortionNotes(result: RunResult): string[] {
+  const option = (name: string): string => (isScenario(result) ? `\`${name}\`` : `--${name}`);
+  const rows = result.sweeps.flatMap(({ results, workload }) => results.map((row) => ({ row, workload, option })));
   const notes = [absentKeysNote, olderValuesNote, shortLoadNote, ownWritesNote].flatMap((noteOn) =>
     rows.flatMap((row) => noteOn(row) ?? []),
   );

@@ -6,6 +6,7 @@
 
 import { list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
+import { withLoads } from '../../analysis/loads.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -13,15 +14,18 @@ import { titleWithWorkload } from '../captions.ts';
 import { estimatedQuorums } from '../existing-database.ts';
 import { type Spread, seriesSpread } from '../exports/series-rows.ts';
 import { BOUND_NOTE, latencyCell, quorums } from '../format.ts';
-import { isOneQuorumSweep, rowsInRunOrder } from '../sweep.ts';
-import { chooseColumns, lagNotes, type QuorumEntry } from './columns.ts';
-import { loadNotes } from './latency-tables.ts';
-import { QUORUM_COLUMN } from './quorum-tables.ts';
+import { type Line, valueColumns } from '../loads/columns.ts';
+import { labelledLoads } from '../loads/labels.ts';
+import { loadMeasurements } from '../loads/load-measurements.ts';
+import { sweepNotes } from '../loads/load-table.ts';
+import { isOneQuorumSweep } from '../sweep.ts';
+import { lagCellNotes } from './metric-notes.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
-/** One line of the table: the pooled values of a row. A line for a level of `synchronous_commit` has no `row`. */
-interface SeriesEntry extends QuorumEntry {
+/** One line of the table: the pooled values of a row. A line for a level of `synchronous_commit` has no `line`. */
+interface SeriesEntry {
+  readonly line: Line | undefined;
   readonly spread: Spread;
 }
 
@@ -31,22 +35,39 @@ const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the 
 
 export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
-  const rows = sweeps.flatMap(rowsInRunOrder);
-  const entries = seriesSpread(pooled).map((spread): SeriesEntry => ({ spread, row: rows.find(({ row }) => row === spread.row) }));
+  const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps, timelines: [] }));
+  const lines = loadMeasurements(loads);
+  const rows = loads.flatMap((load) => load.rows);
+  const entries = seriesSpread(pooled).map(
+    (spread): SeriesEntry => ({ spread, line: lines[rows.findIndex(({ row }) => row === spread.row)] }),
+  );
   // Lines for levels of `synchronous_commit` are entries in addition to the rows, and a quorum cannot label them.
   const isByQuorum = isOneQuorumSweep(sweeps) && entries.length === rows.length;
-  const label: SeriesColumn = isByQuorum ? QUORUM_COLUMN : { heading: 'row', value: ({ spread }) => spread.row };
+  const label: SeriesColumn = isByQuorum
+    ? { heading: 'quorum', isNumber: true, value: ({ line }) => `${line?.quorum}` }
+    : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  // The table of a series takes only the failed writes, the reads and the lag from the common columns. Of the flags, only
-  // `showsReads` affects these.
-  const facts = { entries, hasKnownRules: true, showsProtection: false, showsReads: true, isDisturbed: false };
-  const chosenColumns = chooseColumns('series', facts);
-  const countColumns = chosenColumns.flatMap((column) =>
-    column.heading === 'stale reads' ? [column, ...staleIntervalColumns(entries)] : column,
-  );
-  const columns = hasWrites ? [label, ...latencyColumns(entries), ...countColumns] : [label, ...countColumns];
-  const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...loadNotes(sweeps)] : [];
-  const notes = [...leftOutNotes(pooled.rows), ...writeNotes, ...new Set(results.flatMap(readNotes)), ...lagNotes(facts), BOUND_NOTE];
+  // The table takes only the failed writes, the reads and the lag from the columns of a single run.
+  const countColumns = valueColumns(loads, ['reads'])
+    .filter(({ isPooled }) => isPooled)
+    .flatMap(({ value, isBad: _, isThin: __, isUnreliable: ___, ...column }): SeriesColumn[] => [
+      { ...column, value: ({ line }) => (line === undefined ? null : value(line)) },
+      ...(column.heading === 'stale reads' ? staleIntervalColumns(entries) : []),
+    ]);
+  const readMean: SeriesColumn = {
+    heading: 'read mean',
+    isNumber: true,
+    value: ({ line }) => latencyCell(line?.wholeRow?.reads?.avg_latency_ms),
+  };
+  const columns = hasWrites ? [label, ...latencyColumns(entries), ...countColumns] : [label, readMean, ...countColumns];
+  const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...sweepNotes(sweeps)] : [];
+  const notes = [
+    ...leftOutNotes(pooled.rows),
+    ...writeNotes,
+    ...new Set(results.flatMap(readNotes)),
+    ...lagCellNotes(lines.map(({ lag }) => lag)),
+    BOUND_NOTE,
+  ];
   return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, entries, notes) };
 }
 

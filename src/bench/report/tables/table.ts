@@ -3,6 +3,7 @@
  *
  * All numbers of a column get the same number of decimals, so that their decimal points are aligned.
  */
+import { wrapWords } from '../../../lib/text.ts';
 import { BOUND_MARK, decimalsFor } from '../format.ts';
 
 export interface Table {
@@ -48,6 +49,8 @@ export const THIN_MARK = '*';
 export const THIN_NOTE = `${THIN_MARK} too few requests for this percentile, so it is the slowest one`;
 /** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
 export const CAVEAT_MARK = '?';
+export const NOISE_MARK = '~';
+export const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
 const NO_VALUE = '-';
 
 /** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one is on no page. */
@@ -94,16 +97,6 @@ export function headingOf({ heading, unit }: TableColumn): string {
 /** Returns the heading with its unit as a terminal shows it. A word is never broken. */
 export function headingLines(column: TableColumn): readonly string[] {
   return wrapWords(headingOf(column), column.wrapAt ?? Number.POSITIVE_INFINITY);
-}
-
-function wrapWords(text: string, wrapAt: number): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(' ')) {
-    const last = lines.at(-1);
-    if (last !== undefined && last.length + 1 + word.length <= wrapAt) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(word);
-  }
-  return lines;
 }
 
 /**
@@ -194,7 +187,7 @@ function columnWidths({ columns, rows }: Table, gap: number): number[] {
 function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
   const columns = kept.map((i) => table.columns[i] as TableColumn);
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
-  const unused = [THIN_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
+  const unused = [THIN_MARK, NOISE_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
   const isNeeded = (note: string): boolean => {
     const heading = table.columnsOfNotes?.get(note);
     if (heading !== undefined) return columns.some((column) => headingOf(column) === heading);
@@ -220,7 +213,7 @@ function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: reado
   return rows.map((row) =>
     columns.map(({ value, isThin, isUnreliable }, i) => {
       const cell = value(row);
-      if (cell === null) return NO_VALUE;
+      if (cell === null || cell === '') return cell ?? NO_VALUE;
       const text = typeof cell === 'string' ? cell : cell.toFixed(decimals[i]);
       return `${text}${isThin?.(row) ? THIN_MARK : ''}${isUnreliable?.(row) ? CAVEAT_MARK : ''}`;
     }),

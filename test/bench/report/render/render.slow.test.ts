@@ -2,12 +2,12 @@ import { readFileSync } from 'node:fs';
 import { Resvg } from '@resvg/resvg-js';
 import { describe, expect, test } from 'vitest';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
-import { sweepCharts } from '../../../../src/bench/report/charts/sweep.ts';
 import { sweptBands } from '../../../../src/bench/report/charts/swept-axis.ts';
 import { renderPng, renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { FONT_FAMILY, FONT_FILES, textWidth } from '../../../../src/bench/report/render/font.ts';
 import { type Lab, type MadeBench, makeSweep, type SweptLab } from '../bench-fixture.ts';
 import { CHARTS, chartsOfLab } from '../chart-cases.ts';
+import { sweepCharts } from '../run-fixture.ts';
 
 const SWEPT: Readonly<Record<string, SweptLab>> = {
   'delays of which one is long': { parameter: 'delay', values: ['0-10', '0-100,n2=5,n3=1000,n4=0.5-2', '3'], each: (delay) => ({ delay }) },
@@ -62,7 +62,7 @@ test('a chart that asks for a file or an address is refused, and the next one is
     encoding: {},
   });
   for (const url of [import.meta.filename, import.meta.url]) await expect(renderSvg(asking(url))).rejects.toThrow('must carry its data');
-  expect((await picturesOf({ quorums: [1, 2] })).size).toBeGreaterThan(4);
+  expect((await picturesOf({ quorums: [1, 2] })).size).toBe(2);
 });
 
 describe('the font', () => {

@@ -1,7 +1,6 @@
 /** Draws sweeps of every parameter, and reads their labels from the SVG. */
 import { expect, test } from 'vitest';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
-import { sweepCharts } from '../../../../src/bench/report/charts/sweep.ts';
 import { chartsOf } from '../../../../src/bench/report/document.ts';
 import { renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { documentOf } from '../../../../src/bench/report/report.ts';
@@ -9,7 +8,7 @@ import { SWEEP_PARAMETERS, type SweepParameter } from '../../../../src/bench/sce
 import { Prng } from '../../../../src/lib/prng.ts';
 import { FIRST_SEED } from '../../../support/seeds.ts';
 import { type Lab, makeSweep, type SweptLab } from '../bench-fixture.ts';
-import { makeRun, quorumSweep } from '../run-fixture.ts';
+import { makeRun, quorumSweep, sweepCharts } from '../run-fixture.ts';
 import { labelProblems, labelsOf } from './svg-labels.ts';
 
 const STORES = ['sqlite', 'memory', 'postgres', 'mariadb', 'redis', 'etcd'];
@@ -91,7 +90,7 @@ test('30 low histograms have room for the counts of their slowest writes', async
   const values = Array.from({ length: 30 }, (_, index) => `${index + 1}`);
   const { result, distributions } = makeSweep({ parameter: 'keys', values, each: () => ({ writes: WRITES }) });
   const withOutliers = distributions.map((each) => ({ ...each, latencies: [...new Array<number>(200).fill(5), 900] }));
-  const [overview] = sweepCharts(result, withOutliers) as [Chart];
+  const overview = sweepCharts(result, withOutliers).at(-1)!;
   expect(JSON.stringify(overview.spec)).toContain('2 writes beyond');
   expect(await problemsOf([overview])).toEqual([]);
 });
@@ -105,7 +104,7 @@ test('the check finds labels that overlap, are cut off, or are repeated', () => 
 
 async function mainSvgOf(values: readonly string[]): Promise<string> {
   const { result } = makeSweep({ parameter: 'delay', values, each: (delay) => ({ delay, writes: WRITES }) });
-  return renderSvg(sweepCharts(result, [])[1]!.spec);
+  return renderSvg(sweepCharts(result, [])[0]!.spec);
 }
 
 function horizontalLabels(svg: string): string[] {
@@ -131,7 +130,7 @@ test.each([2, 30])('%i lines whose long names differ at their ends get distinct 
   const sweeps = Array.from({ length: size }, (_, index) =>
     quorumSweep({ name: `with-the-slow-follower-in-the-far-region-${index}`, values: ['1', '2'], writes: WRITES }),
   );
-  const situations = chartsOf(documentOf(makeRun({ sweeps }).input)).find(({ name }) => name === 'latency-by-quorum')!;
+  const situations = chartsOf(documentOf(makeRun({ sweeps }).input)).find(({ name }) => name === 'latency-vs-quorum')!;
   const names = labelsOf(await renderSvg(situations.spec)).flatMap(({ text }) => /^(with.*): /.exec(text)?.[1] ?? []);
   expect(new Set(names).size).toBe(size);
   expect(await problemsOf([situations, ...situations.onPage!])).toEqual([]);

@@ -20,17 +20,16 @@ interface Drawn {
 }
 
 const FIGURES =
-  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes|Failed writes|Failed reads|Greatest lag of a follower|Mean latency of a read';
-const NOUN = '(?:failed writes|failed reads|stale reads|throughput|latency|lag|read latency)';
+  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes|Failed writes|Failed reads|Greatest lag of a follower|Mean latency of a read|(?:Median|p95|p99) latency of a write';
+const NOUN = '(?:failed writes|failed reads|stale reads|throughput|latency|outages|lost writes)';
 const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
 const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
 
 /** Titles that only name what is drawn. */
 const PLAIN = [
   FIGURES,
-  'Latency of writes, and stale reads',
   'Distribution of the write latency',
-  'The mean, the model, and the delays that this run drew',
+  'Latency by load',
   'Latency of requests, by their start time, and lag of followers, in ms',
   'Followers in sync when (?:the last write was acknowledged|they were read after the last write)',
   'Stale reads 0 ms after the acknowledgement, by write quorum',
@@ -44,7 +43,7 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
       loads.every((load) => parameterOf(load) === noun) && (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
   ],
   [
-    String.raw`${NOUN}(?:, ${NOUN})? and ${NOUN} by (?:write )?(\w+)`,
+    String.raw`${NOUN}(?:, ${NOUN})* and ${NOUN} by (?:write )?(\w+)`,
     ([noun], { loads }) => loads.every((load) => (parameterOf(load) ?? 'load') === noun),
   ],
   [
@@ -66,13 +65,6 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
     },
   ],
   [
-    String.raw`Without versions, (\d+) of (\d+) values would have ended wrong`,
-    ([wrong, all], { loads }) => {
-      const values = loads.flatMap(endsWrong);
-      return values.length === Number(all) && values.filter(Boolean).length === Number(wrong);
-    },
-  ],
-  [
     String.raw`([\d.]+) % of the reads at a follower miss the write right after its ack|No read at a follower missed the write`,
     ([share = '0.00'], { name, run }) => {
       const reads = run.staleReads.filter(({ row, isStale }) => name.startsWith(slugOf(row)) && isStale !== null);
@@ -81,7 +73,7 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
   ],
 ];
 
-/** Also checks the settings in each subtitle, and that a report with actions begins with the chart of its headline. */
+/** Also checks the settings in each subtitle, and that the report begins with the chart of the first sweep, or else with the timeline. */
 export function checkCharts(run: RawRun, folder: string, markdown: string): string[] {
   const files = readdirSync(join(folder, 'charts')).filter((file) => file.endsWith('.vl.json'));
   const problems = files.flatMap((file) => {
@@ -91,36 +83,30 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
     const titles = [spec, ...(spec.concat ?? [])].map(({ title }) => [title.text].flat().join(' '));
     const own = [
       ...titles.filter((title) => !isTrue(title, drawn)).map((title) => `false, or without a check: ${title}`),
-      ...checkPanels(name, titles),
       ...(name === 'time' || name.endsWith('stale-reads') ? [] : unsharedParts(settingsIn(spec), drawn.loads, run)),
       ...(name === 'timeline' ? checkTimelines(spec, drawn) : []),
     ];
     return own.map((problem) => `${name}: ${problem}`);
   });
   const [, first] = /\]\(charts\/([\w-]+)/.exec(markdown) ?? [];
-  const [, step] = /^# In "([^"]+)"/.exec(markdown) ?? [];
-  // A headline that names no step, such as a missed threshold, allows either chart.
-  const isOfStaleStep = step === undefined ? run.staleQuorums.length > 0 && first === 'stale-reads' : step.startsWith('stale');
-  const expected = isOfStaleStep ? 'stale-reads' : 'timeline';
-  // A sweep that the headline is about comes before the timelines.
-  const isOfSweep =
-    /^(?:changes-by|latency-by|(?:first-)?latency-vs)-/.test(first ?? '') &&
-    run.loads.some((load) => !hasPhases(load) && load.name.includes('='));
-  return run.loads.some(hasPhases) && first !== expected && !isOfSweep ? [...problems, `the first chart is ${first}`] : problems;
+  const parameter = sweptLoads(run).map(parameterOf)[0];
+  const ofSweep = parameter && (parameter === 'quorum' ? 'latency-vs-quorum' : `changes-by-${parameter}`);
+  const expected = ofSweep ?? (run.loads.some(hasPhases) ? 'timeline' : first);
+  const unshown = files.filter((file) => !markdown.includes(`(charts/${file.replace('.vl.json', '.svg')})`));
+  return [
+    ...problems,
+    ...(first === expected ? [] : [`the first chart is ${first}`]),
+    ...unshown.map((file) => `the report lacks ${file}`),
+  ];
 }
 
-/** The title of the chart of the changes lists its panels. */
-function checkPanels(name: string, [title = '', ...panels]: readonly string[]): string[] {
-  const nouns = title.split(' by ')[0]?.split(/, | and /) ?? [];
-  const isListed = (noun: string, index: number): boolean =>
-    new RegExp(noun.replace('read latency', 'of a read'), 'i').test(panels[index] ?? '');
-  const isWrong = name.startsWith('changes-by') && panels.length > 0 && (nouns.length !== panels.length || !nouns.every(isListed));
-  return isWrong ? [`"${title}" has the panels ${panels}`] : [];
+function sweptLoads({ loads }: RawRun): RawLoad[] {
+  return loads.filter((load) => loads.some((other) => other !== load && other.sweep === load.sweep));
 }
 
 export function isTrue(title: string, drawn: Drawn): boolean {
   return CLAIMS.some(([pattern, check]) => {
-    const found = new RegExp(`^(?:Unreliable: )?(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
+    const found = new RegExp(`^(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
     return found !== null && check(found.slice(1), drawn);
   });
 }
@@ -162,21 +148,15 @@ function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
 }
 
 /** Returns the loads that the chart with this name shows. */
-function loadsIn(name: string, { loads }: RawRun, spec: Spec): readonly RawLoad[] {
-  if (name === 'time' || name.endsWith('-by-load') || loads.length === 1) return loads;
-  // A lone load without events is drawn if the headline is about it.
+function loadsIn(name: string, run: RawRun, spec: Spec): readonly RawLoad[] {
+  const { loads } = run;
+  if (name === 'time' || loads.length === 1) return loads;
   if (name === 'timeline') return loads.filter((load) => hasPhases(load) || JSON.stringify(spec).includes(`"${load.name}: `));
-  const [, parameter] = /-by-(\w+)$/.exec(name) ?? [];
-  if (parameter === undefined) {
-    const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));
-    return named.length > 0 ? named : loads.filter((load) => parameterOf(load) !== undefined);
-  }
-  const swept = loads.filter((load) => parameterOf(load) === parameter);
-  const steady = swept.filter((load) => !hasPhases(load));
-  // Sweeps of the quorum are compared within one step, which then sweeps a second parameter.
-  if (name === 'changes-by-quorum') return steady.filter((load) => load.name.split(' ').length > 2);
-  if (name.startsWith('changes')) return steady;
-  return name.startsWith('latency') && new Set(steady.map(({ sweep }) => sweep)).size > 1 ? steady : swept;
+  if (name === 'changes-by-load') return loads.filter((load) => !sweptLoads(run).includes(load) && load.during.length === 0);
+  const [, parameter] = /^(?:changes-by|latency-vs)-(\w+)$/.exec(name) ?? [];
+  if (parameter !== undefined) return sweptLoads(run).filter((load) => parameterOf(load) === parameter);
+  const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));
+  return named.length > 0 ? named : loads.filter((load) => parameterOf(load) !== undefined);
 }
 
 function slugOf(name: string): string {
@@ -198,20 +178,4 @@ function outcomeOf(requests: readonly Write[], noun = 'write'): string {
 /** NaN for a load with phases, whose mean no title may state. */
 function meanAt(loads: readonly RawLoad[], quorum: string | undefined): number {
   return meanOf(loads.find((load) => load.quorum === Number(quorum) && !hasPhases(load))?.writes ?? []);
-}
-
-/** Returns, for each key on each follower that acknowledged all writes, whether an older write arrived after the newest one. */
-function endsWrong({ writes, traced }: RawLoad): boolean[] {
-  return Object.keys([...traced.values()][0]?.followers ?? {}).flatMap((id) => {
-    const messages = writes.flatMap(({ key, version }) => {
-      const { admittedAtMs = 0, followers = {} } = traced.get(version ?? '') ?? {};
-      const { sentMs, ackedMs } = followers[id] ?? {};
-      if (sentMs == null || ackedMs == null) return [];
-      return { key, number: Number(version?.split('.')[1]), sent: admittedAtMs + sentMs, acked: admittedAtMs + ackedMs };
-    });
-    if (messages.length < writes.length) return [];
-    const micros = (ms: number): number => Math.round(1000 * ms);
-    messages.sort((a, b) => micros(a.acked - b.acked) || micros(a.sent - b.sent) || a.number - b.number);
-    return [...Map.groupBy(messages, ({ key }) => key).values()].map((own) => own.some(({ number }) => number > (own.at(-1)?.number ?? 0)));
-  });
 }

@@ -28,10 +28,7 @@ export function unsharedParts(text: string, loads: readonly RawLoad[], run: RawR
   return [...ofSteps, ...unshared.map((part) => `"${part}" of "${text}" does not hold for ${loads.map(({ name }) => name)}`)];
 }
 
-function settingsOf(
-  { during, duration, concurrency, quorum, delay, down, keys, readFrom }: RawLoad,
-  { followers, file }: RawRun,
-): string[] {
+function settingsOf({ during, duration, concurrency, quorum, delay, down, keys, readFrom }: RawLoad, { followers }: RawRun): string[] {
   const seconds = Number.parseFloat(duration) / (duration.endsWith('ms') ? 1000 : 1);
   return [
     during.length === 0 ? '12 writes' : `${seconds} s`,
@@ -46,7 +43,6 @@ function settingsOf(
     `${down} down`,
     'leader n1',
     'failover after 2 s',
-    `seed ${(file as { seed: number }).seed}`,
     'sqlite without fsync',
   ];
 }

@@ -1,9 +1,10 @@
 /** Holds each note below a table of the terminal against the raw data. A note without a check is wrong, too. It shares no code with kvctl. */
 
 import { peakOf, staleAmong } from './check-followers.ts';
-import { showsPhases, tableLines } from './check-places.ts';
+import { unsharedParts } from './check-labels.ts';
 import { hasPhases, isPeak, phasesOf } from './check-tables.ts';
 import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
+import { showsPhases, tableLines } from './table-lines.ts';
 
 /** The comparisons of the replicas are recorded only in summary.json. */
 interface Stored {
@@ -20,17 +21,13 @@ interface Evidence {
 type Check = (groups: readonly string[], evidence: Evidence) => boolean;
 
 const LATER_EVENT = /^A request counts in the phase of its start, even if a later event hit it\.$/;
-const READS_WENT = /^The reads went (.*)\.$/;
 
 const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^≥ marks what the run can prove/, (_, { table }) => table.includes('≥')],
   [/^\* too few requests for this percentile/, (_, { table }) => table.includes('*')],
   [/^At quorum k, a write waits for k followers, and fails if fewer are up\.$/, (_, { run }) => run.loads.every(hasItsQuorum)],
-  [
-    /^During the rows of "([\w-]+)": (.*)\.$/,
-    ([step, actions = ''], { run }) => actions.split('; ').every(tookPlaceIn(loadsOf(run, step))),
-  ],
-  [/^The phases of "([\w-]+)" are in the report/, ([step], { run }) => loadsOf(run, step).some((load) => hidesPhases(load, run))],
+  [/^~ the mean differs from that of the line above/, (_, { table }) => table.includes('~')],
+  [/^The phases of each row are in the report/, (_, { run }) => run.loads.some((load) => hidesPhases(load, run))],
   [LATER_EVENT, (_, { run }) => hasLaterFailure(run)],
   [/^A load ended before an action was done/, (_, { run }) => run.loads.some(endedBeforeAction)],
   [/^\? The overhead of a write is more than a sixth of this mean/, (_, { run }) => run.loads.some(hasPhaseOfOverhead)],
@@ -39,8 +36,6 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^The lags? of (.*) (?:is that|are those) of (n\d), which was (down|paused|cut off)\.$/, isLagOfAbsentNode],
   [/^A lag of ≥0 ms means that no poll saw a lag/, (_, { table }) => table.includes('≥0 ms')],
   [/^((?:Writes|\d+ writes?) failed with .*)\.$/, ([causes = ''], { run }) => areTrueFailures(causes, run)],
-  [READS_WENT, ([places = ''], { run }) => places.split('; ').every((place) => isTruePlace(place, run))],
-  [/^No read failed\.$/, (_, { run }) => run.loads.every(({ reads }) => failuresIn(reads) === 0)],
   [
     /^(?:Most reads of a load|The warm-up filled only .* so reads of others) found no value/,
     (_, { run }) => run.loads.some(foundFewValues),
@@ -62,6 +57,7 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^(?:Quorum \d|".*") left (\d) in sync, because the fastest followers differ/, ([n], { stored }) => leftInSync(stored, Number(n))],
   [/^(?:In the end|After (?:the load|each load|each wait)|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
   [/^Afterwards, at step "(.*)", all followers matched the leader\.$/, ([step], { stored }) => isInSyncAt(stored, step)],
+  [/^(?:([\w, -]+): )?(.*)\.$/, ([steps, text = ''], { run }) => describesSteps(steps, text, run)],
 ];
 
 /** Also checks that the notes without which a table would mislead are there. */
@@ -71,11 +67,7 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
     const [pattern, check] = CHECKS.find(([each]) => each.test(note)) ?? [];
     return !check?.(pattern?.exec(note)?.slice(1) ?? [], { run, stored, table });
   });
-  const hasTableOfLoads = /^Loads\b/m.test(stdout);
-  const owed = [
-    ...(hasLaterFailure(run) ? [LATER_EVENT] : []),
-    ...(hasTableOfLoads && run.loads.some(({ reads }) => reads.length > 0) && !/place of/.test(stdout) ? [READS_WENT] : []),
-  ];
+  const owed = [...(hasLaterFailure(run) ? [LATER_EVENT] : [])];
   return [
     ...wrong.map(({ note }) => `the note "${note}" is false, or has no check`),
     ...owed.filter((pattern) => !printed.some(({ note }) => pattern.test(note))).map((pattern) => `no note matches ${pattern}`),
@@ -86,13 +78,9 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
 function notesIn(block: string): { readonly note: string; readonly table: string }[] {
   const lines = block.trimEnd().split('\n');
   if (lines.length === 1 && block.startsWith('Parity: ')) return [{ note: block, table: '' }];
-  if (!/^(?:Loads|Latency in ms|Parity|Stale reads)\b/.test(block)) return [];
+  if (!/^(?:Latency in ms|Parity|Stale reads)\b/.test(block)) return [];
   const end = lines.findLastIndex((line) => line.includes('  ')) + 1;
   return lines.slice(end).map((note) => ({ note, table: lines.slice(1, end).join('\n') }));
-}
-
-function loadsOf({ loads }: RawRun, step: string | undefined): RawLoad[] {
-  return loads.filter((load) => load.step === step);
 }
 
 function loadNamed({ loads }: RawRun, name: string | undefined): RawLoad | undefined {
@@ -107,14 +95,14 @@ function hasItsQuorum({ writes, quorum }: RawLoad): boolean {
   return writes.every(({ ok, acks }) => !ok || (acks ?? 0) >= quorum);
 }
 
-/** Accepts a text like `kill n3 + quorum 1 at 0.5 s`. */
-function tookPlaceIn(loads: readonly RawLoad[]): (action: string) => boolean {
-  const phases = loads.flatMap(phasesOf);
-  return (action) =>
-    phases.some(({ events, fromMs }) => {
-      const [, named, atS] = /^(.*) at ([\d.]+) s$/.exec(action) ?? [];
-      return named === [...new Set(events.map(({ text }) => text))].join(' + ') && Math.abs(1000 * Number(atS) - fromMs) <= 51;
-    });
+/** Accepts a text like `12 writes, 4 at a time, during each row, kill n3 at 0.5 s; quorum 1 at 1 s`. */
+function describesSteps(steps: string | undefined, text: string, run: RawRun): boolean {
+  const loads = run.loads.filter(({ step }) => steps?.split(', ').includes(step) ?? true);
+  const [settings = '', actions] = text.split(/(?:^D|, d|^d)uring each row, /);
+  const timesOf = ({ during }: RawLoad): string => during.map(({ at }) => Number.parseFloat(at) / (at.endsWith('ms') ? 1000 : 1)).join();
+  const named = [...(actions ?? '').matchAll(/ at ([\d.]+) s(?:;|$)/g)].map(([, atS]) => atS).join();
+  const hasActions = actions === undefined || loads.every((load) => timesOf(load) === named);
+  return loads.length > 0 && hasActions && unsharedParts(settings, loads, run).length === 0;
 }
 
 function hidesPhases(load: RawLoad, run: RawRun): boolean {
@@ -196,19 +184,6 @@ function areTrueFailures(text: string, { loads }: RawRun): boolean {
     return byCode.get(code)?.length === Number(number) && CAUSES[code]?.test(why) === true && wereDown;
   };
   return causes.length === byCode.size && causes.every(isTrue);
-}
-
-/** Accepts a text like `to the followers in "a" and "b"`. check-followers.ts holds the nodes of the reads against the file. */
-function isTruePlace(text: string, { loads }: RawRun): boolean {
-  const [, place = '', steps] = /^to (?:the )?(\w+)(?: nodes)?(?: in (.*))?$/.exec(text) ?? [];
-  const named = loads.filter(({ step, reads }) => reads.length > 0 && (steps === undefined || steps.includes(`"${step}"`)));
-  const leadersOf = ({ events }: RawLoad): string[] => ['n1', ...events.filter(changesLeader).flatMap(({ nodes }) => nodes)];
-  const wentThere = (load: RawLoad): boolean => place !== 'leader' || load.reads.every(({ node }) => leadersOf(load).includes(node));
-  return named.length > 0 && named.every((load) => load.readFrom === place && wentThere(load));
-}
-
-function changesLeader({ kind }: RawLoad['events'][number]): boolean {
-  return kind === 'promote' || kind === 'takeover';
 }
 
 function foundFewValues({ reads }: RawLoad): boolean {

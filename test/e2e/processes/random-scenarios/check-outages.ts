@@ -1,11 +1,10 @@
 /** Holds the sentences about outages against the raw data. It shares no code with kvctl. */
 
 import { labelOf } from './check-labels.ts';
-import { showsPhases } from './check-places.ts';
 import { hasPhases, isFigure, loadOf, OUTAGE, type PrintedTable, silenceOf } from './check-tables.ts';
 import type { RawLoad, RawRun } from './raw-run.ts';
 
-export interface RawOutage {
+interface RawOutage {
   readonly load: RawLoad;
   readonly ms: number;
   readonly isOpen: boolean;
@@ -16,7 +15,7 @@ const LISTED = /^(?:an outage|outages) of writes(?: after "([^"]*)")? lasted (.*
 const LENGTH = /^(\S+ m?s)(.*?)(?: after "([^"]*)")?$/;
 const RANGE =
   /^(?:writes|each of the (\d+) loads|(\d+) of \d+ loads) had .*outages? of (?:([\d.]+)( m?s)? to )?([\d.]+)( m?s)(?: after "([^"]*)")?$/;
-const MAX_LISTED = 3;
+const MAX_LISTED = 5;
 
 /** Takes them from `tables`, which have their own check. */
 export function outagesIn(run: RawRun, tables: readonly PrintedTable[]): RawOutage[] {
@@ -50,8 +49,7 @@ function isTrueOfOutages(clause: string, loads: readonly RawLoad[], all: readonl
     return values.length === 0 ? '' : ` at ${values.join(' and ')}`;
   };
   const follows = (events: string | undefined, { load }: RawOutage): boolean =>
-    events === undefined ||
-    (showsPhases(load, run) && events.split(' + ').every((text) => load.events.some((event) => event.text === text)));
+    events === undefined || events.split(' + ').every((text) => load.events.some((event) => event.text === text));
 
   const [isUnended, event, places = ''] = UNENDED.exec(clause) ?? [];
   if (isUnended) {

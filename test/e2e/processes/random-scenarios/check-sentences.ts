@@ -1,10 +1,9 @@
-/** Holds the headline of a scenario against the raw data: it names each loss and outage and the gravest other harm, and is true. It shares no code with kvctl. */
+/** Holds the headline of a scenario against the raw data: it names each loss, outage and steady sweep of the quorum, has the totals, and nothing else. It shares no code with kvctl. */
 
-import { checkChanges } from './check-changes.ts';
 import { isTrue } from './check-charts.ts';
 import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
-import { checkOutages, outagesIn, type RawOutage } from './check-outages.ts';
+import { checkOutages, outagesIn } from './check-outages.ts';
 import { hasPhases, loadOf, type PrintedTable } from './check-tables.ts';
 import { failuresIn, type RawLoad, type RawRun } from './raw-run.ts';
 
@@ -38,25 +37,43 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
     ...checkUnknownLosses(run, [...about(OF_LOSSES), ...about(OF_UNKNOWN_LOSSES)].join(' '), losses),
     ...(hasLoss && !OF_LOSSES.test(sentences[0] ?? '') ? [`"${conclusion}" does not begin with the lost writes`] : []),
     ...checkOutages(about(OF_OUTAGES), outages, run),
-    ...checkMetrics(run, others, hasLoss ? ANY : gravestHarm(run, outages)),
+    ...checkFacts(run, others, sentences.length),
   ];
 }
 
-/** `harm` is what the first sentence must contain; null without harm. */
-function checkMetrics(run: RawRun, sentences: readonly string[], harm: RegExp | null): string[] {
-  const [first = '', ...others] = sentences;
-  const [, trend, step] = /^(.* at quorum \d.*?)(?:: increase `writes`)?(?: \(step "(\w+)"\))?\.$/.exec(first) ?? [];
-  const sweep = run.loads.filter((load) => /^\w+ quorum=\d$/.test(load.name) && !hasPhases(load) && (step ?? load.step) === load.step);
-  const isLikeBench =
-    trend !== undefined &&
-    sweep.length > 0 &&
-    /^(?:The|Unreliable: the|This run does not show whether the) mean latency (?!of a write)/.test(trend);
-  if (isLikeBench && isTrue(trend, { name: '', loads: sweep, run })) {
-    if (harm !== null && harm !== STALE && harm !== ANY) return [`"${first}" does not name ${harm}`];
-    return harm === null ? others.map((sentence) => `"${sentence}" has no check`) : checkChanges(run, others, true);
-  }
-  if (harm !== null && !harm.test(first)) return [`"${first}" does not name ${harm}`];
-  return checkChanges(run, sentences, harm !== null);
+/** `sentences` are those about the sweeps of the quorum, and then the totals. `all` counts the sentences of the whole headline. */
+function checkFacts(run: RawRun, sentences: readonly string[], all: number): string[] {
+  const steady = run.loads.filter(({ name, during }) => / quorum=\d$/.test(name) && during.length === 0);
+  const sweeps = [...Map.groupBy(steady, ({ sweep }) => sweep).values()].filter((loads) => loads.length > 1 && !loads.some(hasPhases));
+  const wrong = sweeps.filter((loads, index) => {
+    const [, trend = ''] =
+      /^(?:(?:In|At) .*?, (?=the mean|this run|at quorum|no write))?(.*?)(?:: increase `writes`)?\.$/.exec(sentences[index] ?? '') ?? [];
+    return !isTrue(trend, { name: '', loads, run });
+  });
+  const problems = wrong.map(([load]) => `the headline has no true sentence about ${load?.sweep}`);
+  const said = sentences.slice(sweeps.length).join(' ');
+  const totals = totalsOf(run);
+  // A headline without any other fact has the result of a parity step, or the total of the writes.
+  const uneventful =
+    all === 1 && sweeps.length === 0 && totals.length === 0 ? /^(?:At step ".*", \d of \d followers matched|0 of \d+ writes failed)/ : /^$/;
+  const isRight = totals.length > 0 ? new RegExp(`^${totals.join(' ')}$`).test(said) : uneventful.test(said);
+  return isRight ? problems : [...problems, `"${said}" does not have the totals ${totals}`];
+}
+
+/** Returns patterns, because the raw data do not have the writes of a `stale-reads` step. */
+function totalsOf(run: RawRun): string[] {
+  const [writes, reads] = [run.loads.flatMap((load) => load.writes), run.loads.flatMap((load) => load.reads)];
+  const ofStep = run.staleReads.filter(({ isStale }) => isStale !== null);
+  const staleIn = (load: RawLoad): number => staleAmong(load.reads, load, run) || 0;
+  const judged = run.loads.filter((load) => staleIn(load) > 0 || (load.readFrom ?? 'leader') !== 'leader');
+  const stale = judged.reduce((sum, load) => sum + staleIn(load), ofStep.filter(({ isStale }) => isStale).length);
+  const successes = judged.flatMap((load) => load.reads).filter(({ ok }) => ok).length + ofStep.length;
+  const total = (requests: readonly unknown[]): string => (run.staleReads.length > 0 ? String.raw`\d+` : `${requests.length}`);
+  return [
+    ...(failuresIn(writes) > 0 ? [`${failuresIn(writes)} of ${total(writes)} writes failed.`] : []),
+    ...(failuresIn(reads) > 0 ? [`${failuresIn(reads)} of ${total(reads)} reads failed.`] : []),
+    ...(successes > 0 ? [`(?:At least )?${stale} of ${successes} reads w(?:as|ere) stale.`] : []),
+  ];
 }
 
 /** A load whose cell is `≥0` must be named, because it would otherwise seem to have lost nothing. */
@@ -89,21 +106,6 @@ function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): st
     });
   const wanted = `Lost${steps.size > 1 ? '' : inStep([...steps][0])}: ${clauses.join(', ')}.`;
   return text.replace(/(?<=\d) writes?\b/, '') === wanted ? [] : [`"${text}" is not "${wanted}"`];
-}
-
-const STALE = /stale/;
-/** Lost writes and outages have their own sentences, and any other may follow them. */
-const ANY = /^/;
-
-/** Returns what the first sentence must contain; null without harm. */
-function gravestHarm(run: RawRun, outages: readonly RawOutage[]): RegExp | null {
-  const hasOutage = (load: RawLoad): boolean => outages.some((outage) => outage.load === load);
-  if (outages.some(({ isOpen }) => isOpen)) return ANY;
-  if (run.loads.some((load) => failuresIn(load.writes) > 0 && !hasOutage(load))) return /failed writes|writes? failed/;
-  if (outages.length > 0) return ANY;
-  if (run.loads.some(({ reads }) => failuresIn(reads) > 0)) return /failed reads|reads? failed/;
-  const hasStaleRead = run.loads.some((load) => staleAmong(load.reads, load, run) > 0) || run.staleReads.some(({ isStale }) => isStale);
-  return hasStaleRead ? STALE : null;
 }
 
 function lossesIn(run: RawRun, tables: readonly PrintedTable[]): Reading[] {

@@ -149,19 +149,13 @@ function isCell(cell: string | undefined, wanted: Cells[string] | undefined): bo
 }
 
 function latencyCells(load: RawLoad, run: RawRun): Cells {
-  const { writes, quorum, down, concurrency } = load;
+  const { concurrency } = load;
   return {
     ...labelsOf(load),
     ...countedCells(load, load, run),
-    mean: meanOf(writes),
-    median: percentileOf(writes, 50),
-    p95: percentileOf(writes, 95),
-    p99: percentileOf(writes, 99),
     // An open loop does not count the wait for the last responses.
     'writes/s': concurrency === undefined ? (cell) => Number(cell) >= throughputOf(load) - 0.1 && Number(cell) <= 20.5 : throughputOf(load),
     'requests/s': (1000 * (load.requests.length - failuresIn(load.requests))) / endOf(load.requests),
-    ...(load.events.length === 0 && { copies: Number.isNaN(meanOf(writes)) ? '-' : quorum + 1 }),
-    [down.length === 0 ? 'followers that may be down' : 'more followers that may fail']: Math.max(0, run.followers - down.length - quorum),
   };
 }
 
@@ -185,12 +179,13 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
   return {
     writes: writes.length,
     failed: failuresIn(writes),
-    'mean ms': meanOf(writes),
-    'p95 ms': percentileOf(writes, 95),
+    mean: meanOf(writes),
+    median: percentileOf(writes, 50),
+    p95: percentileOf(writes, 95),
+    p99: percentileOf(writes, 99),
     reads: reads.length,
     'failed reads': failuresIn(reads),
     'read mean': meanOf(reads),
-    'read mean ms': meanOf(reads),
     'stale reads': (cell) => isFigure(cell.slice(staleMark(reads).length).replace(' %', ''), staleShare),
     'max lag': (cell) => isPeak(cell, lag),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
@@ -208,39 +203,36 @@ function isLostCell(cell: string, load: RawLoad): boolean {
   return Number(cell === '-' ? 0 : cell.replace(/at least |≥/, '')) >= provenLosses(load);
 }
 
-/** A load with phases has no rate that describes one of them. */
-const NO_RATES = { 'writes/s': '-', 'requests/s': '-' };
+/** The columns in which only a whole load has a value. */
+const OF_WHOLE_LOAD = { 'writes/s': '', 'requests/s': '', 'read mean': '', lost: '' };
+const NO_LATENCIES = { mean: '-', median: '-', p95: '-', p99: '-', 'writes/s': '-', 'read mean': '-', 'max lag': '-' };
 
 function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
-  return { ...latencyCells(load, run), ...(hasPhases(load) && NO_RATES), lost: (cell) => isLostCell(cell, load) };
+  return { ...latencyCells(load, run), lost: (cell) => isLostCell(cell, load) };
 }
 
-/** In a table with the column `lost`, a load with phases ends with a line of its totals. */
-function phaseCells(load: RawLoad, run: RawRun, { rows: [row = {}] }: PrintedTable): Cells[] {
-  if (!hasPhases(load)) return [wholeLoadCells(load, run)];
-  const total: Cells = {
-    ...Object.fromEntries(Object.keys(row).map((heading) => [heading, ''])),
-    load: 'whole load',
-    writes: load.writes.length,
-    failed: failuresIn(load.writes),
-    lost: (cell) => isLostCell(cell, load),
-  };
-  const lines = phasesOf(load).map((phase, index): Cells => {
+/** The line below the phases of a load. A split load has no latencies there. */
+function totalCells(load: RawLoad, run: RawRun): Cells {
+  const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
+  const isSplit = new Set(load.requests.map(({ row }) => row)).size > 1;
+  return { ...wholeLoadCells(load, run), ...blanks, ...(isSplit && NO_LATENCIES), load: 'whole load', 'write outage': '', increase: '' };
+}
+
+function phaseCells(load: RawLoad, run: RawRun): Cells[] {
+  return phasesOf(load).map((phase, index): Cells => {
     const past = eventsUntil(load, index);
     const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
     const labels = index === 0 ? labelsOf(load) : { ...blanks, load: (cell: string) => namesPhase(cell, phase) };
     return {
       ...labels,
       ...countedCells(phase, load, run),
-      ...NO_RATES,
+      ...OF_WHOLE_LOAD,
       'done s': index === 0 ? '-' : Math.max(...phase.events.map(({ doneMs }) => doneMs)) / 1000,
       quorum: Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum),
       leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
       'nodes down': downIn(load, index).join(' and ') || '-',
-      lost: '',
     };
   });
-  return 'lost' in row ? [...lines, total] : lines;
 }
 
 /** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut. */
@@ -250,11 +242,18 @@ function namesPhase(cell: string, { fromMs, events }: RawPhase): boolean {
   return isFigure(time, fromMs / 1000) && (named.endsWith('…') ? text.startsWith(named.slice(0, -1)) : named === text);
 }
 
-/** The first table has the loads in the order of the file. A sweep with more than nine phases has one line for each row. */
-function firstTableCells(run: RawRun, table: PrintedTable): Cells[] {
-  return [...Map.groupBy(run.loads, ({ step }) => step).values()].flatMap((loads) => {
-    const isLong = loads.length > 1 && loads.flatMap(phasesOf).length > 9;
-    return loads.flatMap((load) => (isLong ? wholeLoadCells(load, run) : phaseCells(load, run, table)));
+/** The first table has the loads in the order of the file. A sweep has one line for each row, and begins a new comparison of the means. */
+function firstTableCells(run: RawRun): Cells[] {
+  const lines = run.loads.flatMap((load): Cells[] => {
+    const ofSweep = run.loads.filter(({ sweep }) => sweep === load.sweep);
+    if (ofSweep.length === 1 && hasPhases(load)) return [...phaseCells(load, run), totalCells(load, run)];
+    return [{ ...wholeLoadCells(load, run), ...(ofSweep.length > 1 && ofSweep[0] === load && { increase: '' }) }];
+  });
+  return lines.map((line, index) => {
+    const increaseMs = Number(line['mean']) - Number(lines[index - 1]?.['mean']);
+    const isIncrease = (cell: string): boolean =>
+      ['~', '-'].includes(cell) || (cell.startsWith(increaseMs > 0 ? '+' : '−') && isFigure(cell.slice(1), Math.abs(increaseMs)));
+    return { increase: index === 0 ? '' : isIncrease, ...line };
   });
 }
 
@@ -310,7 +309,7 @@ function staleCells({ staleReads }: RawRun, quorum: number): Cells {
 }
 
 export function firstTableOf(tables: readonly PrintedTable[]): PrintedTable {
-  return tables.find(({ title }) => /^(Loads|Latency in ms)/.test(title)) ?? { title: 'no table of loads', rows: [] };
+  return tables.find(({ title }) => title.startsWith('Latency in ms')) ?? { title: 'no table of loads', rows: [] };
 }
 
 /** Also checks that no load, phase, long outage or quorum of stale reads is missing. The parity tables have their own test. */
@@ -318,11 +317,11 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
   const titled = (start: string): PrintedTable => tables.find(({ title }) => title.startsWith(start)) ?? { title: start, rows: [] };
   const first = firstTableOf(tables);
   const phased = run.loads.filter(hasPhases);
-  const phases = phased.flatMap((load) => phaseCells(load, run, titled('Phases')));
+  const phases = phased.flatMap((load) => phaseCells(load, run));
   const staleLines = run.staleQuorums.map((quorum) => staleCells(run, quorum));
   return [
     ...unsharedParts(first.title.split(': ')[1] ?? '', run.loads, run),
-    ...checkLines(first, firstTableCells(run, first)),
+    ...checkLines(first, firstTableCells(run)),
     ...checkLines(titled('Phases'), phases),
     ...checkLines(titled('Stale reads:'), staleLines),
     ...checkOutages(titled('Outages'), phased),

@@ -8,7 +8,7 @@ interface Stored {
   readonly parity: readonly { readonly moment: string; readonly rows: readonly { readonly status: string }[] }[];
 }
 
-const NEVER_HIDDEN = ['failed', 'lost', 'write outage', 'failed reads', 'stale reads', 'mean', 'mean ms'];
+const NEVER_HIDDEN = ['failed', 'lost', 'write outage', 'failed reads', 'stale reads', 'mean', 'p95'];
 
 /** `table` is the first table of the Markdown, whose cells check-tables.ts has checked. */
 export function checkTerminal(stdout: string, run: RawRun, table: PrintedTable, stored: Stored): string[] {

@@ -1,0 +1,236 @@
+/**
+ * The report of `run`, and of `bench` on one or several clusters that kvctl controls. A benchmark is laid out as a scenario with one sweep
+ * for each engine. headline/ makes the headline, and loads/ the first table and the first charts.
+ *
+ * The `answer` of a sweep is the stored list of what each quorum costs and protects.
+ */
+
+import { driveCacheCaveat, traitsOf } from '../../../databases/traits.ts';
+import { capitalised, list } from '../../../lib/text.ts';
+import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
+import type { Load, Run } from '../../analysis/loads.ts';
+import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { captionParts, sweepCaption, titleWithCluster } from '../captions.ts';
+import { timeChart } from '../charts/time.ts';
+import { isScenario } from '../classify.ts';
+import {
+  type Block,
+  chartBlocks,
+  listBlocks,
+  type ReportPart,
+  type ReportSection,
+  tableBlock,
+  textBlocks,
+  titledBlocks,
+} from '../document.ts';
+import { explainRise } from '../explain/latency.ts';
+import { explainChance } from '../explain/model.ts';
+import { isRecommendationProminent, recommendationLines } from '../explain/recommendation.ts';
+import { explainDetails, explainLatency } from '../explain/run.ts';
+import { explainLossesAndOutages, loadsHeadline } from '../headline/headline.ts';
+import type { RunInput } from '../input.ts';
+import { isFault, labelledLoads } from '../loads/labels.ts';
+import { loadCharts } from '../loads/load-charts.ts';
+import { loadTable, phasesTable } from '../loads/load-table.ts';
+import { outageTable } from '../loads/outage-table.ts';
+import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
+import { scenarioVerdict } from '../loads/verdict.ts';
+import { clusterMethod, scenarioTerms } from '../method.ts';
+import { explainReordering, totalReordering } from '../race.ts';
+import { hasCurve, isSwept, PARAMETERS } from '../sweep.ts';
+import { analyseSweep } from '../sweep-analysis.ts';
+import { hasSettingsTable } from '../tables/advice-tables.ts';
+import { parityLine } from '../tables/parity-notes.ts';
+import { briefParityTable, explainLag, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { failoverTable, quorumLegend } from '../tables/quorum-tables.ts';
+import { distortionNotes } from '../tables/read-notes.ts';
+import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
+import type { TitledTable } from '../tables/table.ts';
+import { loadVerdict } from '../verdict.ts';
+import { clusterCircumstances, expectationBlocks, expectationSection, type ReportBody, type ReportKind } from './kind.ts';
+import { measuredSweeps, outOfOrderSection, parityBlocks, readsBlocks, sweepSection } from './loads.ts';
+import { settingBlocks } from './settings.ts';
+
+export function clusterReport(run: Run): ReportKind {
+  return { headline: loadsHeadline(run), body: (input) => (isScenario(run) ? scenarioBody(input) : benchBody(input)) };
+}
+
+function benchBody(input: RunInput): ReportBody {
+  const { result } = input;
+  const { sweeps, compares_engines: comparesEngines } = result;
+  const sweep = findLoneSweep(result);
+  const answer = sweep?.answer;
+  // A table of a database's settings says what each one protects. It then replaces the columns and the table about protection.
+  const comparesSettings = answer !== undefined && hasSettingsTable(answer);
+  const failover = answer === undefined || comparesSettings ? [] : [failoverTable(answer)];
+  const { parts, summary, sections } = layOut(input, benchTable(input, comparesSettings), sweep);
+  const planned = comparesEngines ? [] : sweeps;
+  return {
+    title: comparesEngines
+      ? `What a write quorum costs on ${list(sweeps.map(({ name }) => name))}`
+      : titleWithCluster('What a write quorum costs', sharedConditions(result.loads.map(({ rows }) => rows[0]))),
+    parts,
+    summary: [...summary, ...expectationBlocks(result), ...(comparesSettings ? settingBlocks(answer) : [])],
+    advice: sweep === undefined ? [] : recommendationLines(sweep),
+    isAdviceProminent: isRecommendationProminent(answer),
+    verdict: loadVerdict(result),
+    circumstances: [...planned.flatMap(captionParts), ...clusterCircumstances(result)],
+    sections: [
+      { title: 'Setting', level: 'detail', blocks: comparesSettings ? [] : settingBlocks(answer) },
+      ...sections,
+      ...failover.map(({ title, table }): ReportSection => ({ title, level: 'detail', blocks: [tableBlock(table, title)] })),
+      expectationSection(result),
+    ],
+    method: clusterMethod(result),
+  };
+}
+
+/** The table of one engine also says what each quorum protects, unless a new leader or a lost write has overtaken that promise. */
+function benchTable({ result, environment }: RunInput, comparesSettings: boolean): TitledTable | null {
+  const sweeps = measuredSweeps(result);
+  if (result.compares_engines) {
+    const stores = sweeps.map(({ cluster }) => cluster.store);
+    const caveat = driveCacheCaveat(stores, environment['system']);
+    return loadTable(result, ['reads', 'increase'], [...(caveat === null ? [] : [`${capitalised(caveat)}.`]), ...distortionNotes(result)]);
+  }
+  const writing = sweeps.filter(({ results, cluster }) => !results.every(hasOnlyReads) && traitsOf(cluster.store).hasKnownRules);
+  const isOvertaken = result.loads.some((load) => load.has_new_leader || load.lastRow.lost);
+  const showsProtection = writing.length > 0 && !comparesSettings && !isOvertaken;
+  return loadTable(result, showsProtection ? ['reads', 'protection'] : ['reads'], [
+    ...writing.flatMap(quorumLegend),
+    ...distortionNotes(result),
+  ]);
+}
+
+function scenarioBody(input: RunInput): ReportBody {
+  const { result } = input;
+  const { scenario, why, verdict } = result;
+  const loads = labelledLoads(result);
+  const sweep = findLoneSweep(result);
+  const table = loadTable(result, ['reads', 'increase'], [...distortionNotes(result), ...notableResponses(result)]);
+  const { parts, summary, sections } = layOut(input, table, sweep?.sweep.parameter === 'quorum' && hasCurve(sweep) ? sweep : undefined);
+  // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
+  // replaces the headline with that finding, so the summary names them instead.
+  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
+  const phases = titledBlocks(phasesTable(result), outageTable(loads.filter(({ timeline }) => timeline !== undefined)));
+  return {
+    title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
+    parts,
+    summary: [...summary, ...expectationBlocks(result, { listsMet: false }), ...lossesAndOutages],
+    advice: sweep === undefined || verdict !== 'ok' ? [] : recommendationLines(sweep),
+    verdict: scenarioVerdict(result),
+    circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],
+    sections: [
+      {
+        title: 'The run over time',
+        level: 'reference',
+        blocks: [...chartBlocks(timeChart(result, input.requests)), ...marksBlocks(result)],
+      },
+      { title: 'Phases of each load', level: 'detail', blocks: phases },
+      ...sections,
+      ...staleSections(result),
+      stepsSection(result),
+      { ...expectationSection(result), level: 'detail' },
+    ],
+    method: { ...clusterMethod(result), ...scenarioTerms(result) },
+  };
+}
+
+/** Returns the sweep of a benchmark of one engine, or of a scenario that has no other measurement and no action. */
+function findLoneSweep(result: RunResult): BenchResult | undefined {
+  const isPlain = result.sweeps.length === 1 && (!isScenario(result) || result.marks.length + result.stale_reads.length === 0);
+  return isPlain ? measuredSweeps(result)[0] : undefined;
+}
+
+/**
+ * Arranges what all these reports have: the table, the charts, the parity, and the details of each sweep.
+ * @param explained the sweep that gets a part for each question of the lab assignment
+ */
+function layOut(
+  input: RunInput,
+  table: TitledTable | null,
+  explained: BenchResult | undefined,
+): Required<Pick<ReportBody, 'parts' | 'summary' | 'sections'>> {
+  const { result } = input;
+  const charts = chartBlocks(...loadCharts(input));
+  const isParityBrief = isScenario(result) && (result.sweeps.length > 1 || result.loads.some(({ has_actions: hasActions }) => hasActions));
+  const parity = [...firstParityBlocks(result, isParityBrief), ...titledBlocks(mismatchTable(result))];
+  const allComparisons = titledBlocks(isParityBrief ? parityTable(result) : null, parityStepsTable(result));
+  const sections: ReportSection[] = [
+    { title: 'Reads', level: 'detail', blocks: readsBlocks(result) },
+    { title: 'All comparisons of the replicas', level: 'detail', blocks: allComparisons },
+    outOfOrderSection(result, { isExplained: explained !== undefined }),
+    ...measuredSweeps(result).map((sweep) => detailsSection(input, sweep, sweep === explained)),
+  ];
+  if (explained !== undefined)
+    return { parts: sweepParts(result, explained, [...charts, ...titledBlocks(table)], parity), summary: [], sections };
+  // The table comes first, because a chart can be higher than the screen.
+  return {
+    parts: [],
+    summary: [...titledBlocks(table), ...charts, ...staleBlocks(result), ...responseBlocks(result), ...parity],
+    sections,
+  };
+}
+
+/** Returns a part about the latency, and one about the replicas if there are any. */
+function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], parity: readonly Block[]): ReportPart[] {
+  const isRiseExplained = explainRise(analyseSweep(sweep)) !== null;
+  // The counts of replication messages that arrived out of order; null if none did.
+  const reordering = totalReordering(sweep.results);
+  const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';
+  const parts: ReportPart[] = [
+    {
+      title: isRiseExplained ? 'Why does the latency rise with the quorum?' : `How long does a ${request} take?`,
+      explanation: explainLatency(sweep),
+      blocks: latency,
+    },
+    {
+      title: 'Do the replicas match the leader?',
+      explanation: [explainLag(result), reordering && explainReordering(reordering)].filter((text) => text !== null),
+      blocks: parity,
+    },
+  ];
+  return parts.filter(({ blocks }) => blocks.length > 0);
+}
+
+function firstParityBlocks(result: Run, isBrief: boolean): Block[] {
+  const blocks = parityBlocks(result, isBrief ? briefParityTable(result) : parityTable(result));
+  const line = isScenario(result) && isParityIncidental(result) ? parityLine(result) : null;
+  return blocks.map((block) => (line === null ? block : { ...block, line }));
+}
+
+/** Returns true for a scenario about faults, unless it asks for the parity: with a `parity` step, or a sweep of the quorum without actions. */
+function isParityIncidental({ marks, steps, loads }: Run): boolean {
+  const sweepsQuorum = ({ sweep }: Load): boolean =>
+    isSwept(sweep) && (sweep.sweep.parameter === 'quorum' || 'quorum' in (sweep.sweep.fixed ?? {}));
+  return (
+    marks.some(isFault) && !steps.some(({ kind }) => kind === 'parity') && !loads.some((load) => sweepsQuorum(load) && !load.has_actions)
+  );
+}
+
+/** @param isExplained true if a part of the report explains the latency of this sweep */
+function detailsSection(input: RunInput, sweep: BenchResult, isExplained: boolean): ReportSection {
+  const { result } = input;
+  const { parameter, values } = sweep.sweep;
+  const chance =
+    isSwept(sweep) || !isScenario(result) ? explainChance(analyseSweep(sweep), isScenario(result) ? '--seed N' : '--runs 5') : [];
+  const sentences = [...chance, ...explainDetails(sweep)];
+  if (isExplained) return sweepSection(input, sweep, { title: 'Model, distribution and throughput', sentences });
+  const title = values.length > 1 ? `${sweep.name}: by ${PARAMETERS[parameter].noun}` : sweep.name;
+  return sweepSection(input, sweep, { title, sentences: [sweepCaption(sweep), ...explainLatency(sweep), ...sentences] });
+}
+
+/**
+ * Returns the responses of a scenario without loads. If it has not measured stale reads either, the responses are its result, and get a
+ * table. Otherwise only the notable ones are listed.
+ */
+function responseBlocks(result: Run): Block[] {
+  if (!isScenario(result) || result.loads.length > 0) return [];
+  return result.stale_reads.length === 0 ? titledBlocks(responsesTable(result)) : listBlocks(notableResponses(result));
+}
+
+function stepsSection(result: RunResult): ReportSection {
+  const blocks = result.steps.length === 0 ? [] : [tableBlock(stepsTable(result), 'Every step, in order')];
+  return { title: 'Steps', level: 'detail', blocks, isOpen: result.steps.some(({ status }) => status !== 'done') };
+}
