@@ -1,8 +1,9 @@
 /** What differs between two runs of the same writes, delays and failures: latency, and which acknowledged writes are lost. */
+import { mean } from '../../bench/stats/statistics.ts';
 import type { ClusterLine, ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../lib/units.ts';
-import { COUNTED_MS, mean } from './costs.ts';
+import { COUNTED_MS } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import type { Feed } from './state.ts';
 

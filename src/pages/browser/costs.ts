@@ -4,6 +4,7 @@
  */
 
 import { expectedKth } from '../../bench/stats/order-statistic.ts';
+import { mean } from '../../bench/stats/statistics.ts';
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { reachableFollowers } from '../../cluster/model/diagnosis.ts';
 import { responseTime } from '../../cluster/model/write-trace.ts';
@@ -122,8 +123,4 @@ export function networkOf(cluster: ShownCluster): string {
 function drawnDelay(write: ShownWrite, ids: readonly string[], quorum: number): Ms | null {
   const delays = ids.flatMap((id) => write.followers[id]?.delayMs ?? []).sort((a, b) => a - b);
   return quorum === 0 ? 0 : (delays[quorum - 1] ?? null);
-}
-
-export function mean(values: readonly number[]): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length;
 }

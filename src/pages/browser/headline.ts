@@ -1,5 +1,6 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
+import { mean } from '../../bench/stats/statistics.ts';
 import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
 import {
   bringBack,
@@ -18,7 +19,7 @@ import { majorityOf } from '../../lib/majority.ts';
 import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { type Ms, percent } from '../../lib/units.ts';
-import { type Cost, mean, predictedMs } from './costs.ts';
+import { type Cost, predictedMs } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import { ms } from './milliseconds.ts';
 import { type Feed, followersOf, type PageConnection, type Source } from './state.ts';
