@@ -49,13 +49,17 @@ export class LessonRunner {
     if (at !== before.at || before.guess !== null) return [];
     this.#move({ guess, results: { ...before.results, [at]: guess === step.right } });
     const responses: StepResponse[] = [];
-    for (const action of actionsOf(step, this.#hooks.lastLeader() ?? 'leader')) {
-      const answer = await this.#hooks.perform(action);
-      responses.push({ action, answer });
-      // The refusal may be the point of the step.
-      if (!answer.ok && !answer.lacksOnlyLeader) break;
+    try {
+      for (const action of actionsOf(step, this.#hooks.lastLeader() ?? 'leader')) {
+        const answer = await this.#hooks.perform(action);
+        responses.push({ action, answer });
+        // The refusal may be the point of the step.
+        if (!answer.ok && !answer.lacksOnlyLeader) break;
+      }
+    } finally {
+      // Only a step that is done lets the next one begin.
+      this.#move({ isDone: true });
     }
-    this.#move({ isDone: true });
     return responses;
   }
 
