@@ -1,6 +1,6 @@
 /**
- * Turns the results of src/pages/dashboard/observer.ts into the lines that pages read (dashboard-protocol.ts), and keeps those of the last
- * minute for pages that open later.
+ * Turns the results of src/pages/dashboard/observer.ts into the lines that pages read (dashboard-protocol.ts), and keeps the last ones
+ * (kept-history.ts) for pages that open later.
  *
  * A line is one JSON message of the stream. A mark is a labelled event on the timeline, such as "n2 paused". Under a high load,
  * only every `stride`-th write is shown.
@@ -15,7 +15,7 @@ import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceRespon
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
-import { keptInLesson } from './lesson-history.ts';
+import { keptLines, keptWrites } from './kept-history.ts';
 import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 import { toWriteTrace } from './write-trace.ts';
 
@@ -64,7 +64,7 @@ export interface ClusterSnapshot
   readonly nodes: readonly NodeSnapshot[];
 }
 
-/** For how long lines are kept. */
+/** For how long all lines are kept. */
 const RETENTION_MS: Ms = 60_000;
 /** Most writes in the stream, per second. */
 const SHOWN_PER_SECOND = 100;
@@ -96,11 +96,6 @@ export class DashboardFeed {
   #headSamples: { readonly atMs: Ms; readonly epoch: number; readonly seq: number }[] = [];
   /** What to add to the clock of the leader's process to get that of this one. */
   #clock: { readonly process: string; readonly offsetMs: Ms } | null = null;
-  readonly #isForLesson: boolean;
-
-  constructor({ isForLesson = false } = {}) {
-    this.#isForLesson = isForLesson;
-  }
 
   /** The cluster as pages show it now. */
   get cluster(): ShownCluster | null {
@@ -185,12 +180,13 @@ export class DashboardFeed {
       const known = this.#writes.get(item.version)?.write;
       // A write that an earlier, larger stride skipped is not added afterwards.
       if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newestVersion))) continue;
-      const write = toShownWrite(item, known?.atMs ?? item.at_ms + offsetMs);
+      // The gateway of a database also reports the writes of an earlier leader, and does not report their loss.
+      const write = { ...known, ...toShownWrite(item, known?.atMs ?? item.at_ms + offsetMs) };
+      if (known === undefined) this.#newestVersion = item.version;
       if (atMs - write.atMs > RETENTION_MS) continue;
       const isUnchanged = known !== undefined && JSON.stringify(known) === JSON.stringify(write);
       if (isUnchanged) continue;
       this.#writes.set(item.version, { write, changedMs: atMs });
-      if (known === undefined) this.#newestVersion = item.version;
       changed.push(write);
     }
     this.#recordHead(this.#newestVersion, atMs);
@@ -314,19 +310,12 @@ export class DashboardFeed {
   }
 
   #forgetBefore(fromMs: Ms): void {
-    const isKept = ({ atMs }: { readonly atMs: Ms }): boolean => atMs >= fromMs;
-    const all = this.#isForLesson ? [...this.#writes.values()].map(({ write }) => write) : [];
-    const forLesson = new Set(keptInLesson(all, fromMs));
-    for (const [version, { write }] of this.#writes) {
-      if (isKept(write)) break;
-      if (!forLesson.has(write)) this.#writes.delete(version);
-    }
-    // The cluster as it was at the oldest write, or when the minute began, is kept, however old it is.
-    const oldestMs = Math.min(fromMs, forLesson.values().next().value?.atMs ?? fromMs);
-    const first = this.#clusterLines.findLastIndex(({ atMs }) => atMs < oldestMs);
-    this.#clusterLines = this.#clusterLines.slice(Math.max(0, first));
-    this.#marks = this.#marks.filter(isKept);
-    this.#refused = this.#refused.filter(isKept);
+    const writes = [...this.#writes.values()].map(({ write }) => write);
+    const kept = new Set(keptWrites(writes, fromMs));
+    for (const write of writes) if (!kept.has(write)) this.#writes.delete(write.version);
+    this.#clusterLines = keptLines(this.#clusterLines, fromMs);
+    this.#marks = keptLines(this.#marks, fromMs);
+    this.#refused = this.#refused.filter(({ atMs }) => atMs >= fromMs);
   }
 }
 

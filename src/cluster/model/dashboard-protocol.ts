@@ -1,7 +1,7 @@
 /**
  * The protocol between `kvctl dashboard` and its page, as plain data.
  *
- * The page reads `GET /stream`, which never ends: one JSON document per line (a `DashboardLine`). It begins with the last minute or, with
+ * The page reads `GET /stream`, which never ends: one JSON document per line (a `DashboardLine`). It begins with the kept past (kept-history.ts) or, with
  * `?since=<atMs>`, with what has changed since then, so that a page that reconnects lacks nothing. Each action of the user is a
  * `POST /actions` with the command as JSON, like `{"command": "kill n6"}`. The response is always an `ActionResponse`. Both calls
  * need the header `Authorization: Bearer <token>`; the token stands behind the `#` of the address that the page was opened with.
@@ -39,8 +39,6 @@ export interface LessonPosition {
   readonly isDone: boolean;
   /** Whether the first answer was right, by the number of the step. */
   readonly results: Readonly<Record<number, boolean>>;
-  /** When each step so far began. Empty in a simulation, which rebuilds each step and pauses its cluster. */
-  readonly beganMs: readonly Ms[];
 }
 
 /** An action of a lesson's step, and what became of it. */
@@ -53,12 +51,14 @@ export interface StepResponse {
 export interface TimeLine {
   readonly kind: 'time';
   readonly atMs: Ms;
+  /** Present in the first line of a stream: when the dashboard began. What a page has received before then is from another dashboard. */
+  readonly startedMs?: Ms;
 }
 
 /**
  * The whole cluster as it was at `atMs`; it replaces the previous line. It is sent after changes, at most four times a second.
  *
- * A page that opens later gets the last minute without the older lines in which only `behind`, `isBehind`, `lacks`, `isEqual`,
+ * A page that opens later gets the past without the older lines in which only `behind`, `isBehind`, `lacks`, `isEqual`,
  * `writesPerSecond` or `stride` changed. The remaining lines show since when a node was away, and when the quorum and the delays changed.
  */
 export interface ClusterLine {
@@ -89,7 +89,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly epoch: number;
   /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */
   readonly isForced: boolean;
-  /** Acknowledged writes that were lost with the last leader, of those that the dashboard has sent itself; null if that is unknown. */
+  /** Acknowledged writes that were lost when this epoch began, of those that the dashboard has sent itself; null if that is unknown. */
   readonly lost: number | null;
   /** Writes that the leader accepted in the last second, from all clients. */
   readonly writesPerSecond: number;

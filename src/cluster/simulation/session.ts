@@ -38,7 +38,7 @@ interface Track {
 
 export class PlaygroundSession {
   readonly settings: Simulation;
-  /** Called before each action on the present cluster, so that the page can read what the action will destroy, as a kill does. */
+  /** Called before and after each action on the present cluster, so that the page sees what a kill destroys, and when it happens. */
   onAction: () => void = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
   actions: readonly SessionAction[];
@@ -92,6 +92,7 @@ export class PlaygroundSession {
     this.actions = [...this.actions.slice(0, this.#present.performedActions), { atMs: this.now, action }];
     this.#present.performedActions = this.actions.length;
     this.cluster.act(action, done);
+    this.onAction();
   }
 
   /** Replaces the actions that were planned for later. Each time counts from now, and the earliest comes first. */
@@ -129,6 +130,7 @@ export class PlaygroundSession {
       if (track === this.#present) this.onAction();
       track.performedActions += 1;
       track.cluster.act(next.action, () => undefined);
+      if (track === this.#present) this.onAction();
     }
     track.cluster.advanceTo(until);
   }

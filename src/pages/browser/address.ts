@@ -50,8 +50,24 @@ export function hasAddress(): boolean {
   return !/^(?:about|data|blob):/.test(location.protocol);
 }
 
-/** Returns the address of this page, or only its last part if no other machine could open it. */
+/** Where an address of this page opens: on any machine, or only on this one. A frame without an address has `none`. */
+export type Reach = 'public' | 'file' | 'localhost' | 'none';
+
+export function reachOfPage(): Reach {
+  if (!hasAddress()) return 'none';
+  if (!location.protocol.startsWith('http')) return 'file';
+  return /^(?:localhost|127\..*|\[::1\])$/.test(location.hostname) ? 'localhost' : 'public';
+}
+
+/** Stands for the recipient's own copy of the playground. */
+const FILE_NAME = 'playground.html';
+
+/** Returns the address that opens this page in another tab. That of a file contains its path. */
 export function addressOfPage(): string {
-  const isPublic = location.protocol.startsWith('http') && !/^(?:localhost|127\..*|\[::1\])$/.test(location.hostname);
-  return isPublic ? location.href.replace(/#.*/s, '') : 'playground.html';
+  return hasAddress() ? location.href.replace(/#.*/s, '') : FILE_NAME;
+}
+
+/** Returns the address for a text that is published. It says nothing about this machine. */
+export function publicAddress(): string {
+  return reachOfPage() === 'public' ? addressOfPage() : FILE_NAME;
 }

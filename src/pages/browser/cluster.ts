@@ -5,6 +5,7 @@ import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { Loss } from './changes.ts';
 import { button, el, icon } from './element.ts';
 import { type Column, type Fate, holdersAt, isAway, type Matrix } from './matrix.ts';
 import { ms } from './milliseconds.ts';
@@ -73,7 +74,7 @@ function squares({ cluster }: ShownWithCluster, { columns, kept = 0 }: Matrix, {
   return el(
     'div',
     // It changes too often to be read out. The button below opens one write, and the list of quorums says what is lacking.
-    // Only the columns that a lesson keeps stand still, and its text refers to them.
+    // Only the kept columns stand still, and the text of a lesson refers to them.
     { class: 'matrix', 'aria-hidden': kept === 0 ? 'true' : undefined },
     ...columns.map(({ write: { version, need }, fate, copies, has }, at) =>
       button(
@@ -156,7 +157,7 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, { write, fa
   );
 }
 
-function legend({ state, cluster }: ShownWithCluster, { stride, columns, kept = 0 }: Matrix): VNode {
+function legend({ state, cluster, headline }: ShownWithCluster, { stride, columns, kept = 0 }: Matrix): VNode {
   const key = (kind: string, text: string): VNode => el('span', {}, el('i', { class: `cell ${kind}` }), text);
   const has = (fate: Fate): boolean => columns.some((column) => column.fate === fate);
   const hasGrey = cluster.nodes.some((node, index) => isAway(cluster, node) && columns.some((column) => column.has[index]));
@@ -165,6 +166,7 @@ function legend({ state, cluster }: ShownWithCluster, { stride, columns, kept = 
   return el(
     'div',
     { class: 'legend' },
+    ...(headline.loss === null ? [] : differences(headline.loss, columns)).map((text) => el('strong', { class: 'uncounted' }, text)),
     el('span', {}, stride === 1 ? 'each column is a write:' : `a column for 1 of ${stride} writes:`),
     key('full', 'stored'),
     key('', 'not there yet'),
@@ -173,4 +175,15 @@ function legend({ state, cluster }: ShownWithCluster, { stride, columns, kept = 
     has('failed') ? el('span', {}, el('b', {}, '!'), 'the client got an error') : null,
     kept > 0 ? el('span', {}, 'left of the line: earlier writes') : null,
   );
+}
+
+/** Says why the number of ✗ differs from the count in the headline. Returns no text if they are equal. */
+function differences(loss: Loss, columns: readonly Column[]): string[] {
+  const marked = columns.filter(({ fate }) => fate === 'lost');
+  const earlier = marked.filter(({ write }) => !loss.writes.includes(write)).length;
+  const missing = loss.count - (marked.length - earlier);
+  return [
+    ...(missing > 0 ? [`${count(missing, 'lost write')} ${missing === 1 ? 'is' : 'are'} not shown`] : []),
+    ...(earlier > 0 ? [`${earlier} ✗ ${earlier === 1 ? 'is' : 'are'} from an earlier loss`] : []),
+  ];
 }

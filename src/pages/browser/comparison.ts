@@ -68,7 +68,7 @@ function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
   const [writes, clients] = first.lost === 1 ? ['write', 'its client'] : [`${first.lost} writes`, 'their clients'];
   return {
     finding: `Waiting for ${who} loses nothing in the same failures.`,
-    reason: `Only ${list(holders)} had the last ${writes}, so ${clients} got an error instead of “stored”${next}.${price}`,
+    reason: `${holders.length === 0 ? 'Too few nodes' : `Only ${list(holders)}`} had the last ${writes}, so ${clients} got an error instead of “stored”${next}.${price}`,
   };
 }
 

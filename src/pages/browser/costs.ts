@@ -106,8 +106,7 @@ function countedWrites({ atMs, clusters, writes }: Feed): readonly ShownWrite[] 
   const since = (writes.at(-1)?.atMs ?? 0) - COUNTED_MS;
   // A write of the same moment may precede the change.
   const changedMs = clusters[other + 1]?.atMs ?? 0;
-  const led = clusters.findLastIndex(({ cluster }) => cluster !== null && cluster.leader !== null);
-  const until = (clusters[led + 1]?.atMs ?? atMs) - LATE_MS - longestDelay(delaysOf(now.cluster));
+  const until = atMs - LATE_MS - longestDelay(delaysOf(now.cluster));
   return writes
     .filter((write) => write.atMs >= since && write.atMs > changedMs && write.atMs <= until && write.storedMs !== null)
     .slice(-COUNTED_WRITES);

@@ -98,6 +98,7 @@ async function readStream(): Promise<PageConnection> {
 
 function hear(line: DashboardLine): void {
   if (line.kind === 'time') {
+    if (newestMs > 0 && (line.startedMs ?? 0) > newestMs) tell({ kind: 'leave' });
     // A line that was late says too little, so the greatest offset is right; it is lowered slowly, in case that the clocks drift.
     const now = line.atMs - performance.now();
     offsetMs = offsetMs === null || Math.abs(now - offsetMs) > 1_000 ? now : Math.max(now, offsetMs - 2);
@@ -126,6 +127,7 @@ export function dashboardMode(): PageMode {
     act: (action) => post<ActionResponse>('/actions', { command: formatAction(action) }),
     step: null,
     link: null,
+    openLink: null,
     replay: (quorum, feed) => countAgain(feed, quorum),
     showTask: null,
     adopt: null,

@@ -1,7 +1,7 @@
 /** The sentence above the picture: what is happening, and why. It is made from the state alone, like the explanations of the reports. */
 
 import { mean } from '../../bench/stats/statistics.ts';
-import type { ShownCluster, ShownNode } from '../../cluster/model/dashboard-protocol.ts';
+import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import {
   bringBack,
   type Diagnosis,
@@ -12,6 +12,7 @@ import {
   stateName,
   unreplicatedFinding,
 } from '../../cluster/model/diagnosis.ts';
+import { epochOf } from '../../cluster/model/kept-history.ts';
 import type { NodeRead, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
@@ -19,6 +20,7 @@ import { majorityOf } from '../../lib/majority.ts';
 import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { type Ms, percent } from '../../lib/units.ts';
+import { currentLoss, type Loss } from './changes.ts';
 import { type Cost, predictedMs } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import { ms } from './milliseconds.ts';
@@ -29,6 +31,8 @@ export interface PageHeadline {
   readonly reason: string;
   /** True if writes fail or are lost, or if a read is stale. */
   readonly isAlarm: boolean;
+  /** The loss that the headline counts; null for other headlines. */
+  readonly loss: Loss | null;
   /** After a loss of writes, how the run could be replayed without it; null for other headlines. */
   readonly wayOut: WayOut | null;
 }
@@ -69,6 +73,7 @@ export function headlineOf(facts: PageFacts): PageHeadline {
   if (cluster.leader === null) return noLeader(known);
   // The first headline that applies is shown.
   return (
+    lostWrites(known) ??
     newLeader(known) ??
     unreplicatedWrites(cluster) ??
     quorumUnavailable(cluster) ??
@@ -120,8 +125,10 @@ function noLeader(facts: FactsOfCluster): PageHeadline {
   const last = nodes.find(({ id }) => id === lastLeader);
   const finding = 'No leader: every write fails.';
   if (last === undefined) return alarm(finding, 'The nodes have just started and are looking for each other.');
-  if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
   const diagnosis = diagnose(cluster);
+  const hasNoData = diagnosis?.plans.flat().some(({ kind }) => kind === 'renew') ?? false;
+  if (hasNoData && !nodes.every(isAvailable)) return alarm(finding, renewalText(nodes));
+  if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
   if (diagnosis?.followersAfterFailover !== undefined)
     return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(recoveryText(diagnosis.plans.flat()))}.`);
   return alarm(finding, adviceWithoutLeader(facts, last, diagnosis ?? { available: 0, plans: [] }));
@@ -139,7 +146,6 @@ function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available
   const hasStep = (kind: NextStep['kind']): boolean => steps.some((step) => step.kind === kind);
 
   if (hasStep('wait')) return `${last.id} is ${stateName(last.condition)}. ${failoverText(failoverMs)}`;
-  if (hasStep('renew')) return 'No node has data any more. Create the cluster again.';
   const promotion = steps.find((step) => step.kind === 'promote');
   if (promotion !== undefined && firstPlan.length > 1 && firstPlan.includes(promotion)) return promotionPlanText(firstPlan, promotion);
   const endangered = endangeredWrites(facts);
@@ -159,6 +165,12 @@ function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available
     return `${capitalised(recovery)}. ${withAvailable}, a promotion may lose acknowledged writes.`;
   const asking = 'The other nodes are asked whether one of them can lead.';
   return recovery === '' ? asking : `${capitalised(recovery)}. ${asking}`;
+}
+
+/** Nodes without data begin an empty cluster as soon as all of them run. */
+function renewalText(nodes: readonly ShownNode[]): string {
+  const recovery = recoveryText(bringBack(nodes.filter((node) => !isAvailable(node))));
+  return `No node has data any more. ${capitalised(recovery)} to begin with an empty cluster.`;
 }
 
 function failoverText(failoverMs: Ms): string {
@@ -197,6 +209,8 @@ function returnedLeaderText(leader: string, nodes: readonly ShownNode[]): string
   const missing = needed - nodes.filter((node) => isAvailable(node) && !node.isBlank).length;
   const unavailable = nodes.filter((node) => !isAvailable(node));
   if (missing <= 0 || unavailable.length === 0) return `${leader} is contacting the other nodes before it leads.`;
+  // Nodes without data count for no majority.
+  if (missing > unavailable.length) return `${leader} is back, but too few nodes have data: ${recoveryText(bringBack(unavailable))}.`;
   const kinds = bringBack(unavailable).map((step) => `${step.kind} ${list(step.nodes).replace(' and ', ' or ')}`);
   const options = missing === unavailable.length ? recoveryText(bringBack(unavailable)) : kinds.join(', or ');
   const many = missing === 1 || missing === unavailable.length ? '' : `. ${missing} of them must return`;
@@ -295,34 +309,39 @@ function hasOrHave(columns: readonly Column[], { nodes }: ShownCluster): string 
   return nodes.filter((_, index) => columns.some(({ has }) => has[index])).length === 1 ? 'has' : 'have';
 }
 
-/** @param began the new leader, as it was first seen */
-function lossHeadline(
-  feed: Feed,
-  began: { readonly atMs: Ms; readonly cluster: ShownCluster },
-  lost: number,
-  source: Source,
-): PageHeadline {
-  // The holders are determined right after the loss, because they roll the writes back later.
-  const seenMs = Math.max(began.atMs, ...feed.writes.map((write) => (write.lostMs === undefined ? 0 : write.atMs + write.lostMs + 1)));
-  const lostWrites = columnsAt(feed, began.cluster, seenMs).filter(({ fate }) => fate === 'lost');
+/** The headline of a loss stays until the next change of the cluster, so it also says if writes fail meanwhile. */
+function lostWrites({ feed, cluster, source }: FactsOfCluster): PageHeadline | null {
+  const loss = currentLoss(feed);
+  if (loss === null) return null;
+  const { counted, count: lost, writes } = loss;
   const [number, verb, them] = [count(lost, 'write'), lost === 1 ? 'is' : 'are', lost === 1 ? 'it' : 'them'];
   const finding = `${source === 'simulated' ? number : `At least ${number}`} ${verb} lost, though the client was told “stored”.`;
-  if (lostWrites.length === 0) return alarm(finding, `The new leader does not have ${them}.`);
-  const quorums = [...new Set(lostWrites.map(({ write }) => write.need))].sort();
-  const acknowledgement = `${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(quorums.map(String))}.`;
-  const reason = `Only ${holdersOf(lostWrites, began.cluster)} had ${them}. ${acknowledgement}`;
-  const quorum = 1 + Math.max(...quorums, ...lostWrites.map(({ copies }) => copies));
-  const isPossible = quorum <= quorumLimit(began.cluster.store, began.cluster.nodes.length - 1).most;
-  return { ...alarm(finding, reason), wayOut: { beforeMs: beforeLoss(feed, lostWrites), quorum: isPossible ? quorum : null } };
+  // The holders are determined right after the loss, because they roll the writes back later.
+  const seenMs = Math.max(counted.atMs, ...writes.map(({ atMs, lostMs = 0 }) => atMs + lostMs + 1));
+  const columns = writes.map(holdersAt(feed, counted.cluster, seenMs));
+  const holders = holdersOf(columns, counted.cluster);
+  const quorums = [...new Set(writes.map(({ need }) => need))].sort((a, b) => a - b);
+  const failing = unreplicatedWrites(cluster) ?? quorumUnavailable(cluster);
+  const reason = [
+    holders === '' ? `The new leader does not have ${them}.` : `Only ${holders} had ${them}.`,
+    ...(writes.length === 0
+      ? []
+      : [`${lost === 1 ? 'It was' : 'They were'} acknowledged while the quorum was ${list(quorums.map(String))}.`]),
+    ...(failing === null ? [] : [failing.finding, failing.reason]),
+  ].join(' ');
+  if (writes.length === 0) return { ...alarm(finding, reason), loss };
+  const quorum = 1 + Math.max(...quorums, ...columns.map(({ copies }) => copies));
+  const isPossible = quorum <= quorumLimit(cluster.store, cluster.nodes.length - 1).most;
+  return { ...alarm(finding, reason), loss, wayOut: { beforeMs: beforeLoss(feed, writes), quorum: isPossible ? quorum : null } };
 }
 
 /**
- * Returns the moment before the quorum was lowered to that of the lost writes, if that was in the last minute: from there on, a higher
- * one protects every write. Otherwise the last moment at which all of them were still there.
+ * Returns the moment before the quorum was lowered to that of the lost writes, if the page still has the writes of that moment: from there
+ * on, a higher quorum protects every write. Otherwise the last moment at which all of them were still there.
  */
-function beforeLoss({ clusters }: Feed, lostWrites: readonly Column[]): Ms {
-  const firstMs = Math.min(...lostWrites.map(({ write }) => write.atMs));
-  const highestQuorum = Math.max(...lostWrites.map(({ write }) => write.need));
+function beforeLoss({ atMs: nowMs, spanMs, clusters, writes }: Feed, lost: readonly ShownWrite[]): Ms {
+  const firstMs = Math.min(...lost.map(({ atMs }) => atMs));
+  const highestQuorum = Math.max(...lost.map(({ need }) => need));
   const lowered = clusters.findLast(({ atMs, cluster }, index) => {
     const before = clusters[index - 1]?.cluster;
     return (
@@ -333,8 +352,10 @@ function beforeLoss({ clusters }: Feed, lostWrites: readonly Column[]): Ms {
       before.quorum > highestQuorum
     );
   });
-  return lowered === undefined
-    ? Math.max(...lostWrites.map(({ write }) => write.atMs + (write.endedMs ?? 0)))
+  const epoch = Math.min(...lost.map(epochOf));
+  const oldestMs = writes.find((write) => epochOf(write) === epoch)?.atMs ?? firstMs;
+  return lowered === undefined || lowered.atMs < Math.min(oldestMs, nowMs - spanMs)
+    ? Math.max(...lost.map(({ atMs, endedMs }) => atMs + (endedMs ?? 0)))
     : lowered.atMs - OBSERVATION_LAG_MS;
 }
 
@@ -343,11 +364,9 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   const before = clusters.findLast((line) => line.cluster !== null && line.cluster.epoch !== cluster.epoch)?.cluster ?? null;
   const began = clusters.find((line) => line.cluster?.leader === cluster.leader && line.cluster?.epoch === cluster.epoch);
   if (before === null || before.lastLeader === null || began === undefined || began.cluster === null) return null;
-  const lost = cluster.lost ?? 0;
-  // A simulation has paused at a loss, so the reader who sets another quorum has seen it.
+  // In a simulation, the reader who sets another quorum has seen the news.
   const isSuperseded = source === 'simulated' && cluster.quorum !== began.cluster.quorum;
-  if (atMs - began.atMs > NEWS_MS || isSuperseded) return null;
-  if (lost > 0) return lossHeadline(feed, { ...began, cluster: began.cluster }, lost, source);
+  if (atMs - began.atMs > NEWS_MS || isSuperseded || (cluster.lost ?? 0) > 0) return null;
   if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
   if (before.lastLeader === cluster.leader)
     return calm(
@@ -448,9 +467,9 @@ function asRunning(node: ShownNode): ShownNode {
 }
 
 function calm(finding: string, reason: string): PageHeadline {
-  return { finding, reason, isAlarm: false, wayOut: null };
+  return { finding, reason, isAlarm: false, loss: null, wayOut: null };
 }
 
 function alarm(finding: string, reason: string): PageHeadline {
-  return { finding, reason, isAlarm: true, wayOut: null };
+  return { finding, reason, isAlarm: true, loss: null, wayOut: null };
 }

@@ -26,6 +26,9 @@ const ANSWERS: Readonly<Record<string, string>> = {
   'What is a stale read?':
     'A read that misses an acknowledged write. In the playground, click the name of a follower, then “Read”: ' +
     'it reads the key of the last acknowledged write.',
+  'How do I share a run, or open a link?':
+    'In the playground, “Copy link” copies an address that shows the same moment. The address of a saved playground contains the path of its ' +
+    'file, which “Share” and “Embed” leave out. To open a link from another computer, paste it into the field “Paste a link” at the bottom.',
   'What does “copies of a write” mean?':
     'The number of nodes that have a write when it is acknowledged: the leader and the quorum. The write exists as long as one of them keeps its data.',
   'What does “followers that may be down” mean?': 'Writes go on while this number of followers is down. With one more, every write fails.',
@@ -72,6 +75,8 @@ export function question({ state, cluster }: Shown, { act, tell }: Controls): VN
       button(
         {
           onClick: (event) => {
+            // The dialog may have opened under the first click of a double click.
+            if (event.detail > 1) return;
             shut(event);
             act({ kind: 'promote', nodes: asked, isForced: true });
           },

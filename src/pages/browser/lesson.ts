@@ -23,7 +23,7 @@ export function lessonPanel(shown: Shown, controls: Controls): VNode | null {
   };
   const verdict = guess === step.right ? 'Correct.' : `The correct answer is: ${step.answers[step.right - 1]}.`;
   const result = at + 1 === lesson.steps.length ? el('strong', {}, ` ${resultOf(progress)}`) : null;
-  const status = isDone ? [el('strong', { ref: showNamedNodes }, verdict), ` ${step.look}`, result] : [waitingText(progress, state)];
+  const status = isDone ? [el('strong', { ref: showNamedNodes }, verdict), ` ${step.look}`, result] : [waitingText(progress, shown)];
   // What is new is read from its beginning, by a screen reader, too.
   const title = { key: `${lesson.name} ${at}`, tabIndex: -1, ref: focus };
   const change = changeOf(state);
@@ -50,9 +50,12 @@ export function lessonPanel(shown: Shown, controls: Controls): VNode | null {
   );
 }
 
-function waitingText({ guess }: LessonProgress, { isStill }: State): string {
+function waitingText({ guess }: LessonProgress, { state: { isStill, speed }, source }: Shown): string {
   if (guess === null) return isStill ? 'Time is paused until you answer.' : 'Make a prediction, then watch what happens.';
-  return isStill ? 'Time is paused. Continue to see the result.' : 'Running: watch the picture …';
+  if (isStill) return 'Time is paused. Continue to see the result.';
+  return speed < 1 && source === 'simulated'
+    ? `Running at ${speed}× speed: choose 1× below to see the result sooner.`
+    : 'Running: watch the picture …';
 }
 
 /** Only a simulation can return to an earlier step. */

@@ -42,8 +42,8 @@ export class LinkOpener {
     const { text, compared, isEmbedded } = readHash(hash) ?? UNREADABLE;
     this.#isEmbedded = isEmbedded;
     const player = this.#player;
-    player.dispatch({ kind: 'abandoned' });
-    player.dispatch({ kind: 'set', change: { progress: null, note: null, hasTask: false, frame: isEmbedded ? 'poster' : null } });
+    player.dispatch({ kind: 'leave' });
+    player.dispatch({ kind: 'set', change: { frame: isEmbedded ? 'poster' : null } });
 
     const [, name, stepNumber = '1'] = /^lesson=([^ ]*)(?: step=(\d+))?$/.exec(text) ?? [];
     const opensOnlyLesson = text === '' && this.#lessons.length === 1;

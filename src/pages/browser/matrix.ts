@@ -5,8 +5,9 @@
 
 import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
-import { mayBeMarked } from '../../cluster/model/lesson-history.ts';
+import { epochOf } from '../../cluster/model/kept-history.ts';
 import type { Ms } from '../../lib/units.ts';
+import { changesIn, ROUNDED_MS } from './changes.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';
 
@@ -26,14 +27,12 @@ export interface Matrix {
   /** Every n-th write has a column. */
   readonly stride: number;
   readonly columns: readonly Column[];
-  /** So many columns at the left stay in the picture for a lesson. Writes between them and the others are left out. */
+  /** So many columns at the left stay in the picture because of their ✗ or !. Writes between them and the others are left out. */
   readonly kept?: number;
 }
 
 /** An ack may be this much later than its delay. */
 const LATE_MS: Ms = 500;
-/** Times in the stream are rounded. */
-export const ROUNDED_MS: Ms = 0.01;
 /** With more new columns per second, they could not be followed. */
 const FOLLOWED_RATE = 8;
 /** The counted rate varies, so it changes the columns only if it exceeds the configured rate by this factor. */
@@ -56,17 +55,18 @@ interface WriteAt {
 
 /** Returns a function that says of any write which nodes have it at `nowMs`. */
 export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
-  const completeSinceMs = cluster.nodes.map(({ id }) => completeSince(clusters, id));
+  const complete = cluster.nodes.map(({ id }) => lastComplete(clusters, id));
   return (write) => {
-    const isInherited = cluster.leader !== null && epochOf(write) < cluster.epoch;
+    const isInherited = epochOf(write) < cluster.epoch;
     const moment: WriteAt = { write, ageMs: nowMs - write.atMs, isInherited };
     const fate = fateOf(moment, cluster);
     const wasCollected = (): boolean => collectedFrom(clusters, cluster, write).some((node) => hasConfirmed(moment, node));
     // A node that returns after a change of the leader rolls back what the new leader lacks.
     const isDiscarded = isInherited && (fate === 'lost' || (fate === 'failed' && !wasCollected()));
     const has = cluster.nodes.map((node, index) => {
-      if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node);
-      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, completeSinceMs[index] ?? 0);
+      const { sinceMs, epoch } = complete[index] as Completeness;
+      if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node) && epoch <= epochOf(write);
+      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, sinceMs);
     });
     const copies = cluster.nodes.filter(({ id }, index) => has[index] && id in write.followers).length;
     return { write, fate, has, copies };
@@ -105,42 +105,45 @@ function collectedFrom(clusters: Feed['clusters'], present: ShownCluster, write:
   return (opened?.cluster ?? present).nodes.filter(isAvailable);
 }
 
+interface Completeness {
+  readonly sinceMs: Ms;
+  readonly epoch: number;
+}
+
 /**
- * Returns when the node was last found to follow a leader without a gap, or to lead. What was written before has
+ * Returns when and in which epoch the node was last found to follow a leader without a gap, or to lead. What was written before has
  * reached it, whether or not an ack was seen: it got what it had missed at once, and not write by write.
  */
-function completeSince(clusters: Feed['clusters'], id: string): Ms {
-  let sinceMs = Number.NEGATIVE_INFINITY;
+function lastComplete(clusters: Feed['clusters'], id: string): Completeness {
+  let last: Completeness = { sinceMs: Number.NEGATIVE_INFINITY, epoch: 0 };
   let previousLeadership: string | null = null;
   for (const { atMs, cluster } of clusters) {
     const isComplete = cluster?.leader != null && cluster.nodes.find((node) => node.id === id)?.condition === 'running';
     const leadership = isComplete ? `${cluster.epoch} ${cluster.leader}` : null;
-    if (isComplete && leadership !== previousLeadership) sinceMs = atMs;
+    if (isComplete && leadership !== previousLeadership) last = { sinceMs: atMs, epoch: cluster.epoch };
     previousLeadership = leadership;
   }
-  return sinceMs;
+  return last;
 }
 
 /** The time that the page shows, and how fast it passes; 1 is as fast as in the cluster. */
 interface PageTime {
   readonly nowMs: Ms;
   readonly speed: number;
-  /** When the steps of a lesson on real processes began. */
-  readonly beganMs?: readonly Ms[] | undefined;
 }
 
 /**
  * Returns the last writes, the newest one at the end: all of them, or every 2nd,
  * 4th, … if they would pass too quickly or leave before they arrive.
  */
-export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed, beganMs = [] }: PageTime, count: number): Matrix {
+export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: PageTime, count: number): Matrix {
   const stride = strideOf(feed, cluster, speed, count);
   const columnOf = holdersAt(feed, cluster, nowMs);
   const newest = (writes: readonly ShownWrite[], most: number, isWanted: (column: Column) => boolean): Column[] => {
     const columns: Column[] = [];
     for (let index = writes.length - 1; index >= 0 && columns.length < most; index -= 1) {
       const write = writes[index] as ShownWrite;
-      if (write.atMs > nowMs || seqOf(write) % stride !== 0) continue;
+      if (write.atMs > nowMs) continue;
       const column = columnOf(write);
       // Of a write that its leader did not store before it failed, nothing is left.
       const hasVanished = column.fate === 'failed' && write.storedMs === null && !column.has.includes(true);
@@ -148,12 +151,17 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed, beg
     }
     return columns.reverse();
   };
-  const last = newest(feed.writes, count, () => true);
-  if (beganMs.length === 0) return { stride, columns: last };
-  // Marked columns stop at the left edge, where they get up to half of the picture.
-  const marked = newest(feed.writes.filter(mayBeMarked), count / 2, (column) => awaitsExplanation(column, feed, beganMs));
-  const columns = [...marked.filter(({ write }) => write.atMs < (last[0]?.write.atMs ?? 0)), ...last];
+  const sample = feed.writes.filter((write) => seqOf(write) % stride === 0);
+  const last = newest(sample, count, () => true);
+  // Marked columns stop at the left edge, where they get up to half of the picture. Lost writes get this room first, and none is skipped.
+  const lostWrites = feed.writes.filter(({ lostMs }) => lostMs !== undefined);
+  const unacknowledged = sample.filter(({ ended }) => ended !== 'ok');
+  const isRecent = concernsLastChange(feed);
+  const lost = newest(lostWrites, count / 2, (column) => column.fate === 'lost' && isRecent(column));
+  const failed = newest(unacknowledged, count / 2 - lost.length, (column) => column.fate === 'failed' && isRecent(column));
+  const marked = [...lost, ...failed];
   const isMarked = ({ write }: Column): boolean => marked.some((each) => each.write === write);
+  const columns = [...marked, ...last.filter((column) => !isMarked(column))].sort((a, b) => a.write.atMs - b.write.atMs);
   const dropped = columns.filter((column) => !isMarked(column)).slice(0, Math.max(0, columns.length - count));
   const shown = columns.filter((column) => !dropped.includes(column));
   const firstMs = dropped.at(-1)?.write.atMs ?? Number.NEGATIVE_INFINITY;
@@ -161,18 +169,18 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed, beg
 }
 
 /**
- * Returns true for a failed or lost write that the lesson may still explain: in its own step, in the next one, and in each further step
- * at whose beginning an absent node still has the write, because its rollback is still to come.
+ * Returns a function that is true for a write that was lost, or sent, since the last change of the cluster. If the last changes have only
+ * brought nodes back, it is also true for the writes that these nodes have rolled back.
  */
-function awaitsExplanation({ write, fate }: Column, feed: Feed, beganMs: readonly Ms[]): boolean {
-  if (fate !== 'lost' && fate !== 'failed') return false;
-  const [, ...furtherSteps] = beganMs.filter((ms) => ms > write.atMs + (write.lostMs ?? 0));
-  return furtherSteps.every((ms) => {
-    const cluster = feed.clusters.findLast(({ atMs }) => atMs <= ms)?.cluster ?? null;
-    if (cluster === null) return false;
-    const { has } = holdersAt(feed, cluster, ms)(write);
-    return cluster.nodes.some((node, index) => has[index] && isAway(cluster, node));
-  });
+function concernsLastChange(feed: Feed): (column: Column) => boolean {
+  const changes = changesIn(feed.clusters);
+  const changedMs = changes.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
+  const recovery = changes[changes.findLastIndex(({ isRecovery }) => !isRecovery) + 1];
+  const columnBefore = recovery && holdersAt({ clusters: feed.clusters.slice(0, recovery.index) }, recovery.before, recovery.atMs);
+  return ({ write, has }) => {
+    if (write.atMs + (write.lostMs ?? 0) + ROUNDED_MS >= changedMs) return true;
+    return columnBefore?.(write).has.some((had, index) => had && !has[index]) ?? false;
+  };
 }
 
 /** Returns n if every n-th write gets a column. It is the stride of the feed, times a power of 2. */
@@ -188,7 +196,7 @@ function strideOf(feed: Feed, cluster: ShownCluster, speed: number, count: numbe
   return cluster.stride * 2 ** doublings;
 }
 
-/** Returns how many acknowledged writes of the last minute each node lacks, by its id. */
+/** Returns how many acknowledged writes of the feed each node lacks, by its id. */
 export function lackedBy(feed: Feed, cluster: ShownCluster, nowMs: Ms): ReadonlyMap<string, number> {
   const columnOf = holdersAt(feed, cluster, nowMs);
   const columns = feed.writes.filter(({ atMs }) => atMs <= nowMs).map(columnOf);
@@ -206,10 +214,6 @@ export function nearestEvent({ writes, marks }: Feed, stride: number, nowMs: Ms,
   const shown = writes.filter((write) => seqOf(write) % stride === 0);
   const times = [...shown.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > ROUNDED_MS);
   return times.length === 0 ? null : times.reduce((a, b) => ((b - a) * direction < 0 ? b : a));
-}
-
-function epochOf({ version }: ShownWrite): number {
-  return Number.parseInt(version, 10);
 }
 
 function seqOf({ version }: ShownWrite): number {

@@ -66,7 +66,9 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
     el(
       'ol',
       { class: 'unseen' },
-      ...feed.marks.map(({ atMs, text }) => el('li', { key: atMs }, `${Math.round((feed.atMs - atMs) / 1000)} s ago: ${text}`)),
+      ...feed.marks
+        .filter(({ atMs }) => atMs >= Math.min(startMs, nowMs))
+        .map(({ atMs, text }) => el('li', { key: atMs }, `${Math.round((feed.atMs - atMs) / 1000)} s ago: ${text}`)),
     ),
   );
 }

@@ -129,8 +129,9 @@ function act(what: NodeAct, node: ShownNode, kind: 'power' | 'way-out' | 'candid
       'aria-label': name,
       // A disabled button would lose the focus, and keyboard users would lose their place.
       'aria-disabled': isBusy,
-      onClick: () => {
-        if (isBusy) return;
+      onClick: ({ detail: clicks }) => {
+        // The action may have ended before the second click of a double click.
+        if (isBusy || clicks > 1) return;
         if (what === 'promote' && node.candidacy?.kind === 'unsafe') controls.tell({ kind: 'set', change: { question: node.id } });
         else controls.act(what === 'partition' || what === 'heal' ? { kind: what, groups: [node.id] } : { kind: what, nodes: node.id });
       },

@@ -228,8 +228,11 @@ function labelFailures(brush: Brush, { bottom, right }: MinuteChart, failures: r
 /** Above this number of writes per second the stream has only a sample, so a count of failures would be too low. */
 const COUNTABLE_RATE = 100;
 
-function isEveryWriteShown({ clusters }: Feed): boolean {
-  return clusters.every(({ cluster }) => cluster === null || (cluster.stride === 1 && cluster.rate <= COUNTABLE_RATE));
+function isEveryWriteShown({ atMs, spanMs, clusters }: Feed): boolean {
+  const first = clusters.findLastIndex((line) => line.atMs < atMs - spanMs);
+  return clusters
+    .slice(Math.max(0, first))
+    .every(({ cluster }) => cluster === null || (cluster.stride === 1 && cluster.rate <= COUNTABLE_RATE));
 }
 
 /** Returns the points from left to right, in groups between which nothing failed for a while. */

@@ -12,8 +12,10 @@ export const RUN_NAME = 'playground';
 export const SNAPSHOT_INTERVAL_MS: Ms = 100;
 /** In slow motion, a snapshot is taken after this many frames. */
 const FRAMES_PER_SNAPSHOT = 6;
-/** A past of this length is computed at once. A longer one is computed in parts, with the progress shown in between. */
-const MAX_BLOCKING_SPAN_MS: Ms = 150_000;
+/** A past with this many messages is computed at once. One with more is computed in parts, with the progress shown in between. */
+const MAX_BLOCKING_MESSAGES = 10_000;
+/** To each follower, in addition to the writes. */
+const HEARTBEATS_PER_SECOND = 2;
 const COMPUTE_BUDGET_MS: Ms = 50;
 /** How long the clusters that make it possible to go back are computed with each picture, at most. */
 const REWIND_BUDGET_MS: Ms = 4;
@@ -138,7 +140,9 @@ export class Player {
   /** Computes as much of the way as one frame allows. */
   #travel({ fromMs, toMs, isStill, onArrival }: Travelling): void {
     const run = this.#run;
-    const isShort = toMs - fromMs <= MAX_BLOCKING_SPAN_MS;
+    const { settings, actions } = run.session;
+    const rate = Math.max(settings.rate, ...actions.map(({ action }) => (action.kind === 'rate' ? action.rate : 0)));
+    const isShort = ((toMs - fromMs) / 1_000) * settings.followers * (rate + HEARTBEATS_PER_SECOND) <= MAX_BLOCKING_MESSAGES;
     const endMs = isShort ? Number.POSITIVE_INFINITY : performance.now() + COMPUTE_BUDGET_MS;
     while (run.compute(toMs)) {
       if (performance.now() <= endMs) continue;

@@ -10,7 +10,7 @@ import { formatRun, parseRun } from '../../cluster/simulation/session-text.ts';
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
-import { addressOfPage, hasAddress, writeHash } from './address.ts';
+import { hasAddress, writeHash } from './address.ts';
 import { nextTask, SHOWN_RUN } from './first-task.ts';
 import { responseOf, runStep, sessionAt } from './lesson-run.ts';
 import { LinkOpener } from './link-opener.ts';
@@ -37,7 +37,7 @@ export function playgroundMode(): PageMode {
       opener.open(location.hash);
       addEventListener('hashchange', () => opener.open(location.hash));
       addEventListener('click', (event) => followLink(opener, event));
-      addEventListener('paste', openPasted);
+      addEventListener('paste', (event) => openPasted(opener, event));
       player.prepareRewinds();
     },
     act: (action, moment) => act(player, action, moment),
@@ -52,7 +52,11 @@ export function playgroundMode(): PageMode {
       const text = formatRun({ settings, actions, untilMs: Math.ceil(nowMs * 100) / 100 });
       const [firstLine, ...others] = text.split('\n');
       const withWords = [[firstLine, ...words].join(' '), ...others].join('\n');
-      return { url: `${addressOfPage()}${writeHash(withWords)}`, clicks: actions.length };
+      return { hash: writeHash(withWords), clicks: actions.length };
+    },
+    openLink: (text) => {
+      if (openLinkIn(opener, text)) return;
+      player.dispatch({ kind: 'set', change: { failure: 'This text is no link to the playground, because it has nothing behind a #.' } });
     },
     replay: (quorum, _feed, nowMs) => simulateAgain(withQuorum(pastOf(player, nowMs), quorum), RUN_NAME, nowMs),
     showTask: () => {
@@ -70,13 +74,14 @@ export function playgroundMode(): PageMode {
 }
 
 /** Performs the action at the moment that the page shows. If that is in the past, the run first returns to it. */
-function act(player: Player, action: PageAction, { nowMs, isStill }: Moment): Promise<ActionResponse> {
+function act(player: Player, action: PageAction, { nowMs, oldestMs, isStill }: Moment): Promise<ActionResponse> {
   const { session } = player;
   const hasGoneBack = isStill ? nowMs < session.now : nowMs <= session.now - PICTURE_LAG_MS;
   return new Promise((onResponse) => {
     const performNow = (): void => perform(player, action, { isStill, onResponse });
     if (!hasGoneBack) return performNow();
-    session.rewind(nowMs);
+    // Only its leader reports a write, so the run is computed again from before the writes that the picture shows.
+    session.rewind(oldestMs);
     player.goTo({ session, toMs: nowMs, isStill, onArrival: performNow });
   });
 }
@@ -128,10 +133,21 @@ function pastOf({ session }: Player, nowMs: Ms): Pick<PlaygroundSession, 'settin
   return { settings: session.settings, actions: session.actions.filter(({ atMs }) => atMs <= nowMs) };
 }
 
-/** A link from a saved page has no address that opens elsewhere, so it can be pasted into any other page. */
-function openPasted(event: ClipboardEvent): void {
-  const [hash] = /#\S+/.exec(event.clipboardData?.getData('text') ?? '') ?? [];
-  if (hash !== undefined && !(event.target instanceof HTMLInputElement)) location.hash = hash;
+/** A link can be pasted anywhere outside a field. */
+function openPasted(opener: LinkOpener, event: ClipboardEvent): void {
+  if (!(event.target instanceof HTMLInputElement)) openLinkIn(opener, event.clipboardData?.getData('text') ?? '');
+}
+
+/** Ignores what precedes the #, which may be the address of another copy of the playground. Returns false if the text has no link. */
+function openLinkIn(opener: LinkOpener, text: string): boolean {
+  const [hash] = /#\S+/.exec(text) ?? [];
+  if (hash === undefined) return false;
+  // The browser reports only a hash that changes.
+  if (hash === location.hash || !hasAddress()) opener.open(hash);
+  else location.hash = hash;
+  // On a phone, the field for links is far below the headline.
+  document.documentElement.scrollTop = 0;
+  return true;
 }
 
 /** In a frame without an address, a link to a lesson would lead to the page around it. */

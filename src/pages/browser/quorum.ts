@@ -149,9 +149,9 @@ function lagText({ cluster, state, nowMs }: ShownWithCluster): string {
 }
 
 /** Counts what can be seen in the matrix: empty squares below a ✓. */
-function riskOf({ cluster, lacked, feed }: ShownWithCluster): string {
+function riskOf({ cluster, lacked, headline }: ShownWithCluster): string {
   // The lost writes are marked in the matrix, and the headline counts them.
-  if (feed.writes.some(({ lostMs }) => lostMs !== undefined)) return '';
+  if (headline.loss !== null) return '';
   const nodes = cluster.nodes.filter((node) => node.id !== cluster.leader);
   const [first, ...others] = nodes.map(({ id }) => ({ id, lacks: lacked.get(id) ?? 0 }));
   if (first === undefined) return '';

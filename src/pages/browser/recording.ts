@@ -23,6 +23,7 @@ export function recordingMode(lines: readonly DashboardLine[]): PageMode {
     advance: () => toMs,
     step: null,
     link: null,
+    openLink: null,
     replay: (quorum, feed) => countAgain(feed, quorum),
     showTask: null,
     adopt: null,

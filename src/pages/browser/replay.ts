@@ -7,6 +7,7 @@ import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-pro
 import { responseTime } from '../../cluster/model/write-trace.ts';
 import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import type { Ms } from '../../lib/units.ts';
+import { lossesIn } from './changes.ts';
 import { type Feed, FIRST_STATE, step } from './state.ts';
 import { WatchedSession } from './watched-session.ts';
 
@@ -50,11 +51,11 @@ export function* countAgain(feed: Feed, quorum: number): Replaying {
     if (!Number.isFinite(endedMs)) return { ...kept, need: quorum, ended: null, endedMs: null };
     return { ...kept, need: quorum, endedMs, ...(lostMs === undefined ? {} : { lostMs }) };
   });
-  const lost = writes.filter(({ lostMs }) => lostMs !== undefined).length;
+  const remaining = new Map(lossesIn({ ...feed, writes }).map((loss) => [loss.counted.cluster.epoch, loss.writes.length]));
   const changed = (cluster: ShownCluster): ShownCluster => ({
     ...cluster,
     quorum: Math.max(quorum, cluster.quorum),
-    lost: cluster.lost === null ? null : Math.min(cluster.lost, lost),
+    lost: cluster.lost === null ? null : Math.min(cluster.lost, remaining.get(cluster.epoch) ?? 0),
   });
   return { ...feed, writes, clusters: feed.clusters.map((line) => ({ ...line, cluster: line.cluster && changed(line.cluster) })) };
 }

@@ -7,11 +7,12 @@ import type { Ms } from '../../lib/units.ts';
 import { type Cost, costsOf, networkOf, scaleOf } from './costs.ts';
 import { disconnectedHeadline, headlineOf, type PageHeadline, readHeadline } from './headline.ts';
 import { lackedBy } from './matrix.ts';
-import { type Feed, type PageEvent, type Source, type State, shownFeed } from './state.ts';
+import { type Copied, type Feed, type PageEvent, type Source, type State, shownFeed } from './state.ts';
 
 /** A link to a run, and the number of actions in it. */
 export interface RunLink {
-  readonly url: string;
+  /** The part of the address from the # on. */
+  readonly hash: string;
   readonly clicks: number;
 }
 
@@ -33,8 +34,10 @@ export interface Controls {
   readonly showTask: (() => void) | null;
   /** Goes on with the repeated run instead; null where nothing can be done to the cluster's past. */
   readonly adopt: ((quorum: number) => void) | null;
-  readonly copy: (text: string, what: 'link' | 'embed') => void;
-  /** Returns an address that shows this run again, up to the moment that is shown; null if there is none. */
+  readonly copy: (text: string, what: Copied) => void;
+  /** Opens the link in a pasted text; null if the page opens no links. */
+  readonly openLink: ((text: string) => void) | null;
+  /** Returns a link that shows this run again, up to the moment that is shown; null if there is none. */
   readonly link: ((isEmbedded?: boolean) => RunLink) | null;
 }
 
@@ -67,19 +70,20 @@ const NONE: ReadonlyMap<string, number> = new Map();
 export function shownOf(state: State, nowMs: Ms, source: Source, before: Shown | null = null): Shown {
   const feed = shownFeed(state, nowMs);
   const cluster = feed.clusters.at(-1)?.cluster ?? null;
-  const recent = recentOf(before, feed, cluster);
-  const costs = costsAt(feed, cluster, before, recent);
+  const recent = before?.state.run === state.run ? recentOf(before, feed, cluster) : null;
+  const led = whileLed(feed);
+  const costs = recent?.costs ?? costsAt(led, cluster);
   const lacked = cluster === null || source !== 'simulated' ? NONE : (recent?.lacked ?? lackedBy(feed, cluster, nowMs));
   const reading = state.isStill && state.reading?.atMs === nowMs ? state.reading : null;
   const headline =
     disconnectedHeadline(state.connection, feed) ?? readHeadline(reading) ?? headlineOf({ feed, cluster, costs, nowMs, source });
-  const scaleMs = cluster?.leader === null && before !== null ? before.scaleMs : scaleOf(cluster, costs);
+  const scaleMs = scaleOf(led.clusters.at(-1)?.cluster ?? null, costs);
   return { source, state, feed, nowMs, cluster, costs, lacked, costsMs: recent?.costsMs ?? feed.atMs, scaleMs, reading, headline };
 }
 
 /** Returns what was shown before if its costs are still those of the cluster, else null. */
-function recentOf(before: Shown | null, feed: Feed, cluster: ShownCluster | null): Shown | null {
-  if (cluster === null || before === null || before.cluster === null || before.cluster.leader === null) return null;
+function recentOf(before: Shown, feed: Feed, cluster: ShownCluster | null): Shown | null {
+  if (cluster === null || before.cluster === null || before.cluster.leader !== cluster.leader) return null;
   if (networkOf(before.cluster) !== networkOf(cluster)) return null;
   if (Math.abs(feed.atMs - before.costsMs) >= COSTS_MS) return null;
   // Where time stands still, the values are those of the squares.
@@ -87,12 +91,17 @@ function recentOf(before: Shown | null, feed: Feed, cluster: ShownCluster | null
   return standsStill ? null : before;
 }
 
-function costsAt(feed: Feed, cluster: ShownCluster | null, before: Shown | null, recent: Shown | null): readonly Cost[] {
-  if (cluster === null) return [];
-  // Without a leader there are no new writes and no known delays: the costs of before stay, but no quorum is possible.
-  // A link can open another cluster that has no leader either, to which they do not apply.
-  const isSameSize = before?.cluster?.nodes.length === cluster.nodes.length;
-  const old = (isSameSize ? before.costs : []).map((cost) => ({ ...cost, isPossible: false }));
-  const kept = cluster.leader === null ? old : (recent?.costs ?? []);
-  return kept.length > 0 ? kept : costsOf(feed, cluster);
+/** Returns the feed up to the last moment with a leader. Without a leader, there are no new writes and no known delays. */
+function whileLed(feed: Feed): Feed {
+  const end = feed.clusters.findLastIndex(({ cluster }) => cluster?.leader != null) + 1;
+  const leaderless = feed.clusters[end];
+  return end === 0 || leaderless === undefined ? feed : { ...feed, atMs: leaderless.atMs, clusters: feed.clusters.slice(0, end) };
+}
+
+/** Without a leader, the costs of the last one stay, but no quorum is possible. */
+function costsAt(led: Feed, cluster: ShownCluster | null): readonly Cost[] {
+  const last = led.clusters.at(-1)?.cluster ?? null;
+  if (cluster === null || last === null) return [];
+  const costs = costsOf(led, last);
+  return cluster === last ? costs : costs.map((cost) => ({ ...cost, isPossible: false }));
 }

@@ -10,16 +10,30 @@ import type { PageAction } from '../../cluster/model/action.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
+import { ROUNDED_MS } from './changes.ts';
 import { compare } from './compared.ts';
-import { columnsOf, type Matrix, nearestEvent, ROUNDED_MS } from './matrix.ts';
+import { columnsOf, type Matrix, nearestEvent } from './matrix.ts';
 import { type Box, type Brush, type Color, type Places, paintLinks, paintMinute } from './paint.ts';
 import type { Replaying } from './replay.ts';
 import { type Controls, type RunLink, type Shown, shownOf } from './shown.ts';
-import { type Feed, FIRST_STATE, isStepRunning, type PageEvent, type Replay, type Source, type State, shownFeed, step } from './state.ts';
+import {
+  type Copied,
+  type Feed,
+  FIRST_STATE,
+  isStepRunning,
+  type PageEvent,
+  type Replay,
+  type Source,
+  type State,
+  shownFeed,
+  step,
+} from './state.ts';
 import { view } from './view.ts';
 
 export interface Moment {
   readonly nowMs: Ms;
+  /** When the oldest write in the picture was sent. */
+  readonly oldestMs: Ms;
   readonly isStill: boolean;
 }
 
@@ -37,6 +51,7 @@ export interface PageMode {
   /** Lets time go by until the next message arrives; null if time does not depend on the page. */
   readonly step: (() => void) | null;
   readonly link: ((nowMs: Ms, words: readonly string[]) => RunLink) | null;
+  readonly openLink: ((text: string) => void) | null;
   /** Computes the run up to this moment with another quorum. `feed` is what is known of it. */
   readonly replay: (quorum: number, feed: Feed, nowMs: Ms) => Replaying;
   /** Does the first task; null if there is none. */
@@ -66,7 +81,8 @@ const MAX_TICK_MS: Ms = 100;
 const RECENT_LOSS_MS: Ms = 2_000;
 /** How far a simulation advances in search of the next event. */
 const MAX_STEP_MS: Ms = 5_000;
-const COPIED_MS: Ms = 4_000;
+/** Long enough to read the note about a link. */
+const COPIED_MS: Ms = 8_000;
 /** How long a run with another quorum is computed before the next picture. */
 const REPLAY_BUDGET_MS: Ms = 50;
 /** Number of columns of the matrix, as in style.css: as many as there is room for. */
@@ -103,6 +119,7 @@ let paintedMs: Ms = Number.NaN;
 let lastChartMs = 0;
 let lastDrawnMs = 0;
 let lastAnnouncedMs = 0;
+let copiedTimer: ReturnType<typeof setTimeout> | undefined;
 
 function dispatch(event: PageEvent): void {
   state = step(state, event);
@@ -113,14 +130,14 @@ function dispatch(event: PageEvent): void {
     invalidateLayout();
   }
   if (event.kind === 'hold') nowMs = event.nowMs;
-  if (event.kind === 'restart') nowMs = 0;
+  if (event.kind === 'restart' || event.kind === 'leave') [nowMs, lossMs] = [0, null];
   if (event.kind === 'writes') for (const write of event.writes) if (write.lostMs !== undefined) lossMs = write.atMs + write.lostMs;
 }
 
 /** Starts the page in this mode. To be called once. */
 export function start(to: PageMode): void {
   mode = to;
-  const { link, adopt, showTask } = mode;
+  const { link, openLink, adopt, showTask } = mode;
   controls = {
     act,
     answer,
@@ -132,6 +149,7 @@ export function start(to: PageMode): void {
     copy,
     compareWith,
     showTask,
+    openLink,
     adopt: adopt && ((quorum) => adopt(quorum, nowMs)),
     link:
       link &&
@@ -150,7 +168,7 @@ async function act(action: PageAction): Promise<void> {
   dispatch({ kind: 'sent', action });
   // What is done to real processes happens now, whatever the page shows.
   if (mode.source === 'real') dispatch({ kind: 'follow' });
-  const pendingResponse = mode.act(action, { nowMs, isStill: state.isStill });
+  const pendingResponse = mode.act(action, { nowMs, oldestMs: currentMatrix().columns[0]?.write.atMs ?? nowMs, isStill: state.isStill });
   showNewest();
   const response = await pendingResponse;
   dispatch({ kind: 'answered', action, answer: response });
@@ -194,7 +212,9 @@ function resume(): void {
 function goTo(atMs: Ms): void {
   pause();
   const { held } = state;
-  if (held !== null) nowMs = Math.min(held.atMs, Math.max(held.atMs - held.spanMs, atMs));
+  if (held === null) return;
+  const oldestMs = Math.min(held.atMs - held.spanMs, held.writes[0]?.atMs ?? held.atMs);
+  nowMs = Math.min(held.atMs, Math.max(oldestMs, atMs));
 }
 
 function compareWith(quorum: number): void {
@@ -253,7 +273,7 @@ function advanceTime(): void {
     if (nowMs === held.atMs) dispatch(mode.source === 'recorded' ? { kind: 'set', change: { isStill: true } } : { kind: 'follow' });
   }
   if (lossMs === null || nowMs + ROUNDED_MS < lossMs) return;
-  // The lost writes would leave the picture before one has seen them. A simulated step of a lesson has its own pause.
+  // The pause shows which nodes had the lost writes. A simulated step of a lesson has its own pause.
   const hasOwnPause = mode.source === 'simulated' && isStepRunning(state);
   if (nowMs - lossMs < RECENT_LOSS_MS && !hasOwnPause) pause();
   lossMs = null;
@@ -287,12 +307,7 @@ function frame(): void {
 function currentMatrix(): Matrix {
   const { cluster, feed } = shown;
   if (cluster === null) return { stride: 1, columns: [] };
-  return columnsOf(
-    feed,
-    cluster,
-    { nowMs, speed: state.speed, beganMs: state.progress?.beganMs },
-    FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS,
-  );
+  return columnsOf(feed, cluster, { nowMs, speed: state.speed }, FEWER_COLUMNS.find(([window]) => window.matches)?.[1] ?? COLUMNS);
 }
 
 /** An action can remove or move its own button, which drops the focus. The focus then stays in the box of that node. */
@@ -314,7 +329,7 @@ function paint(known: Parameters<typeof paintMinute>[1], matrix: Matrix): void {
   }
   const whole = state.held ?? known.feed;
   const slider = page.querySelector<HTMLInputElement>('.now');
-  const value = `${Math.round(state.held === null ? whole.spanMs : whole.spanMs - (whole.atMs - nowMs))}`;
+  const value = `${Math.round(state.held === null ? whole.spanMs : Math.max(0, whole.spanMs - (whole.atMs - nowMs)))}`;
   if (slider !== null && slider.value !== value) slider.value = value;
   const chart = page.querySelector<HTMLCanvasElement>('.chart');
   if (chart === null || performance.now() - lastChartMs < CHART_INTERVAL_MS) return;
@@ -412,7 +427,7 @@ addEventListener('click', (event) => {
   if (event.detail > 0 && event.target instanceof Element) event.target.closest<HTMLElement>('button')?.blur();
 });
 
-async function copy(text: string, what: 'link' | 'embed'): Promise<void> {
+async function copy(text: string, what: Copied): Promise<void> {
   const isCopied = await navigator.clipboard?.writeText(text).then(
     () => true,
     () => false,
@@ -420,7 +435,8 @@ async function copy(text: string, what: 'link' | 'embed'): Promise<void> {
   // Pages without TLS, and some frames, have no clipboard.
   if (!isCopied && !copyWithExecCommand(text)) prompt('Copy this text:', text);
   dispatch({ kind: 'set', change: { copied: what } });
-  setTimeout(() => dispatch({ kind: 'set', change: { copied: null } }), COPIED_MS);
+  clearTimeout(copiedTimer);
+  copiedTimer = setTimeout(() => dispatch({ kind: 'set', change: { copied: null } }), COPIED_MS);
 }
 
 function copyWithExecCommand(text: string): boolean {

@@ -16,21 +16,21 @@ import type {
   ShownWrite,
 } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
-import { keptInLesson } from '../../cluster/model/lesson-history.ts';
+import { keptLines, keptWrites } from '../../cluster/model/kept-history.ts';
 import type { NodeRead } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 
-/** How much of the past a page knows, unless it is a recording. */
+/** For how long a page keeps all lines, unless it is a recording. */
 const MINUTE_MS: Ms = 60_000;
 const MAX_COMMANDS = 10;
 
-/** What the stream has told of the last minute, each list with the oldest first. */
+/** What the stream has told of the last minute, and the newest older items (kept-history.ts). Each list has the oldest first. */
 export interface Feed {
   readonly spanMs: Ms;
   /** The time of the newest line, on the clock of the dashboard; 0 before the first one. */
   readonly atMs: Ms;
-  /** The states of the cluster with the times when they began; the last one is in force. The first may have begun before the minute. */
+  /** The states of the cluster with the times when they began; the last one is in force. */
   readonly clusters: readonly ClusterLine[];
   readonly writes: readonly ShownWrite[];
   readonly refused: readonly ShownRefusal[];
@@ -56,8 +56,13 @@ export interface Replay {
   readonly feed: Feed | null;
 }
 
+/** The button that has copied something: Copy link, Share or Embed. */
+export type Copied = 'link' | 'share' | 'embed';
+
 export interface State {
   readonly feed: Feed;
+  /** Changes whenever the feed is cleared, so that nothing that was computed of one run is shown for another. */
+  readonly run: number;
   readonly connection: PageConnection;
   /** The minute in which a user has stopped or moved the time, as it was known then; null while the page follows the newest moment. */
   readonly held: Feed | null;
@@ -94,7 +99,7 @@ export interface State {
   readonly isHelpOpen: boolean;
   readonly isProjector: boolean;
   /** What was copied a moment ago; null at other times. */
-  readonly copied: 'link' | 'embed' | null;
+  readonly copied: Copied | null;
 }
 
 export type PageEvent =
@@ -110,10 +115,13 @@ export type PageEvent =
   | { readonly kind: 'abandoned' }
   /** Another run, or another branch of this one, begins: the feed is cleared. */
   | { readonly kind: 'restart'; readonly spanMs?: Ms }
-  | { readonly kind: 'set'; readonly change: Partial<Omit<State, 'feed' | 'held' | 'connection' | 'pending' | 'commands'>> };
+  /** The page shows another cluster. Only the settings of the page itself stay. */
+  | { readonly kind: 'leave' }
+  | { readonly kind: 'set'; readonly change: Partial<Omit<State, 'feed' | 'run' | 'held' | 'connection' | 'pending' | 'commands'>> };
 
 export const FIRST_STATE: State = {
   feed: { spanMs: MINUTE_MS, atMs: 0, clusters: [], writes: [], refused: [], marks: [] },
+  run: 0,
   connection: 'connecting',
   held: null,
   isStill: false,
@@ -141,12 +149,13 @@ export function step(state: State, event: PageEvent): State {
   switch (event.kind) {
     case 'cluster': {
       const isSettled = state.question !== null && settlesQuestion(state.feed.clusters.at(-1)?.cluster ?? null, event.cluster);
-      return { ...state, feed: withLine(state, event), question: isSettled ? null : state.question };
+      const pending = awaitsOnlyLeader(state.pending, event.cluster) ? null : state.pending;
+      return { ...state, feed: withLine(state.feed, event), question: isSettled ? null : state.question, pending };
     }
     case 'writes':
     case 'mark':
     case 'time':
-      return { ...state, feed: withLine(state, event) };
+      return { ...state, feed: withLine(state.feed, event) };
     case 'connection':
       return { ...state, connection: event.connection };
     case 'hold':
@@ -174,12 +183,17 @@ export function step(state: State, event: PageEvent): State {
       return {
         ...state,
         feed: { ...FIRST_STATE.feed, spanMs: event.spanMs ?? MINUTE_MS },
+        run: state.run + 1,
         held: null,
         isStill: false,
         chosen: null,
         computed: null,
         replay: null,
       };
+    case 'leave': {
+      const { run, connection, lessons, isHelpOpen, isProjector } = state;
+      return { ...FIRST_STATE, run: run + 1, connection, lessons, isHelpOpen, isProjector };
+    }
     case 'lesson': {
       const next = { ...state, progress: event.lesson && { ...progressOf(event.lesson), ...event.position } };
       // Another tab may have answered the question.
@@ -201,26 +215,27 @@ function settlesQuestion(before: ShownCluster | null, after: ShownCluster | null
   return (after.leader !== null && after.leader !== before.leader) || after.nodes.some((node) => isAvailable(node) && wasAway(node.id));
 }
 
-function withLine({ feed, progress }: State, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
+/** A restart waits for a leader, which may need further nodes. The reader has to act then, so the restart is no longer shown as pending. */
+function awaitsOnlyLeader(pending: PageAction | null, cluster: ShownCluster | null): boolean {
+  if (pending?.kind !== 'restart' || cluster === null || cluster.leader !== null) return false;
+  return cluster.nodes.some((node) => node.id === pending.nodes && isAvailable(node));
+}
+
+function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>): Feed {
   const atMs = Math.max(feed.atMs, line.atMs);
   const windowStartMs = atMs - feed.spanMs;
   const isInWindow = (item: { readonly atMs: Ms }): boolean => item.atMs >= windowStartMs;
-  const isRealLesson = progress !== null && progress.beganMs.length > 0;
   switch (line.kind) {
     case 'cluster': {
       // A line that differs only in volatile members updates the last state, and does not begin a new one.
       const last = feed.clusters.at(-1);
       const isSame = last !== undefined && stableFingerprint(last) === stableFingerprint(line);
       const clusters = isSame ? [...feed.clusters.slice(0, -1), { ...line, atMs: last.atMs }] : [...feed.clusters, line];
-      // The state in which the minute began is kept, however old it is. So is that of an older write of a lesson.
-      const oldestMs = isRealLesson ? Math.min(windowStartMs, feed.writes[0]?.atMs ?? Number.NEGATIVE_INFINITY) : windowStartMs;
-      const lastBeforeWindow = clusters.findLastIndex((each) => each.atMs < oldestMs);
-      return { ...feed, atMs, clusters: clusters.slice(Math.max(0, lastBeforeWindow)) };
+      return { ...feed, atMs, clusters: keptLines(clusters, windowStartMs) };
     }
     case 'writes': {
       const changed = new Map(line.writes.map((write) => [write.version, write]));
-      const kept = isRealLesson ? keptInLesson(feed.writes, windowStartMs) : feed.writes.filter(isInWindow);
-      const writes = kept.map((write) => {
+      const writes = keptWrites(feed.writes, windowStartMs).map((write) => {
         const newer = changed.get(write.version);
         changed.delete(write.version);
         return newer ?? write;
@@ -230,7 +245,7 @@ function withLine({ feed, progress }: State, line: Exclude<DashboardLine, { kind
       return { ...feed, atMs, writes: inOrder, refused: [...feed.refused.filter(isInWindow), ...line.refused] };
     }
     case 'mark':
-      return { ...feed, atMs, marks: [...feed.marks.filter(isInWindow), line] };
+      return { ...feed, atMs, marks: keptLines([...feed.marks, line], windowStartMs) };
     case 'time':
       return { ...feed, atMs };
   }
@@ -286,7 +301,7 @@ function withoutEarlierClusters(feed: Feed): Feed {
 
 /** Returns a lesson as it begins, at its first step or a later one. */
 export function progressOf(lesson: Lesson, at = 0): LessonProgress {
-  return { lesson, at, guess: null, isDone: false, results: {}, beganMs: [] };
+  return { lesson, at, guess: null, isDone: false, results: {} };
 }
 
 /** True while a question of a lesson has no answer. What answers it is hidden until then. */

@@ -1,15 +1,14 @@
 /** The whole page as a function of what is shown. It puts the large parts, which have their own files, in reading order. */
 import type { VNode } from 'preact';
 import type { ShownCluster } from '../../cluster/model/dashboard-protocol.ts';
-import { count } from '../../lib/text.ts';
 import { percent } from '../../lib/units.ts';
-import { hasAddress } from './address.ts';
 import { picture } from './cluster.ts';
 import { type Comparison, comparison } from './comparison.ts';
 import { button, el, icon } from './element.ts';
 import type { PageHeadline, WayOut } from './headline.ts';
 import { failure, help, question } from './help.ts';
 import { lessonLinks, lessonPanel } from './lesson.ts';
+import { copyLinkButton, embedButton, fullPage, linkField, linkNote, shareButton } from './links.ts';
 import type { Matrix } from './matrix.ts';
 import { minute } from './minute.ts';
 import { quorums } from './quorum.ts';
@@ -49,13 +48,7 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
   const { computed, replay } = state;
   if (compared !== null) {
     const { finding, reason } = compared;
-    return el(
-      'header',
-      {},
-      el('h1', {}, finding),
-      el('div', { class: 'buttons' }, shareButton(shown, controls, 'Share')),
-      el('p', {}, reason),
-    );
+    return el('header', {}, el('h1', {}, finding), el('div', { class: 'buttons' }, shareButton(shown, controls)), el('p', {}, reason));
   }
   const part = computed ?? (replay?.feed === null ? replay.part : null);
   const finding = part === null ? headline.finding : `Computing this run: ${percent(Math.floor(100 * part) / 100)}`;
@@ -85,7 +78,7 @@ function waysOut(shown: Shown, { beforeMs, quorum }: WayOut, controls: Controls)
       ? null
       : button({ class: 'main', onClick: () => controls.compareWith(quorum) }, `Same failures, but wait for ${quorum}`),
     button({ onClick: () => controls.goTo(beforeMs) }, back),
-    shareButton(shown, controls, 'Share'),
+    shareButton(shown, controls),
   );
 }
 
@@ -100,52 +93,18 @@ function footer(shown: Shown, controls: Controls): VNode {
   return el(
     'footer',
     {},
-    el('div', { class: 'done' }, state.pending === null ? lastDone : el('span', {}, 'In progress …')),
+    linkNote(state) ?? el('div', { class: 'done' }, state.pending === null ? lastDone : el('span', {}, 'In progress …')),
     el(
       'div',
       { class: 'buttons' },
-      shareButton(shown, controls, 'Copy link'),
-      embedButton(shown, controls),
+      linkField(state, controls),
+      copyLinkButton(state, controls),
+      embedButton(state, controls),
       fullPage(state, controls),
       button({ class: 'view', onClick: () => set({ isProjector: !state.isProjector }) }, state.isProjector ? 'Normal view' : 'Projector'),
       button({ class: 'help', onClick: () => set({ isHelpOpen: true }) }, 'Help'),
     ),
   );
-}
-
-/** Copies a link to the run, below a line about its result. */
-function shareButton({ state, cluster }: Shown, { link, copy }: Controls, name: string): VNode | null {
-  if (link === null) return null;
-  const share = (): void => {
-    const run = link();
-    copy(`${resultOf(cluster?.lost ?? 0, run.clicks)}${run.url}`, 'link');
-  };
-  const title = 'Copy a link to this run, up to the moment that is shown';
-  return button({ class: 'share', title, onClick: share }, state.copied === 'link' ? 'Copied' : name);
-}
-
-/** Copies the element that shows the run in another page. */
-function embedButton({ state }: Shown, { link, copy }: Controls): VNode | null {
-  if (link === null || state.frame !== null) return null;
-  const embed = (): void => {
-    const address = link(true).url.replaceAll('&', '&amp;').replaceAll('"', '&quot;');
-    const look = 'width="900" height="500" style="border: 0; max-width: 100%" loading="lazy"';
-    copy(`<iframe src="${address}" title="A replicated database, simulated" ${look}></iframe>`, 'embed');
-  };
-  const title = 'Copy an <iframe> for your own page, with the run up to the moment that is shown';
-  return button({ class: 'embed', title, onClick: embed }, state.copied === 'embed' ? 'Copied' : 'Embed');
-}
-
-/** A frame has little room. */
-function fullPage({ frame }: Shown['state'], { link }: Controls): VNode | null {
-  if (frame === null || link === null || !hasAddress()) return null;
-  // This page may have another name than the published one.
-  return el('a', { href: link().url.replace(/^[^#]*/, ''), target: '_blank', rel: 'noopener' }, 'Full page');
-}
-
-/** Returns an empty text if there is nothing to tell. */
-function resultOf(lost: number, clicks: number): string {
-  return lost === 0 ? '' : `I lost ${count(lost, 'acknowledged write')} with ${count(clicks, 'click')}. Can you?\n`;
 }
 
 function describeCluster({ name, nodes, failoverMs }: ShownCluster): string {

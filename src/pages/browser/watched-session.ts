@@ -9,8 +9,8 @@ import { lookAt, traceOf } from './look.ts';
 
 /** What is computed of the past at once, and between two looks at it. */
 const PIECE_MS: Ms = 250;
-/** How much of the past is told. */
-const KEPT_MS: Ms = 60_000;
+/** The past is observed only within this time of its end or of an action, because nothing else changes the cluster. */
+const OBSERVED_MS: Ms = 60_000;
 
 export class WatchedSession {
   readonly session: PlaygroundSession;
@@ -48,12 +48,13 @@ export class WatchedSession {
     return [...lines, ...feed.markLost(lost, now), { kind: 'time', atMs: now }];
   }
 
-  /** Computes a piece of the run up to `toMs`, and looks at its last minute. Returns false if nothing is left to compute. */
+  /** Computes a piece of the run up to `toMs`. Returns false if nothing is left to compute. */
   compute(toMs: Ms): boolean {
     const { session } = this;
     if (session.now >= toMs) return false;
     session.advanceTo(Math.min(toMs, session.now + PIECE_MS));
-    if (session.now > toMs - KEPT_MS) this.look();
+    const isNear = (atMs: Ms): boolean => Math.abs(atMs - session.now) < OBSERVED_MS;
+    if (isNear(toMs) || session.actions.some(({ atMs }) => isNear(atMs))) this.look();
     return true;
   }
 

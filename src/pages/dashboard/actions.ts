@@ -70,8 +70,8 @@ export async function perform(body: unknown, options: ActionsOptions): Promise<A
 /** Returns true if a restart has found that no node leads, or has waited in vain for a leader while its node responded. */
 function isOnlyLeaderMissing({ code, detail, outline }: KvctlError): boolean {
   if (code !== 'not_ready' || outline?.lacks !== 'leader') return false;
-  // An error with `missing` came before the timeout. Without `is_leaderless`, it is that of a leader that has lost its data.
-  return detail.is_leaderless === true || detail.missing === undefined;
+  // An error with `missing` came before the timeout. Without one of these fields, it is that of a leader that has lost its data.
+  return detail.is_leaderless === true || detail.lacks_majority === true || detail.missing === undefined;
 }
 
 /** What changes the cluster, or the load on it. */

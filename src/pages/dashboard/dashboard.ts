@@ -32,7 +32,8 @@ export class Dashboard {
   readonly observer: Observer;
   readonly server: DashboardServer;
   readonly #setup: DashboardSetup;
-  readonly #feed: DashboardFeed;
+  readonly #feed = new DashboardFeed();
+  readonly #startedMs = nowMs();
   readonly #closing = new AbortController();
   /** Aborts at Ctrl-C, and at `close`. */
   readonly #signal: AbortSignal;
@@ -41,9 +42,8 @@ export class Dashboard {
   constructor(setup: DashboardSetup) {
     this.#setup = setup;
     this.#signal = AbortSignal.any([setup.signal, this.#closing.signal]);
-    this.#feed = new DashboardFeed({ isForLesson: setup.lesson !== null });
     this.load = new Load(setup.rate, {
-      leaderUrl: () => this.observer.leaderUrl,
+      leader: () => this.observer.leader,
       onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
       onLost: (versions) => void this.#reportLost(versions),
     });
@@ -51,7 +51,7 @@ export class Dashboard {
       find: setup.cluster.find,
       feed: this.#feed,
       rate: () => this.load.rate,
-      lost: () => this.load.lost,
+      lostIn: (epoch) => this.load.lostIn(epoch),
       onReplaced: () => this.load.forget(),
       onLines: (lines) => this.#send(lines),
     });
@@ -102,9 +102,9 @@ export class Dashboard {
   }
 
   #history(sinceMs: number): readonly DashboardLine[] {
-    const lines = this.#feed.history(sinceMs, nowMs());
+    const atMs = nowMs();
     const { line } = this.#lesson;
-    // It comes first, because a page keeps older writes only in a lesson.
-    return line.atMs > sinceMs ? [line, ...lines] : lines;
+    const lesson = line.atMs > sinceMs ? [line] : [];
+    return [{ kind: 'time', atMs, startedMs: this.#startedMs }, ...lesson, ...this.#feed.history(sinceMs, atMs)];
   }
 }

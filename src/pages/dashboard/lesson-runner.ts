@@ -23,7 +23,7 @@ export class LessonRunner {
   readonly #lesson: Lesson | null;
   readonly #hooks: LessonHooks;
   #changedMs = nowMs();
-  #position: LessonPosition = { at: 0, guess: null, isDone: false, results: {}, beganMs: [this.#changedMs] };
+  #position: LessonPosition = { at: 0, guess: null, isDone: false, results: {} };
 
   constructor(lesson: Lesson | null, hooks: LessonHooks) {
     this.#lesson = lesson;
@@ -43,7 +43,7 @@ export class LessonRunner {
       throw new KvctlError('bad_request', `expected a step of the lesson, like {"at": 0, "guess": 1}, got ${jsonStart(body, 200)}`);
     const before = this.#position;
     if (guess === undefined) {
-      if (before.isDone && at === before.at + 1) this.#move({ at, guess: null, isDone: false, beganMs: [...before.beganMs, nowMs()] });
+      if (before.isDone && at === before.at + 1) this.#move({ at, guess: null, isDone: false });
       return [];
     }
     if (at !== before.at || before.guess !== null) return [];

@@ -1,10 +1,11 @@
 /**
  * The writes that the dashboard sends to the leader at a steady rate, so that there is something to see. It remembers which were
- * acknowledged, and asks each new leader for them.
+ * acknowledged, and asks the leader of each new epoch for them.
  */
 
 import { type Acknowledged, lostAmong } from '../../cluster/model/dashboard-feed.ts';
 import type { ShownRefusal } from '../../cluster/model/dashboard-protocol.ts';
+import { epochOf } from '../../cluster/model/kept-history.ts';
 import { sleep } from '../../io/wait.ts';
 import type { Ms } from '../../lib/units.ts';
 import { LoadConnection, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../store/client/load-client.ts';
@@ -21,9 +22,15 @@ export const KEY_RANGE = `dashboard-0 to dashboard-${KEYS - 1}`;
 /** Number of acknowledged writes that a new leader is asked for. */
 const REMEMBERED = 2_000;
 
+/** A leader that starts again has the same address, and a new epoch. */
+export interface Leadership {
+  readonly url: string;
+  readonly epoch: number;
+}
+
 interface LoadHooks {
-  /** Returns the address of the node that takes writes; null if none does. */
-  readonly leaderUrl: () => string | null;
+  /** Returns the node that takes writes; null if none does. */
+  readonly leader: () => Leadership | null;
   readonly onRefused: (write: ShownRefusal) => void;
   /** Receives the versions of acknowledged writes that a new leader does not have. */
   readonly onLost: (versions: readonly string[]) => void;
@@ -32,26 +39,27 @@ interface LoadHooks {
 export class Load {
   /** Writes per second; 0 for none. */
   rate: number;
-  /** Number of acknowledged writes that were lost with the last leader; null if that is unknown. */
-  lost: number | null = null;
   readonly #firstWrite = Promise.withResolvers<void>();
   /** Resolves when the first write is sent. */
   readonly hasBegun: Promise<void> = this.#firstWrite.promise;
-  readonly #leaderUrl: () => string | null;
+  readonly #leader: () => Leadership | null;
   readonly #onRefused: (write: ShownRefusal) => void;
   readonly #onLost: (versions: readonly string[]) => void;
   #acknowledged: Acknowledged[] = [];
   /** Ends when the present leader was asked for the writes that the one before has acknowledged. */
   #moving: Promise<void> = Promise.resolve();
   #url = '';
+  #epoch = 0;
+  /** The result of the last search for lost writes, and the epoch whose leader was asked. */
+  #loss: { readonly epoch: number; readonly count: number } | null = null;
   #free: LoadConnection[] = [];
   readonly #busy = new Set<LoadConnection>();
   #count = 0;
 
-  constructor(rate: number, { leaderUrl, onRefused, onLost }: LoadHooks) {
+  constructor(rate: number, { leader, onRefused, onLost }: LoadHooks) {
     this.#onLost = onLost;
     this.rate = rate;
-    this.#leaderUrl = leaderUrl;
+    this.#leader = leader;
     this.#onRefused = onRefused;
   }
 
@@ -60,8 +68,6 @@ export class Load {
     let dueMs = performance.now();
     while (!signal.aborted) {
       const now = performance.now();
-      // That nothing was lost is known only of the leader that was asked.
-      if (this.lost === 0 && this.#leaderUrl() !== this.#url) this.lost = null;
       dueMs = Math.max(dueMs, this.rate === 0 ? now : now - LATE_MS);
       for (; this.rate > 0 && dueMs <= now; dueMs += 1_000 / this.rate) void this.write();
       await sleep(this.rate === 0 ? STEP_MS : Math.min(STEP_MS, dueMs - now), signal);
@@ -72,12 +78,13 @@ export class Load {
   /** Sends one write. Returns null if too many are on their way already, or if no leader was ever seen. */
   async write(): Promise<{ readonly key: string; readonly value: number; readonly answer: LoadResponse } | null> {
     // While there is no leader, the writes go where the last leader was, as those of any client would.
-    const url = this.#leaderUrl() ?? this.#url;
-    if (url !== this.#url) {
+    const { url, epoch } = this.#leader() ?? { url: this.#url, epoch: this.#epoch };
+    if (url !== this.#url || epoch !== this.#epoch) {
       const old = this.#free;
       this.#free = [];
       this.#url = url;
-      this.#moving = this.#findLost(url);
+      this.#epoch = epoch;
+      this.#moving = this.#findLost({ url, epoch });
       await Promise.all(old.map((connection) => connection.close()));
     }
     // A new write would hide that the one before is missing.
@@ -101,32 +108,34 @@ export class Load {
     return { key, value, answer };
   }
 
+  /** Returns how many acknowledged writes were lost when this epoch began; null if that is unknown. */
+  lostIn(epoch: number): number | null {
+    return this.#loss?.epoch === epoch ? this.#loss.count : null;
+  }
+
   /** Drops the acknowledged writes, because they belong to a cluster that was removed. */
   forget(): void {
     this.#acknowledged = [];
-    this.lost = null;
+    this.#loss = null;
   }
 
   /** Each key has its newest version at the new leader. If that is older than an acknowledged one, the acknowledged write is lost. */
-  async #findLost(url: string): Promise<void> {
-    const acknowledged = this.#acknowledged;
-    this.#acknowledged = [];
-    this.lost = null;
+  async #findLost({ url, epoch }: Leadership): Promise<void> {
+    // A leader with the same address takes writes before its new epoch is observed.
+    const acknowledged = this.#acknowledged.filter((write) => epochOf(write) < epoch);
+    this.#acknowledged = this.#acknowledged.filter((write) => epochOf(write) >= epoch);
     if (acknowledged.length === 0) return;
     const connection = new LoadConnection(url, GIVE_UP_MS);
     const newest = new Map<string, string | null>();
     const keys = new Set(acknowledged.map((write) => write.key));
     for (const key of keys) {
       const { error, version } = await connection.get(key);
-      if (error === null) newest.set(key, version);
+      // A key that was written in the new epoch does not show what became of its earlier writes.
+      if (error === null && (version === null || epochOf({ version }) < epoch)) newest.set(key, version);
     }
     const lost = lostAmong(acknowledged, newest);
     await connection.close();
-    if (lost.length === 0) {
-      if (newest.size === keys.size) this.lost = 0;
-      return;
-    }
-    this.lost = lost.length;
-    this.#onLost(lost);
+    if (lost.length > 0 || newest.size === keys.size) this.#loss = { epoch, count: lost.length };
+    if (lost.length > 0) this.#onLost(lost);
   }
 }

@@ -20,6 +20,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { type DigestSource, Digests } from './digests.ts';
+import type { Leadership } from './load.ts';
 
 const POLL_INTERVAL_MS: Ms = 250;
 const FULL_POLL_INTERVAL_MS: Ms = 1_000;
@@ -38,8 +39,8 @@ export interface ObserverOptions {
   readonly feed: DashboardFeed;
   /** Writes per second that the dashboard sends. */
   readonly rate: () => number;
-  /** Returns how many of the dashboard's acknowledged writes were lost with the last leader; null if that is unknown. */
-  readonly lost: () => number | null;
+  /** Returns how many of the dashboard's acknowledged writes were lost when this epoch began; null if that is unknown. */
+  readonly lostIn: (epoch: number) => number | null;
   /** Called when another cluster has taken the place of the observed one. */
   readonly onReplaced?: () => void;
   /** Receives every new line, in order. */
@@ -92,6 +93,12 @@ export class Observer {
   /** Returns the address of the node that takes writes; null if none does. */
   get leaderUrl(): string | null {
     return this.#processes.find(({ id }) => id === this.#leader?.node)?.url ?? null;
+  }
+
+  /** Returns the node that takes writes; null if none does. */
+  get leader(): Leadership | null {
+    const url = this.leaderUrl;
+    return url === null || this.#leader === null ? null : { url, epoch: this.#leader.epoch };
   }
 
   /** Polls until aborted. */
@@ -219,7 +226,7 @@ export class Observer {
       failoverMs: failoverMsOf(cluster),
       hasSuccessor: this.#hasSuccessor,
       rate: this.#options.rate(),
-      lost: this.#options.lost(),
+      lost: this.#leader === null ? null : this.#options.lostIn(this.#leader.epoch),
       leader: this.#leader,
       network: this.#network,
       nodes,

@@ -14,7 +14,7 @@ import { CHROME } from '../../support/browser-path.ts';
 import { copyClone } from '../../support/compose-clone.ts';
 import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
 import { requireBrowser, requireDocker } from '../../support/require.ts';
-import { urlOf } from '../browser/url-of.ts';
+import { urlOf } from '../browser/dashboard-process.ts';
 
 const SLOW = { timeout: 600_000 };
 

@@ -62,7 +62,7 @@ const VIEWS: Readonly<Record<string, () => Promise<Shown>>> = {
       find: () => loadState('default', home.path),
       feed,
       rate: () => 0,
-      lost: () => null,
+      lostIn: () => null,
       onLines: () => undefined,
     });
     const shown = () => feed.history(0, 0).findLast((line) => line.kind === 'cluster')?.cluster;

@@ -14,7 +14,7 @@ import { LineSplitter } from '../../../src/lib/line-splitter.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { finished, Home } from '../../cli/kvctl.ts';
 import { freePorts, stateOf, until } from '../../cluster/sandbox.ts';
-import { urlOf } from '../browser/url-of.ts';
+import { urlOf } from '../browser/dashboard-process.ts';
 import { homeOfTest, sharedHome } from '../home-per-test.ts';
 
 /** Longer than a busy machine needs to start a node and to tell of it. */

@@ -167,7 +167,7 @@ async function readHeadline(): Promise<string> {
     seen.abort();
   };
   const find = () => loadState('default', home.path);
-  await new Observer({ find, feed: new DashboardFeed(), rate: () => 0, lost: () => null, onLines }).run(seen.signal);
+  await new Observer({ find, feed: new DashboardFeed(), rate: () => 0, lostIn: () => null, onLines }).run(seen.signal);
   const state = after(...lines);
   const { finding, reason } = shownOf(state, state.feed.atMs, 'real').headline;
   return `${finding} ${reason}\n`;

@@ -21,6 +21,8 @@ interface Second {
   /** How many of these writes timed out. */
   readonly failed?: number;
   readonly loss?: number;
+  /** The nodes that have lost their data. */
+  readonly blank?: readonly string[];
   readonly connection?: 'ended' | 'refused';
 }
 
@@ -34,6 +36,7 @@ const MEMBERS = [
   'replacedMs',
   'isUnreplicated',
   'hasForcedQuorum',
+  'blank',
   'away',
   'reportedLeader',
   ...Object.keys(makeCluster()),
@@ -43,7 +46,16 @@ function eventsOf(text: string, index: number): PageEvent[] {
   const atMs = 1_000 * (index + 1);
   if (text.startsWith('wait')) return [{ kind: 'time', atMs: Number(text.slice('wait until'.length)) }];
   if (text === 'no cluster') return [{ kind: 'cluster', atMs, cluster: null }];
-  const { candidacy: kind, delay = {}, writes, connection, failed = 0, loss = 0, ...changes } = membersOf<Second>(`{ ${text} }`, MEMBERS);
+  const {
+    candidacy: kind,
+    delay = {},
+    writes,
+    connection,
+    failed = 0,
+    loss = 0,
+    blank = [],
+    ...changes
+  } = membersOf<Second>(`{ ${text} }`, MEMBERS);
   if (connection !== undefined) return [{ kind: 'connection', connection }];
   const cluster = makeCluster(changes);
   const nodes = cluster.nodes.map((node) => {
@@ -51,6 +63,7 @@ function eventsOf(text: string, index: number): PageEvent[] {
     return {
       ...node,
       loss,
+      ...(blank.includes(node.id) && { isBlank: true }),
       ...(own.ok && { delay: own.value }),
       ...(kind && node.condition === 'running' && { candidacy: { kind, why: '' } }),
     };
@@ -58,7 +71,7 @@ function eventsOf(text: string, index: number): PageEvent[] {
   const [length = 0, quorum = 3, delays = [], isLost = false] = writes ?? [];
   const made = Array.from({ length }, (_, seq) => ({
     ...makeWrite(seq, 1_000 + seq, delays, quorum),
-    ...(isLost && { lostMs: 1_900 }),
+    ...(isLost && { lostMs: atMs - 1_000 - seq }),
     ...(seq < failed && { ended: 'quorum_not_met' as const, endedMs: 5_000 }),
   }));
   return [{ kind: 'cluster', atMs, cluster: { ...cluster, nodes } }, writesLine(atMs, made)];

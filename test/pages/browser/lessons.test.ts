@@ -65,7 +65,7 @@ const CLAIMS: Readonly<Record<string, readonly Claim[]>> = {
       /(✗12 ){5}/,
       (step) => expect(holdersOfLost(step)).toEqual(['n1', 'n2']),
     ],
-    ['squares below each ✗ are empty', /^1[01] writes are lost/, /(✗ ){5}/, (step) => expect(holdersOfLost(step)).toEqual([])],
+    ['squares below each ✗ are empty', /^A write waits for 1 of 5/, /(✗ ){5}/, (step) => expect(holdersOfLost(step)).toEqual([])],
     ['2 seconds away', /^A write waits for 2 of 5 followers: 200\d ms on/, /^(✓123456 )+(\?23 ?)+$/],
     ['one is on a node that is still running', /no acknowledged write is lost/, /^(✓123456 )+(!23 ?)+$/, promotions(4, 'safe')],
   ],

@@ -102,32 +102,48 @@ test('of more writes than can be followed, every 2nd, 4th, … has a column, and
   expect(columns.map(({ write }) => write.version)).toEqual(Array.from({ length: 10 }, (_, index) => `1.${48 + 16 * index}`));
 });
 
-test('a lesson on real processes keeps lost writes in the picture until the step of their rollback has ended', () => {
-  const lesson = { name: 'mine', title: '', cluster: '', steps: [] };
-  const inStep = (...beganMs: number[]): PageEvent => {
-    const position = { at: beganMs.length - 1, guess: null, isDone: false, results: {}, beganMs };
-    return { kind: 'lesson', atMs: beganMs.at(-1) ?? 0, lesson, position };
-  };
+test('a lost write has a column, also if other writes are skipped', () => {
+  const writes = Array.from({ length: 400 }, (_, seq) => write({ seq, atMs: 1_000 + 10 * seq, quorum: 1, delayMs: { n2: 5 } }));
+  const { feed } = after(
+    writesLine(
+      6_000,
+      writes.map((each, seq) => (seq < 397 ? each : { ...each, lostMs: 500 })),
+    ),
+  );
+  const { columns } = columnsOf(feed, makeCluster({ rate: 100, epoch: 2 }), { nowMs: 6_000, speed: 1 }, 6);
+  expect(columns.filter(({ fate }) => fate === 'lost').map(({ write }) => write.version)).toEqual(['1.397', '1.398', '1.399']);
+  expect(columns).toHaveLength(6);
+});
+
+const led = { leader: 'n4', lastLeader: 'n4', epoch: 2, rate: 1, writesPerSecond: 1 } as const;
+const restarted = clusterLine(605_000, led);
+const raised = clusterLine(604_000, { ...led, away: { n2: 'stopped' }, quorum: 4 });
+
+test.for([
+  ['nothing is done', [], [1, 'lost', 1]],
+  ['the quorum changes', [raised], [0, 'acknowledged', 5]],
+  ['its holder returns', [restarted], [1, 'lost', 0]],
+  ['its holder returns after another change', [raised, clusterLine(605_000, { ...led, quorum: 4 })], [1, 'lost', 0]],
+  ['a node fails after its rollback', [restarted, clusterLine(606_000, { ...led, away: { n6: 'paused' } })], [0, 'acknowledged', 6]],
+  [
+    'its holder has rolled it back, and returns a second time',
+    [restarted, clusterLine(606_000, { ...led, away: { n2: 'stopped' } }), clusterLine(607_000, led)],
+    [0, 'acknowledged', 6],
+  ],
+  [
+    'the leader restarts after its rollback',
+    [restarted, clusterLine(606_000, { ...led, leader: null, away: { n4: 'stopped' } }), clusterLine(607_000, { ...led, epoch: 3 })],
+    [0, 'acknowledged', 6],
+  ],
+] as const)('the first column, ten minutes after a loss, if %s', ([, more, expected]) => {
   const gone = { ...write({ seq: 1, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000 };
-  const led = { leader: 'n4', lastLeader: 'n4', epoch: 2, rate: 1, writesPerSecond: 1 } as const;
-  const later = Array.from({ length: 300 }, (_, seq) => {
+  const later = Array.from({ length: 600 }, (_, seq) => {
     const atMs = 4_000 + 1_000 * seq;
-    return writesLine(atMs, [{ ...makeWrite(seq, atMs, [5, 5, 5, 5, 5], 1), version: `2.${seq}` }]);
+    return writesLine(atMs, [{ ...makeWrite(seq, atMs, [null, 5, 5, 5, 5], 1), version: `2.${seq}` }]);
   });
-  const events = [
-    inStep(0),
-    clusterLine(500),
-    writesLine(2_500, [gone]),
-    clusterLine(3_000, { ...led, away: { n2: 'stopped' } }),
-    ...later,
-  ];
-  const firstAt = (beganMs: readonly number[], ...more: readonly PageEvent[]) => {
-    const { feed } = after(...events, ...more);
-    const { columns, kept } = columnsOf(feed, feed.clusters.at(-1)?.cluster ?? makeCluster(), { nowMs: 310_000, speed: 1, beganMs }, 20);
-    return [columns.length, kept, columns[0]?.fate, NODES.filter((_, index) => columns[0]?.has[index]).length];
-  };
-  const restarted = clusterLine(305_000, led);
-  expect(firstAt([0, 10_000, 20_000, 30_000])).toEqual([20, 1, 'lost', 1]);
-  expect(firstAt([0, 10_000, 20_000, 30_000], restarted)).toEqual([20, 1, 'lost', 0]);
-  expect(firstAt([0, 10_000, 20_000, 30_000, 306_000], restarted)).toEqual([20, 0, 'acknowledged', 6]);
+  const loss = [clusterLine(500), writesLine(2_500, [gone]), clusterLine(3_000, { ...led, away: { n2: 'stopped' } })];
+  const { feed } = after(...loss, ...later, ...more);
+  const { columns, kept } = columnsOf(feed, feed.clusters.at(-1)?.cluster ?? makeCluster(), { nowMs: 610_000, speed: 1 }, 20);
+  expect(columns).toHaveLength(20);
+  expect([kept, columns[0]?.fate, columns[0]?.has.filter(Boolean).length]).toEqual(expected);
 });

@@ -4,7 +4,7 @@
  */
 
 import { type ComponentChildren, isValidElement, type VNode } from 'preact';
-import { expect, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { columnsOf, type Matrix } from '../../../src/pages/browser/matrix.ts';
 import { type Brush, paintLinks, paintMinute } from '../../../src/pages/browser/paint.ts';
@@ -22,6 +22,11 @@ import { stateAt } from './minute.ts';
 const WIDTH = 120;
 const REM = 20;
 
+beforeEach(() => {
+  vi.stubGlobal('location', new URL('file:///home/ada/playground.html'));
+  onTestFinished(() => void vi.unstubAllGlobals());
+});
+
 let calls: string[] = [];
 const control = (name: string) => (arg: unknown) => {
   const text = JSON.stringify(arg) ?? '';
@@ -34,7 +39,7 @@ const controls = Object.fromEntries(
 /** Returns what the element's event does. */
 function effectOf(handler: (event: unknown) => void): string {
   calls = [];
-  handler({ currentTarget: { value: '50', closest: () => null } });
+  handler({ currentTarget: { value: '50', closest: () => null, blur: () => {} }, preventDefault: () => {} });
   return ` → ${calls.join(', ').replaceAll('"', '')}`;
 }
 
@@ -128,8 +133,8 @@ function showCommand(what: 'page' | 'links' | 'chart'): Command {
       const matrix: Matrix =
         shown.cluster === null ? { stride: 1, columns: [] } : columnsOf(shown.feed, shown.cluster, { nowMs: shown.nowMs, speed }, 4);
       if (what !== 'page') return painted(what, shown as ShownWithCluster, matrix).join('\n');
-      const link = source === 'simulated' ? () => ({ url: 'URL', clicks: 2 }) : null;
-      return linesOf(view(shown, matrix, { ...controls, link })).join('\n');
+      const link = source === 'simulated' ? () => ({ hash: '#RUN', clicks: 2 }) : null;
+      return linesOf(view(shown, matrix, { ...controls, link, openLink: link && control('openLink') })).join('\n');
     },
   });
 }

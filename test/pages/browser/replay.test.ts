@@ -1,8 +1,10 @@
 /** "Same failures, but wait for 2": a run that loses acknowledged writes, once more with another quorum. */
 import { expect, test } from 'vitest';
+import type { ShownCluster } from '../../../src/cluster/model/dashboard-protocol.ts';
 import { compare } from '../../../src/pages/browser/compared.ts';
+import { costsOf } from '../../../src/pages/browser/costs.ts';
 import { countAgain, type Replaying, simulateAgain, withQuorum } from '../../../src/pages/browser/replay.ts';
-import type { Feed } from '../../../src/pages/browser/state.ts';
+import { type Feed, feedAt } from '../../../src/pages/browser/state.ts';
 import { readRun } from '../../cluster/simulation/random-run.ts';
 
 const UNTIL_MS = 9_200;
@@ -45,6 +47,25 @@ test('both runs have the same writes and delays, so only the quorum explains the
   const [one, two] = compared?.runs.map(({ latencyMs }) => latencyMs ?? 0) ?? [];
   expect(one).toBeLessThan(25);
   expect(two).toBeGreaterThan(900);
+});
+
+test('the price is that of the list of quorums, also if the quorum was lowered just before the failure', () => {
+  const run = readRun('followers=5 quorum=2 delay=0-200 rate=5\n20000 quorum 0\n20250 partition n1\n23000 promote n2 --force');
+  const first = ended(simulateAgain(run, 'first', 24_000));
+  const [none, one] = compare(first, ended(countAgain(first, 1)), 1)?.runs.map(({ latencyMs }) => latencyMs) ?? [];
+  const before = feedAt(first, 20_200);
+  const listed = costsOf(before, before.clusters.at(-1)?.cluster as ShownCluster).map(({ measuredMs }) => measuredMs ?? 0);
+  expect([none, one]).toEqual([listed[0], expect.closeTo(listed[1] ?? 0, -1)]);
+});
+
+test('only the last loss is compared', () => {
+  const again = '12000 restart n1\n12000 restart n2\n20000 kill n3\n20000 kill n2\n22000 promote n4 --force';
+  const run = readRun(`followers=5 quorum=1 delay=1000,n2=20 rate=5\n7000 kill n1\n7000 kill n2\n9000 promote n3 --force\n${again}`);
+  const first = ended(simulateAgain(run, 'first', 23_000));
+  const compared = compare(first, ended(countAgain(first, 2)), 2);
+  const lost = compared?.runs[0].columns.filter((column) => column?.fate === 'lost');
+  expect(new Set(lost?.map((column) => column?.write.version[0]))).toEqual(new Set(['2']));
+  expect(compared?.runs.map((each) => each.lost)).toEqual([lost?.length, 0]);
 });
 
 test('every lower quorum of the run is raised, the first one too, and no higher one changes', () => {

@@ -131,7 +131,7 @@ export function openPage(hash: string, texts: Readonly<Record<string, string>>) 
       createElementNS: (_: string, name: string) => new SmallElement(name),
       createTextNode: (data: string) => Object.assign(new SmallNode(), { data }),
     }),
-    location: { hash, protocol: 'file:', hostname: '', pathname: '/', href: '' },
+    location: { hash, protocol: 'file:', hostname: '', pathname: '/', href: 'file:///home/ada/playground.html' },
     history: { replaceState: (_state: null, _title: string, to: string) => (globals.location.hash = to.replace(/^\//, '')) },
     performance: { now: () => nowMs },
     setTimeout: (call: () => void, ms: number) => [...timers.add({ atMs: nowMs + ms, call })].at(-1),

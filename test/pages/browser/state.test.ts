@@ -21,19 +21,32 @@ test('the writes of a cluster that was made again are the newest, though their v
   expect(state.feed.writes.map(({ version, atMs }) => `${version} at ${atMs}`)).toEqual(['1.2 at 950', '1.1 at 4900']);
 });
 
-test('what is older than a minute is forgotten, but not the state in which the minute began', () => {
-  const state = after(
-    clusterLine(1_000, { quorum: 1 }),
-    clusterLine(2_000, { quorum: 2 }),
-    writesLine(2_000, [makeWrite(1, 1_900, DELAYS)]),
-    { kind: 'mark', atMs: 2_000, text: 'quorum 1 → 2', nodes: [] },
-    { kind: 'mark', atMs: 70_000, text: 'quorum 2 → 3', nodes: [] },
-    clusterLine(70_000, { quorum: 3 }),
-    writesLine(70_000, []),
-  );
-  expect(state.feed.clusters.map(({ cluster }) => cluster?.quorum)).toEqual([2, 3]);
-  expect(state.feed.writes).toEqual([]);
-  expect(state.feed.marks.map(({ text }) => text)).toEqual(['quorum 2 → 3']);
+test('of what is older than a minute, the newest states stay, and the newest writes of the last two epochs', () => {
+  const epoch = (number: number) => {
+    const writes = Array.from({ length: 500 }, (_, seq) => ({
+      ...makeWrite(seq, 1_000 * number + seq, DELAYS),
+      version: `${number}.${seq}`,
+    }));
+    return writesLine(1_000 * number + 500, writes);
+  };
+  const states = Array.from({ length: 150 }, (_, quorum) => clusterLine(quorum, { quorum }));
+  const { feed } = after(...states, epoch(1), epoch(2), epoch(3), clusterLine(600_000), writesLine(600_000, []));
+  expect([feed.clusters.length, feed.clusters[0]?.cluster?.quorum]).toEqual([101, 50]);
+  expect([feed.writes.length, ...[0, 399, 400, 799].map((at) => feed.writes[at]?.version)]).toEqual([
+    800,
+    '2.100',
+    '2.499',
+    '3.100',
+    '3.499',
+  ]);
+});
+
+test('a restart is no longer in progress once its node is back, and only a leader is missing', () => {
+  const sent = after({ kind: 'sent', action: { kind: 'restart', nodes: 'n1' } });
+  const pendingAfter = (changes: Parameters<typeof clusterLine>[1]) => step(sent, clusterLine(1_000, changes)).pending?.kind;
+  expect(pendingAfter({ leader: null, away: { n1: 'stopped' } })).toBe('restart');
+  expect(pendingAfter({ leader: 'n2', away: { n1: 'catching up' } })).toBe('restart');
+  expect(pendingAfter({ leader: null, away: { n2: 'stopped' } })).toBeUndefined();
 });
 
 test('a state in which only numbers have changed keeps the time when it began', () => {

@@ -54,7 +54,7 @@ goldenTests(import.meta, async () => {
     kill: command({
       args: { nodes: text },
       run: ({ nodes }) =>
-        after(async () => said.push(JSON.stringify(await way.act({ kind: 'kill', nodes }, { nowMs: 0, isStill: false })))),
+        after(async () => said.push(JSON.stringify(await way.act({ kind: 'kill', nodes }, { nowMs: 0, oldestMs: 0, isStill: false })))),
     }),
   };
   return { commands };

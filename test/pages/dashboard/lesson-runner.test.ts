@@ -26,7 +26,7 @@ test('a step that two tabs answer runs once, and the next one begins only after 
   expect(performed).toEqual(['kill n3', 'kill n2']);
   expect(runner.line.position).toMatchObject({ at: 0, guess: 2, isDone: true, results: { 0: true } });
   for (const request of [{ at: 1 }, { at: 1 }, { at: 0, guess: 1 }]) await runner.advance(request);
-  expect(runner.line.position).toMatchObject({ at: 1, guess: null, isDone: false, beganMs: { length: 2 } });
+  expect(runner.line.position).toMatchObject({ at: 1, guess: null, isDone: false });
 });
 
 test('the next step can begin after an action has thrown', async () => {

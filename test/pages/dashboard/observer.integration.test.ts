@@ -16,7 +16,7 @@ test('the dashboard names an unreachable leader that a follower reports', async 
     find: () => remote,
     feed: new DashboardFeed(),
     rate: () => 0,
-    lost: () => null,
+    lostIn: () => null,
     onLines: (lines) => {
       shown = lines.findLast((line) => line.kind === 'cluster')?.cluster ?? shown;
     },

@@ -65,7 +65,7 @@ class Session {
 
   #startClients(): Writer {
     const find = () => loadState('default', this.#home.path);
-    const observer = new Observer({ find, feed: new DashboardFeed(), rate: () => 0, lost: () => null, onLines: () => undefined });
+    const observer = new Observer({ find, feed: new DashboardFeed(), rate: () => 0, lostIn: () => null, onLines: () => undefined });
     const ended = new AbortController();
     const observing = observer.run(ended.signal);
     const writer = new Writer(() => observer.leaderUrl, WRITES_PER_SECOND);
