@@ -76,3 +76,19 @@ export async function followAgain(page: Page): Promise<void> {
   await page.getByRole('slider').fill('60000');
   await button(page, 'Continue').press('Enter');
 }
+
+/** Waits until the timeline has no mark with this text that is younger. */
+export async function untilOlderThan(page: Page, text: string, seconds: number): Promise<void> {
+  const marks = page.locator('.minute li', { hasText: text });
+  await marks.first().waitFor({ state: 'attached' });
+  const isOld = async () => (await marks.allTextContents()).every((mark) => Number.parseInt(mark, 10) >= seconds);
+  await until(`“${text}” is ${seconds} s old`, isOld, 1_000 * seconds + TIMEOUT_MS, 500);
+}
+
+/** Expects that the picture has a ✗, and accounts for every write that the headline counts as lost. */
+export async function expectLossCounted(page: Page): Promise<void> {
+  await page.locator('.column.lost').first().waitFor();
+  const unaccounted = `Number(/\\d+/.exec(document.querySelector('h1').innerText)) - document.querySelectorAll('.column.lost').length -
+    Number(/(\\d+) lost writes? (?:is|are) not shown/.exec(document.body.innerText)?.[1] ?? 0)`;
+  await expect.poll(() => page.evaluate(unaccounted)).toBe(0);
+}

@@ -18,7 +18,7 @@ import { put } from '../../support/raw-http.ts';
 import { requireBrowser } from '../../support/require.ts';
 import { sharedHome } from '../home-per-test.ts';
 import { findNews, followAgain } from './browser.ts';
-import { urlOf } from './url-of.ts';
+import { urlOf } from './dashboard-process.ts';
 
 const WIDE = { width: 1280, height: 720 };
 /** Longer than a busy machine needs to start a node and to tell of it. */

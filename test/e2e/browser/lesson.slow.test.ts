@@ -5,8 +5,8 @@ import { allLessons, isRead } from '../../../src/pages/lesson-files.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
-import { button, findNews, followAgain, useBrowser } from './browser.ts';
-import { urlOf } from './url-of.ts';
+import { button, expectLossCounted, followAgain, says, untilOlderThan, useBrowser } from './browser.ts';
+import { startDashboard } from './dashboard-process.ts';
 
 /** Longer than a busy machine needs to start nodes and to look at them. */
 const TIMEOUT_MS = 60_000;
@@ -16,14 +16,9 @@ const { newPage } = useBrowser();
 /** Starts the dashboard for the current test. */
 async function startLesson(name: string) {
   const home = homeOfTest();
-  const dashboard = home.start(['dashboard', '--lesson', name, '--port', `${await freePorts(1)}`, '-o', 'json']);
-  const ended = new Promise((resolve) => dashboard.once('close', resolve));
-  onTestFinished(async () => {
-    dashboard.kill('SIGINT');
-    await ended;
-    expect(listNames(home.path)).toEqual([]);
-  });
-  return { home, url: await urlOf(dashboard) };
+  onTestFinished(() => expect(listNames(home.path)).toEqual([]));
+  const { url } = await startDashboard(home, ['--lesson', name, '--port', `${await freePorts(1)}`]);
+  return { home, url };
 }
 
 /** Continues a paused picture, and waits until more writes have passed than it has columns, unless the cluster takes none. */
@@ -96,7 +91,13 @@ test('with a quorum of 1, writes that two nodes have acknowledged are lost', asy
   await page.getByText(/^Only n1 and n2 have the last acknowledged writes \(about \d+\)/).waitFor();
   await next();
   await guess('an older value');
-  await findNews(page, /^At least \d+ writes are lost, though the client was told “stored”.*Same failures/s);
+  // The class discusses the loss, and the projector has a page of its own.
+  await says(page, /^At least \d+ writes are lost/);
+  await runPastWidth(page);
+  await untilOlderThan(page, 'n3 leads', 15);
+  await page.reload();
+  await says(page, /^At least \d+ writes are lost, though the client was told “stored”.*Same failures/s);
+  await expectLossCounted(page);
   // n3 lacks the writes of the last two seconds.
   expect(Number(/\d+/.exec(await page.locator('h1').innerText())?.[0])).toBeGreaterThanOrEqual(5);
   // What another quorum would have kept follows from the acks of the real nodes.
