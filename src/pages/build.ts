@@ -15,7 +15,7 @@ import { allLessons, elementOf } from './lesson-files.ts';
 import { PLAYGROUND_FILE } from './playground-file.ts';
 
 /** The bundled packages whose licences the page embeds. */
-const NOTICES = ['preact', 'sorted-btree'];
+const NOTICES = ['preact', 'sorted-btree', 'tinyqueue'];
 
 const TITLE = 'Lose an acknowledged write: a replication playground';
 const DESCRIPTION =
