@@ -18,16 +18,7 @@ import { documentOf } from '../../../src/bench/report/report.ts';
 import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
-import {
-  makeBenchRun,
-  makeDurabilityDocument,
-  makeRun,
-  makeStale,
-  markOf,
-  quorumSweep,
-  RUNS,
-  singleLoad,
-} from '../../bench/report/run-fixture.ts';
+import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../../bench/report/run-fixture.ts';
 import { seriousViolations } from '../../support/accessibility.ts';
 import { CHROME, hasBrowser } from '../../support/browser-path.ts';
 import { requireOrSkip } from '../../support/require.ts';
@@ -146,9 +137,7 @@ test('a window of 1280 px cuts off no table of a scenario whose loads differ in 
 
 test('in a window of 1280 px, a timeline has the whole width, so that its text can be read', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
-  const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '2'] }), singleLoad('crash')];
-  const atMs = makeRun({ sweeps }).result.sweeps[1]!.results[0]!.began_ms + 500;
-  const { charts, forPhones = [], html } = pageOf(makeRun({ sweeps, marks: [markOf('quorum', 'quorum 3', atMs)] }).input, '');
+  const { charts, forPhones = [], html } = pageOf(makeBenchRun({ quorums: [3] }).input, '');
   await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
   const scale = await tab.evaluate<number>(`

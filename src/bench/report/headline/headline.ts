@@ -45,7 +45,7 @@ export function loadsHeadline(run: Run): Headline {
   return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
 }
 
-/** The verdict of `bench` says why it failed. A comparison of engines goes on after an engine has failed, so its headline names that one. */
+/** For a benchmark of one engine, the verdict says why it failed. */
 function failureOf(run: Run): readonly string[] {
   if (isScenario(run)) return failureSentences(run);
   return run.compares_engines ? explainSteps(run) : [];

@@ -166,7 +166,13 @@ const COLUMNS: readonly LoadColumn[] = [
 export function valueColumns(loads: readonly LabelledLoad[], groups: readonly ColumnGroup[]): LoadColumn[] {
   const plan = { loads, exposure: exposureOf(loads), writes: loads.some(hasWrites), reads: loads.some(hasReads) };
   const shown = COLUMNS.filter(({ group, isShown }) => (group === undefined || groups.includes(group)) && (isShown?.(plan) ?? true));
-  return shown.map((column) => (column.isOfWholeLoad ? { ...column, value: (line) => (line.phase ? '' : column.value(line)) } : column));
+  // Beside the columns of failures, a phone has no room for the median and p99.
+  const hasFailures = Object.values(plan.exposure).includes(true);
+  return shown.map((column) => ({
+    ...column,
+    ...(hasFailures && column.priority !== undefined && { isBrief: false }),
+    value: (line) => (column.isOfWholeLoad && line.phase ? '' : column.value(line)),
+  }));
 }
 
 function latency(field: 'mean_ms' | 'median_ms' | 'p95_ms' | 'p99_ms'): LoadColumn['value'] {
