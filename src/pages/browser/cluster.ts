@@ -183,7 +183,11 @@ function differences(loss: Loss, columns: readonly Column[]): string[] {
   const earlier = marked.filter(({ write }) => !loss.writes.includes(write)).length;
   const missing = loss.count - (marked.length - earlier);
   return [
-    ...(missing > 0 ? [`${count(missing, 'lost write')} ${missing === 1 ? 'is' : 'are'} not shown`] : []),
+    ...(missing > 0 ? [notShownText(missing)] : []),
     ...(earlier > 0 ? [`${earlier} ✗ ${earlier === 1 ? 'is' : 'are'} from an earlier loss`] : []),
   ];
+}
+
+export function notShownText(lost: number): string {
+  return `${count(lost, 'lost write')} ${lost === 1 ? 'is' : 'are'} not shown`;
 }

@@ -2,7 +2,7 @@
 import type { VNode } from 'preact';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { count, list } from '../../lib/text.ts';
-import { MARKS } from './cluster.ts';
+import { MARKS, notShownText } from './cluster.ts';
 import { type Compared, type ComparedRun, compare } from './compared.ts';
 import { button, el } from './element.ts';
 import type { Column } from './matrix.ts';
@@ -25,6 +25,7 @@ export function comparison(shown: ShownWithCluster, controls: Controls): Compari
   const compared = replay?.feed ? compare(shown.feed, replay.feed, replay.quorum) : null;
   if (compared === null) return null;
   const { runs, failures, events } = compared;
+  const missing = runs[0].lost - runs[0].columns.filter((column) => column?.fate === 'lost').length;
   const same = failures === 1 ? 'the same failure' : `the same ${failures} failures`;
   return {
     ...said(compared),
@@ -36,6 +37,7 @@ export function comparison(shown: ShownWithCluster, controls: Controls): Compari
       el(
         'p',
         { class: 'legend' },
+        missing > 0 ? el('strong', { class: 'uncounted' }, notShownText(missing)) : null,
         key('✓', 'acknowledged'),
         key('!', 'the client got an error'),
         key('✗', 'acknowledged, and lost'),

@@ -64,6 +64,8 @@ export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCl
     // A node that returns after a change of the leader rolls back what the new leader lacks.
     const isDiscarded = isInherited && (fate === 'lost' || (fate === 'failed' && !wasCollected()));
     const has = cluster.nodes.map((node, index) => {
+      // Without a leader, the node itself has reported that. A leader also assumes it of a node that it has not reached yet.
+      if (node.isBlank && cluster.leader === null) return false;
       const { sinceMs, epoch } = complete[index] as Completeness;
       if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node) && epoch <= epochOf(write);
       return hasConfirmed(moment, node) || hasCaughtUp(moment, node, sinceMs);

@@ -114,6 +114,12 @@ test('the picture says how many lost writes it does not show', async () => {
   const page = await open('#quorum=1+delay=2000,n2=5+rate=40+until=9100;7000+kill+n1;7500+kill+n2;9000+promote+n3+--force', PHONE);
   await says(page, /^\d\d writes are lost/);
   await expectLossCounted(page);
+  const lost = Number.parseInt(await page.locator('h1').innerText(), 10);
+  await button(page, 'Same failures, but wait for 2').tap();
+  await says(page, /^Waiting for 2 followers loses nothing/);
+  expect(await page.locator('.uncounted').innerText()).toBe(
+    `${lost - (await page.locator('.fate.lost').count())} lost writes are not shown`,
+  );
 });
 
 test('a double click on a power button only kills the node', async () => {

@@ -82,6 +82,13 @@ test('a new leader has what it could collect; what it lacks is lost, and stays o
   ]);
 });
 
+test('a node that has returned without its data has no write', () => {
+  const cluster = makeCluster({ leader: null });
+  const nodes = cluster.nodes.map((node) => (node.id === 'n6' ? node : { ...node, isBlank: true }));
+  const emptied = { kind: 'cluster', atMs: 3_000, cluster: { ...cluster, nodes } } as const;
+  expect(columnsAt(4_000, clusterLine(500), writesLine(2_500, [slow]), emptied)[0]?.storedOn).toEqual(['n6']);
+});
+
 test('what a node lacks can be counted in the picture', () => {
   const { feed } = after(
     clusterLine(500),
