@@ -1,5 +1,6 @@
 /** Which clusters wait for the disk, and what `bench` says if it is slow. */
-import { join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import type { BenchResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
@@ -40,4 +41,24 @@ test('SQLite has synchronous=FULL until fsync is disabled', async () => {
     disableFsync();
     console.log(before, level());`;
   expect((await execa(process.execPath, ['-e', program, join(homeOfTest().path, 'data.sqlite')])).stdout).toBe('FULL OFF');
+});
+
+test('a leader has a writer thread only if it syncs', async () => {
+  const store = new URL('../../../src/store/node/store', import.meta.url);
+  const program = `import { disableFsync } from '${store}/fsync.ts';
+    import { openSqliteStore } from '${store}/sqlite.ts';
+    let threads = 0;
+    process.on('worker', () => threads++);
+    async function threadsAfterLeading(hasWriterThread) {
+      const store = await openSqliteStore({ dataDir: process.argv[2], hasWriterThread });
+      store.lead();
+      await store.close();
+      return threads;
+    }
+    const counts = [await threadsAfterLeading(true), await threadsAfterLeading(false)];
+    disableFsync();
+    console.log(...counts, await threadsAfterLeading(true), await threadsAfterLeading(false));`;
+  const file = join(homeOfTest().path, 'lead.mjs');
+  writeFileSync(file, program);
+  expect((await execa(process.execPath, [file, join(dirname(file), 'data')])).stdout).toBe('1 2 2 2');
 });

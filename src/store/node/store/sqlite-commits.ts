@@ -1,6 +1,6 @@
 /**
- * Decides which thread commits to the data file. A leader has a writer thread. A follower writes
- * in the main thread, and gets a writer thread when it becomes the leader; until that runs, it goes on in the main thread.
+ * Decides which thread commits to the data file. A leader that syncs has a writer thread. A follower writes in the main thread, and gets
+ * a writer thread when it becomes such a leader; until that runs, it goes on in the main thread.
  *
  * A follower reads and writes on one connection, for which the file is locked. SQLite then needs no locks for single transactions.
  *

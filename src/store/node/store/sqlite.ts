@@ -15,7 +15,7 @@ import { CommitMark } from './commit-mark.ts';
 import { lockDirectory } from './directory.ts';
 import type { DiskFault } from './disk-fault.ts';
 import { storageError } from './file-errors.ts';
-import { syncDirectory } from './fsync.ts';
+import { isFsyncEnabled, syncDirectory } from './fsync.ts';
 import { migrateDirectory } from './migration/directory.ts';
 import { RollbackFile } from './rollback-file.ts';
 import { SqliteCommits } from './sqlite-commits.ts';
@@ -29,7 +29,8 @@ export interface SqliteOptions {
   readonly dataDir: string;
   /**
    * True to write in a thread of its own. A leader needs this, because waiting for the disk would make its simulated delays inexact. A
-   * follower has nothing else to do meanwhile, and needs 13 MB and some CPU time less without the thread.
+   * follower has nothing else to do meanwhile, and needs 13 MB and some CPU time less without the thread. A store without fsync never has one,
+   * because its commits take less time than handing them over.
    */
   readonly hasWriterThread: boolean;
   /** A simulated fault of the disk, for tests. */
@@ -49,7 +50,7 @@ export async function openSqliteStore(options: SqliteOptions): Promise<SqliteSto
   let mark: CommitMark | undefined;
   try {
     await migrateDirectory(options.dataDir, { onStep: options.onMigrationStep });
-    commits = await SqliteCommits.open(file, options.hasWriterThread, options.fault ?? null);
+    commits = await SqliteCommits.open(file, options.hasWriterThread && isFsyncEnabled(), options.fault ?? null);
     mark = new CommitMark(options.dataDir, decodePosition(commits.reader.nodeRow()));
     const unseen = await UnseenRollbacks.load(options.dataDir);
     await syncDirectory(options.dataDir);
@@ -194,7 +195,7 @@ export class SqliteStore implements Store {
 
   /** Called when this node becomes the leader. Moves the commits to a writer thread, so that they do not block the event loop. */
   lead(): void {
-    this.#commits.moveToThread();
+    if (isFsyncEnabled()) this.#commits.moveToThread();
   }
 
   /**
