@@ -6,8 +6,10 @@
  * A round is a whole row, with the change of the settings before it, and the comparison and the trace after it. When these happen for
  * the first time, V8 discards code that it has optimised for writes.
  *
- * A row is *dominated by overhead* if its model (`modelMs`) is less than what kvctl itself adds to a write. Only such rows need a
- * rehearsal.
+ * A row is *dominated by overhead* if its model (`modelMs`) is less than what kvctl itself adds to a write. If all rows of a cluster are
+ * *dominated by their delays* instead, the speed of the code matters less than the cores that V8's compilers take during a row. Such a
+ * cluster *compiles ahead*: V8 optimises early during the warm-up, which ends with two short rounds, and then stops
+ * (`npm run bench overhead`).
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -18,9 +20,13 @@ import type { MeasureStep } from './plan.ts';
 export interface Rehearsal {
   readonly round: MeasureStep;
   readonly maxRounds: number;
+  /** True if the nodes and kvctl compile early, and stop after the last round. */
+  readonly compilesAhead: boolean;
 }
 
-export const ROUND_WRITES = 5_000;
+const ROUND_WRITES = 5_000;
+/** The rounds of a cluster that compiles ahead are a part of the writes of its warm-up. */
+const AHEAD = { rounds: 2, shareOfWrites: 1 / 5, delay: '0-10', minClients: 10 } as const;
 const ROUND_TIMEOUT_MS: Ms = 10_000;
 const MAX_ROUNDS = 20;
 /** The limit on the values of all rounds together. Values of 1 KiB still get every round. */
@@ -32,6 +38,8 @@ const COLD_REQUEST_MS: Ms = 1;
 /** A rate is steady if the last 3 rounds were at most 3 % faster than the best round before them. A single round varies too much. */
 const STEADY_ROUNDS = 3;
 const MIN_GAIN = 1.03;
+/** With this margin, the processors are idle most of the time, so that slower code does not make writes queue. */
+const MIN_WAIT_PER_OVERHEAD = 5;
 
 /**
  * Returns null if none of these rows, which run on one cluster, needs a rehearsal. A rehearsal has at most as many writes as the rows that
@@ -45,7 +53,21 @@ export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehea
   if (first === undefined) return null;
   const maxWrites = Math.min(writes, MAX_BYTES / first.load.valueBytes);
   const maxRounds = Math.min(MAX_ROUNDS, Math.floor(maxWrites / ROUND_WRITES));
-  return maxRounds === 0 ? null : { round: toRound(first, keys), maxRounds };
+  const round = toRound(first, { writes: ROUND_WRITES, keys, clients: clientsOf(first), delay: first.network?.delay ?? '0' });
+  return maxRounds === 0 ? null : { round, maxRounds, compilesAhead: false };
+}
+
+/** Returns null unless all of these rows, which run on one cluster, are dominated by their delays. `writes` are those of the warm-up. */
+export function planCompilingAhead(rows: readonly MeasureStep[], keys: number, writes: number): Rehearsal | null {
+  const [first] = rows;
+  const roundWrites = Math.floor(writes * AHEAD.shareOfWrites);
+  if (first === undefined || roundWrites === 0 || !rows.every(isDominatedByDelays)) return null;
+  const round = toRound(first, { writes: roundWrites, keys, clients: Math.max(clientsOf(first), AHEAD.minClients), delay: AHEAD.delay });
+  return { round, maxRounds: AHEAD.rounds, compilesAhead: true };
+}
+
+export function maxWritesOf({ round, maxRounds }: Rehearsal): number {
+  return maxRounds * (round.load.writes ?? 0);
 }
 
 /** `rates` are those of the rounds so far. */
@@ -74,17 +96,30 @@ function isDominatedByOverhead(row: MeasureStep): boolean {
   return row.modelMs !== null && row.modelMs < overheadMs(row) && !hasLoss;
 }
 
+/** A read has no simulated delay, and an action runs code that no round has run. Both need the compilers. */
+function isDominatedByDelays({ modelMs, load, during }: MeasureStep): boolean {
+  if (modelMs === null || load.readShare > 0 || during.length > 0) return false;
+  return modelMs >= MIN_WAIT_PER_OVERHEAD * Math.max(REQUEST_OVERHEAD_MS, connectionsOf(load, modelMs) * WRITE_COST_MS);
+}
+
 function plannedWrites(row: MeasureStep): number {
   const requests = expectedRequests(row.load, clientsOf(row) * COLD_REQUEST_MS);
   return Math.round(requests * (1 - row.load.readShare));
 }
 
+interface RoundLoad {
+  readonly writes: number;
+  readonly keys: number;
+  readonly clients: number;
+  readonly delay: string;
+}
+
 /** A round has no actions. It is a closed loop, because the rate of an open loop does not show how fast the nodes are. */
-function toRound(row: MeasureStep, keys: number): MeasureStep {
+function toRound(row: MeasureStep, { writes, keys, clients, delay: delayText }: RoundLoad): MeasureStep {
   const { executor, rate, stages, start, warmup } = LAB_LOAD;
-  const closedLoop = { executor, rate, stages, start, warmup, concurrency: clientsOf(row) };
-  const size = { writes: ROUND_WRITES, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(keys, MAX_KEYS) };
-  const delay = parseDelays(row.network?.delay ?? '0');
+  const closedLoop = { executor, rate, stages, start, warmup, concurrency: clients };
+  const size = { writes, durationMs: ROUND_TIMEOUT_MS, keys: Math.min(keys, MAX_KEYS) };
+  const delay = parseDelays(delayText);
   const network = { nodes: 'followers', delay: delay.ok ? delay.value : null, loss: 0 };
   // The other steps of the scenario do not concern a round.
   const { restores, skipsWait, parityWithinMs, ...own } = row;
@@ -93,6 +128,6 @@ function toRound(row: MeasureStep, keys: number): MeasureStep {
     set: { quorum: row.quorum, network },
     load: { ...row.load, ...closedLoop, ...size },
     during: [],
-    expectedMs: (ROUND_WRITES * overheadMs(row)) / clientsOf(row),
+    expectedMs: (writes * overheadMs(row)) / clients,
   };
 }

@@ -19,7 +19,7 @@ import {
   rowsOf,
   storeOfCluster,
 } from './plan.ts';
-import { describeEarlyEnd, planRehearsal, type Rehearsal, ROUND_WRITES } from './rehearsal.ts';
+import { describeEarlyEnd, maxWritesOf, planCompilingAhead, planRehearsal, type Rehearsal } from './rehearsal.ts';
 
 export interface WarmUpPlan {
   readonly writes: number;
@@ -67,8 +67,10 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const writes = plan.isWarm ? filledKeys : coldWrites;
   // A rehearsal is a part of the default warm-up, so a user who has chosen the number of writes gets none.
   const mayRehearse = !keepsDelays && initialWarmUp === undefined;
+  const ahead = mayRehearse ? planCompilingAhead(rows, load.keys, writes) : null;
+  if (ahead !== null) return { writes: writes - maxWritesOf(ahead), load, filledKeys, keepsDelays, rehearsal: ahead, maxWrites: writes };
   const rehearsal = mayRehearse ? planRehearsal(rows, load.keys) : null;
-  return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal?.maxRounds ?? 0) * ROUND_WRITES };
+  return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal === null ? 0 : maxWritesOf(rehearsal)) };
 }
 
 /** Returns how many writes warm up a cluster by default, apart from filling its keys. A plan that measures no time needs none. */
@@ -154,7 +156,9 @@ function warmUpsOf(plan: ClusterExperiment): WarmUpPlan[] {
 /** The planner's estimate lacks this time, because it depends on `--initial-warmup`. */
 export function expectedRehearsalMs(plan: ClusterExperiment): Ms {
   const rehearsals = warmUpsOf(plan).flatMap(({ rehearsal }) => rehearsal ?? []);
-  return rehearsals.reduce((sum, { round, maxRounds }) => sum + maxRounds * round.expectedMs, 0);
+  return rehearsals
+    .filter(({ compilesAhead }) => !compilesAhead)
+    .reduce((sum, { round, maxRounds }) => sum + maxRounds * round.expectedMs, 0);
 }
 
 /** Returns the title of the first warm-up in the progress of a run; none if it has no writes. */

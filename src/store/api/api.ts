@@ -5,8 +5,10 @@
  *
  * The schemas use zod/mini, because short commands such as `kvctl get` load them at each start (`npm run bench start`).
  */
+
 import * as z from 'zod/mini';
 import english from 'zod/v4/locales/en.js';
+import { COMPILER_MODES } from '../../lib/compiler-mode.ts';
 import { damageReport } from './damage.ts';
 import { STORES } from './store.ts';
 
@@ -385,6 +387,8 @@ export const rolledBackHeader = z.object({ node: z.string() });
 /** The body of `POST /admin/rolled-back`: how many of the node's `unseen_rollbacks` an operator has seen, the oldest first. */
 export const seenRequest = z.strictObject({ seen: z.int().check(z.gte(0)) });
 export const seenResponse = z.object({ node: z.string(), unseen_rollbacks: z.int() });
+
+export const compilerResponse = z.object({ node: z.string(), mode: z.enum(COMPILER_MODES) });
 
 const oneWay = described(
   z.nullable(z.enum(['in', 'out'])),

@@ -2,7 +2,9 @@
  * The public operations of the HTTP API, for a node and for the gateway of a database. Routes, the checks of requests and the OpenAPI
  * description are made from this table. It only names the schemas of api.ts, because zod takes 10 MB and most nodes never need it.
  */
+
 import type * as z from 'zod/mini';
+import { COMPILER_MODES } from '../../lib/compiler-mode.ts';
 import type * as Api from './api.ts';
 import { anyText, flag, integer, oneOf, type Parameter, quorum, quorumIn, version, versionOrNone, withDefault } from './parameters.ts';
 import { MAX_LOG_WAIT_MS } from './query.ts';
@@ -194,6 +196,15 @@ export const OPERATIONS = {
     only: BUILT_IN,
     body: { schema: 'seenRequest', example: '{"seen": 3}' },
     response: 'seenResponse',
+  },
+  setCompiler: {
+    method: 'PUT',
+    path: '/admin/compiler',
+    summary: 'Choose when Node optimises the code of this node',
+    only: BUILT_IN,
+    query: { mode: withDefault('usual', oneOf(COMPILER_MODES, 'After few calls of a function, not any more, or as by default')) },
+    isStrict: true,
+    response: 'compilerResponse',
   },
   getFaults: { method: 'GET', path: '/admin/faults', summary: 'Show the injected faults', only: WITH_FAULTS, response: 'faultsResponse' },
   setFaults: {

@@ -9,10 +9,12 @@ import http from 'node:http';
 import https from 'node:https';
 import type * as z from 'zod/mini';
 import { type HttpRequest, type HttpResponse, sendRequest } from '../../io/http.ts';
+import type { CompilerMode } from '../../lib/compiler-mode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import {
   catchUpsResponse,
   collectedSnapshotResponse,
+  compilerResponse,
   type Dump,
   type DumpHeader,
   dumpHeader,
@@ -232,6 +234,10 @@ export class KvClient {
   /** Returns which faults are injected into a node that was started with FAULT_INJECTION=on. */
   faults(url: string): Promise<FaultsResponse> {
     return this.#call({ method: 'GET', url, path: '/admin/faults' }, faultsResponse);
+  }
+
+  async setCompiler(url: string, mode: CompilerMode): Promise<void> {
+    await this.#call({ method: 'PUT', url, path: `/admin/compiler?mode=${mode}` }, compilerResponse);
   }
 
   /** Injects faults into a node that was started with FAULT_INJECTION=on. */

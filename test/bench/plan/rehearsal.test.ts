@@ -25,6 +25,26 @@ test.each([
 });
 
 test.each([
+  { of: 'the default delays', compilesAhead: true },
+  { of: 'the delays of a lab', cluster: { delay: '10-150' }, load: { concurrency: 12 }, compilesAhead: true },
+  { of: 'a sweep in which quorum 1 has a short delay', cluster: { delay: '100,n2=0' }, compilesAhead: false },
+  { of: 'a load that keeps the processors busy', cluster: { delay: '100' }, load: { concurrency: 500 }, compilesAhead: false },
+  { of: 'a load with reads', load: { readShare: 0.5 }, compilesAhead: false },
+  { of: 'a database', cluster: { store: 'redis' }, compilesAhead: false },
+  { of: 'an explicit --initial-warmup', given: { initialWarmUp: 1_500 }, compilesAhead: false },
+])('the cluster of $of compiles ahead: $compilesAhead', ({ cluster, load, given, compilesAhead }) => {
+  const spec = parseSpec({ name: 'test', ...cluster });
+  const planned = planExperiment({
+    cluster: { kind: 'temporary', spec },
+    quorums: null,
+    delay: null,
+    seed: 1,
+    load: { ...LAB_LOAD, ...load },
+  });
+  expect(planned.ok ? (warmUpOf({ ...planned.value, ...given }).rehearsal?.compilesAhead ?? false) : planned).toBe(compilesAhead);
+});
+
+test.each([
   { rates: [100, 100, 100], steady: false },
   { rates: [100, 90, 102, 101], steady: true },
   { rates: [100, 110, 90, 90], steady: false },

@@ -31,7 +31,7 @@ test.each([
   { of: '7 given writes', step: { load: { ...READS, keys: 300 } }, given: 7, writes: 7, filledKeys: 7 },
   { of: '9000 given writes', step: { load: { ...READS, keys: 5_000 } }, given: 9_000, writes: 9_000, filledKeys: 5_000 },
 ])('the warm-up for $of has $writes writes, which fill $filledKeys keys', ({ step, given, writes, filledKeys }) => {
-  expect(warmUpOf(planOf(step, given))).toMatchObject({ writes, filledKeys });
+  expect(warmUpOf(planOf(step, given))).toMatchObject({ maxWrites: writes, filledKeys });
 });
 
 function fillings(step: object, initialWarmUp?: number) {

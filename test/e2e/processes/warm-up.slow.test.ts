@@ -73,6 +73,18 @@ test('a temporary cluster rehearses a row with short delays, records its writes,
   expect(JSON.parse(samples[0] ?? '')).toMatchObject({ version: `1.${summary.initial_warmup_writes + 1}`, quorum: 1, floorMs: 50 });
 });
 
+test('a temporary cluster with long delays rehearses within its 1500 writes, and then has its own settings again', async () => {
+  const folder = join(home.path, 'ahead');
+  const file = join(home.path, 'ahead.yaml');
+  const steps = [{ put: { key: 'a', value: 1 } }, { load: { writes: 1 } }];
+  writeFileSync(file, JSON.stringify({ name: 'ahead', cluster: { followers: 2, quorum: 2, delay: '50' }, steps }));
+  await runHere(home, ['run', file, '--out', folder, '--no-report'], { env });
+  const summary = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
+  expect(summary).toMatchObject({ marks: [], initial_warmup_writes: 1_500 });
+  expect(summary).not.toHaveProperty('rehearsals');
+  expect(JSON.parse(readFileSync(join(folder, 'samples.ndjson'), 'utf8'))).toMatchObject({ version: '1.1502', quorum: 2, floorMs: 50 });
+});
+
 test('after Ctrl-C in the warm-up, the progress does not go on to the first row', async () => {
   // NaN if the leader does not respond.
   const headSeq = async (): Promise<number> => Number(JSON.parse(await succeed(home, 'status', '-o', 'json')).nodes[0].head?.split('.')[1]);

@@ -20,6 +20,7 @@ export const SAMPLES: Readonly<Record<ChangeName, Sample>> = {
   promote: { query: {}, body: { dry_run: true, force: true, quorum: 2, gather: 'all', timeout_ms: 60_000 } },
   setNetwork: { query: {}, body: { seed: 7, nodes: { n2: { delay: '1' } } } },
   markRollbacksSeen: { query: {}, body: { seen: 0 } },
+  setCompiler: { query: { mode: 'usual' }, body: {} },
   setFaults: { query: {}, body: { clock_offset_ms: 1, disk: null, disk_delay: '1' } },
   catchUp: { query: CATCH_UP, body: {} },
   hold: { query: CATCH_UP, body: {} },

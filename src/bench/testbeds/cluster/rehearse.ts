@@ -14,7 +14,7 @@ import { WriteAudit } from './write-audit.ts';
 const NO_PAST: RowPast = { earlierDelays: [], refill: null, limitedTo: undefined };
 
 /** Runs the rounds, and restores the settings after each. `earlierWrites` counts the writes of the warm-up so far, for the progress. */
-export async function rehearse(context: StepContext, { round, maxRounds }: Rehearsal, earlierWrites: number): Promise<void> {
+export async function rehearse(context: StepContext, { round, maxRounds, compilesAhead }: Rehearsal, earlierWrites: number): Promise<void> {
   // The condition is the cluster's settings, its leader, and the nodes that are down or paused.
   const before = conditionOf(context);
   const rates: number[] = [];
@@ -39,5 +39,6 @@ export async function rehearse(context: StepContext, { round, maxRounds }: Rehea
     rates.push(row.writes_per_s);
     if (!context.signal.aborted) await runUndoStep(unrecorded, before);
   }
-  context.recorder.recordWarmUp(writes, { writes_per_s: rates, is_steady: isSteady(rates) });
+  // Rounds with other delays than those of the row say nothing about its rate.
+  context.recorder.recordWarmUp(writes, compilesAhead ? undefined : { writes_per_s: rates, is_steady: isSteady(rates) });
 }

@@ -4,12 +4,15 @@
  *
  * An `undo` step between two rows of a sweep undoes the faults of the first.
  */
+
 import { ClusterControl } from '../../../cluster/faults/control.ts';
 import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import { clusterPaths } from '../../../cluster/state/paths.ts';
 import { readState } from '../../../cluster/state/state-file.ts';
+import { setCompilerMode } from '../../../io/compiler.ts';
 import { assert } from '../../../lib/assert.ts';
+import type { CompilerMode } from '../../../lib/compiler-mode.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { isEngine } from '../../../store/api/store.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
@@ -58,6 +61,8 @@ export class ClusterTestbed implements Testbed {
   /** The messages about replaced clusters that could not be removed completely. */
   readonly #failures: string[] = [];
   readonly #audit = new WriteAudit();
+  /** True while the compiler of this process is not in its usual mode. */
+  #hasSetCompiler = false;
 
   static async open(plan: ExperimentPlan, openCluster: OpenCluster): Promise<ClusterTestbed> {
     return new ClusterTestbed(plan, await openCluster(null), openCluster);
@@ -183,6 +188,8 @@ export class ClusterTestbed implements Testbed {
   }
 
   async close(hasFailed: boolean): Promise<readonly string[]> {
+    if (this.#hasSetCompiler) setCompilerMode('usual');
+    this.#hasSetCompiler = false;
     const cluster = this.#cluster;
     const failures = this.#failures.splice(0);
     const needsLogs = hasFailed || this.#run?.plan.kind === 'chaos';
@@ -233,6 +240,7 @@ export class ClusterTestbed implements Testbed {
     // A node loads code at its first change of the network. An empty change lets a later partition begin at all nodes together.
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
+    if (warmUp.rehearsal?.compilesAhead) await this.#setCompilers(cluster, 'early');
     const samples = await warmUpCluster(cluster, run, warmUp);
     // The samples lack the writes that Ctrl-C has cut off.
     if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
@@ -240,6 +248,13 @@ export class ClusterTestbed implements Testbed {
     // The audit calls the warm-up of a cluster `fill`. Its kind `warmup` is for the warm-up of a single load.
     this.#audit.addUnmeasured(context, samples, 'fill');
     if (warmUp.rehearsal !== null) await rehearse(context, warmUp.rehearsal, samples.length);
+    if (warmUp.rehearsal?.compilesAhead) await this.#setCompilers(cluster, 'off');
+  }
+
+  async #setCompilers({ client, nodes }: ExperimentCluster, mode: CompilerMode): Promise<void> {
+    this.#hasSetCompiler = true;
+    setCompilerMode(mode);
+    await Promise.all(nodes.map(({ url }) => client.setCompiler(url, mode)));
   }
 }
 

@@ -1,5 +1,7 @@
 /** The calls of administrators: write quorum, simulated network, followers and trace. They need the cluster's token. */
+
 import { performance } from 'node:perf_hooks';
+import { setCompilerMode } from '../../../io/compiler.ts';
 import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { FaultsRequest, FaultsResponse } from '../../api/api.ts';
@@ -32,6 +34,11 @@ export function adminHandlers({ runtime, nodeName }: NodeContext): Handlers {
     setNetwork: ({ body }) => {
       runtime.drive({ t: 'setNetwork', change: linkChangeOf(body, [...replica.network.settings.keys()]) });
       return toNetworkResponse(replica.network);
+    },
+
+    setCompiler: ({ query: { mode } }) => {
+      setCompilerMode(mode);
+      return { node: nodeName(), mode };
     },
 
     getReplicaStatus: () => {
