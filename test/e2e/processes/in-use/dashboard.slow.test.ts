@@ -84,23 +84,27 @@ class Session {
     });
     const startsLater = this.#prng.next() < 0.7;
     const isDue = () => !startsLater || hasEnded || loadState('default', this.#home.path).run !== undefined;
-    const second = until('the second command is due', isDue).then(() => this.#run(this.#pick(CONCURRENT)));
+    const second = until('the second command is due', isDue).then(() => this.#run(this.#pick(CONCURRENT), true));
     await Promise.allSettled([first, second]);
     await Promise.all([first, second]);
   }
 
-  async #run(command: (typeof COMMANDS)[number]): Promise<unknown> {
+  async #run(command: (typeof COMMANDS)[number], isBesideOther = false): Promise<unknown> {
     switch (command) {
       case 'bench':
         return this.#bench();
       case 'parity --wait':
         return this.#type('parity --wait 20s');
-      case 'quorum':
-        this.#quorum = this.#pick(QUORUMS);
-        return this.#type(`quorum ${this.#quorum}`);
-      case 'network':
-        this.#delay = this.#pick(DELAYS);
-        return this.#type(`network --delay ${this.#delay}`);
+      case 'quorum': {
+        const quorum = this.#pick(QUORUMS);
+        if (await this.#change(`quorum ${quorum}`, isBesideOther)) this.#quorum = quorum;
+        return;
+      }
+      case 'network': {
+        const delay = this.#pick(DELAYS);
+        if (await this.#change(`network --delay ${delay}`, isBesideOther)) this.#delay = delay;
+        return;
+      }
       case 'promote':
       case 'restart':
         return this.#type(`${command} ${this.#pick(NODES)}`);
@@ -110,6 +114,13 @@ class Session {
       default:
         return this.#type(command);
     }
+  }
+
+  /** Returns false if a benchmark had the cluster, so that the change was refused. */
+  async #change(line: string, isBesideOther: boolean): Promise<boolean> {
+    const { exitCode, stderr } = await this.#type(line, isBesideOther ? [0, 1] : [0]);
+    if (exitCode === 1) expect(stderr, this.#after(`${line} fails`)).toContain('while a benchmark');
+    return exitCode === 0;
   }
 
   async #bench(): Promise<void> {
