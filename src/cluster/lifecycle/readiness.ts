@@ -120,7 +120,7 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
     // A leader must be stuck in two polls in a row, because it can seem so for a moment during a first start.
     if (wasStuck) await throwIfStuck(options, snapshot);
     throwIfOnlyStuckAreMissing(options, snapshot);
-    if (snapshot.leader?.phase !== 'open') await throwIfMajorityIsAway(options, snapshot.statuses);
+    if (snapshot.leader?.phase !== 'open') await throwIfTooFewRun(options, snapshot.statuses);
     const leftMs = deadlineMs - awakeNow();
     const candidate = snapshot.leader?.phase === 'open' ? null : snapshot.leader;
     if (candidate !== null && cutOff.length > 0 && (leftMs <= 0 || isMajorityCutOff(options.state, cutOff)))
@@ -266,17 +266,19 @@ function isMajorityCutOff(state: ClusterState, cutOff: readonly string[]): boole
  * Throws `not_ready` if too few nodes run to choose a leader. Other commands may be starting nodes, so it first lets them finish. If they
  * have started one, the wait goes on, because a further command may be waiting for the lock.
  */
-async function throwIfMajorityIsAway(options: ReadinessOptions, statuses: readonly NodeStatus[]): Promise<void> {
+async function throwIfTooFewRun(options: ReadinessOptions, statuses: readonly NodeStatus[]): Promise<void> {
   const { state, withoutLock, awaitsLaterStarts, wanted } = options;
   if (withoutLock === undefined || awaitsLaterStarts || statuses.length === 0 || traitsOf(state.spec.store).successor === 'any') return;
-  const isMinorityUp = async (current: ClusterState): Promise<boolean> => {
+  // Nodes without data must hear from every other node, because one of those may have the data.
+  const needed = statuses.every(({ is_blank: isBlank }) => isBlank) ? state.nodes.length : majorityOf(state.nodes.length);
+  const areTooFewUp = async (current: ClusterState): Promise<boolean> => {
     const running = idsIn(await observeNodes(current), 'running');
     // A node that runs and has not responded yet is starting.
-    return running.length < majorityOf(state.nodes.length) && running.every((id) => statuses.some(({ node }) => node === id));
+    return running.length < needed && running.every((id) => statuses.some(({ node }) => node === id));
   };
-  if (!(await isMinorityUp(state))) return;
+  if (!(await areTooFewUp(state))) return;
   await withoutLock.waitForOtherCommands();
-  if (await isMinorityUp(withoutLock.current())) throw noLeaderError(wanted, null, { lacks_majority: true });
+  if (await areTooFewUp(withoutLock.current())) throw noLeaderError(wanted, null, { lacks_majority: true });
 }
 
 /** @param why a reason that the diagnosis does not give; null if there is none */
