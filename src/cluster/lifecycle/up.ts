@@ -57,6 +57,9 @@ const PORT_SPREAD = 6;
  * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
  */
 export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promise<UpOutcome> {
+  // The options are compared with the user's settings, and not with those that a killed benchmark has left.
+  const found = readState(clusterPaths(spec.name, options.home));
+  if (found?.run !== undefined && hasRunningNodes(await observeForChange(found))) await tryRestoreAfterKilled(found);
   const outcome = await startUnlessRunning(spec, options);
   if (outcome.state.run === undefined) return outcome;
   await tryRestoreAfterKilled(outcome.state);

@@ -94,6 +94,7 @@ test('the watchdog restores the settings of a killed benchmark', async () => {
 test.for([
   { commands: ['down', 'up'], quorum: 2 },
   { commands: ['restart n1'], quorum: 2 },
+  { commands: ['up --quorum 2'], quorum: 2 },
   { commands: ['bench --restore'], quorum: 2 },
   { commands: ['quorum 1', 'down', 'up'], quorum: 1 },
   { commands: ['down', 'up --quorum 1'], quorum: 1 },
