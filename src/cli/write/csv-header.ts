@@ -5,7 +5,7 @@
  * comment, or an empty row separates it from the header. Sorting leaves no empty row between entries.
  */
 import { type Info, parse } from 'csv-parse/sync';
-import { jsonStart } from '../../lib/text.ts';
+import { count, jsonStart } from '../../lib/text.ts';
 import { usage } from '../options/parsers.ts';
 import { type Fields, requiredNames } from './fields.ts';
 
@@ -25,6 +25,7 @@ export const MAX_HEADER_CHARACTERS = 2 ** 20;
 export const LINE_ENDS = ['\r\r\n', '\r\n', '\n', '\r'];
 const LINE_END = new RegExp(LINE_ENDS.join('|'));
 const DELIMITERS = [',', ';', '\t', '|'];
+const TABLE_RULE = /^(?::?-{3,1000}:?)?$/;
 const COMMENT = /^#(?:TYPE)? /;
 
 /** Returns the rows of the beginning of a file as each delimiter gives them, in the order of their lines. */
@@ -97,6 +98,15 @@ export function parseHeader(header: readonly string[], fields: Fields): string[]
   const duplicate = used.find((name) => columns.indexOf(name) !== columns.lastIndexOf(name));
   if (duplicate !== undefined) throw usage(`the header has the column ${duplicate} twice`);
   return columns;
+}
+
+/** Throws `usage` for a row below the header that is not an entry. */
+export function checkedRow(cells: readonly string[], columns: readonly string[], line: number): readonly string[] {
+  if (cells.length !== columns.length) throw usage(`line ${line} has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
+  if (cells.every((cell, index) => columnName(cell) === columnName(columns[index] ?? '')))
+    throw usage(`line ${line} repeats the header, as in files that were joined: delete that line`);
+  if (cells.every((cell) => TABLE_RULE.test(cell))) throw usage(`line ${line} is the rule of a table, as in Markdown: delete that line`);
+  return cells;
 }
 
 export function columnName(cell: string): string {

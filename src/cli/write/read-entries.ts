@@ -17,6 +17,7 @@ import { storedText } from '../../store/api/value.ts';
 import { usage } from '../options/parsers.ts';
 import {
   type CsvRow,
+  checkedRow,
   columnName,
   firstRowsOf,
   headerOf,
@@ -281,9 +282,10 @@ export class EntryReader {
   }
 
   async *#readCsv(lines: AsyncIterable<readonly string[]>, { text: header, delimiter, line: first }: CsvRow): AsyncGenerator<Entry> {
-    // Spaces belong to a cell, unless the header shows that they follow each delimiter.
-    const ltrim = header.replace(/"[^"]*"/g, '').includes(`${delimiter} `);
-    const parser = parse({ delimiter, ltrim, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS, relax_column_count: true });
+    // Spaces belong to a cell, unless the header shows that they pad the delimiters.
+    const unquoted = header.replace(/"[^"]*"/g, '');
+    const padding = { ltrim: unquoted.includes(`${delimiter} `), rtrim: unquoted.includes(` ${delimiter}`) };
+    const parser = parse({ ...padding, delimiter, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS, relax_column_count: true });
     // An error of the input reaches the loop below, because it destroys the parser. The empty lines keep the numbers in its errors right.
     const rows: AsyncIterable<string[]> = pipeline(textsOf('\n'.repeat(first - 1), lines), parser, () => {});
     let columns: readonly string[] | null = null;
@@ -295,8 +297,7 @@ export class EntryReader {
         // Spreadsheets save empty rows as `,,`.
         if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
         if (columns === null) columns = parseHeader(cells, this.#fields);
-        else if (cells.length === columns.length) yield this.#parseRow(columns, cells);
-        else throw usage(`line ${line} has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
+        else yield this.#parseRow(columns, checkedRow(cells, columns, line));
       }
     } catch (error) {
       if (!(error instanceof CsvError)) throw error;

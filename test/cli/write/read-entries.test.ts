@@ -46,6 +46,7 @@ test.each<[string, string | Buffer]>([
   ['CSV', 'key,value,version\na,x,1.1\nb,é,1.2\n'],
   ['CSV with a space after each comma', 'key, value\na, x\nb, "é"\n'],
   ['CSV of a spreadsheet', '\ufeff"Value";Key;\r\nx;a;\r\né;b;\r\n;;\r\n'],
+  ['CSV with aligned columns', 'key  | value\na    | x\nb    | é\n'],
   ['CSV with a line of spaces', 'key,value\na,x\n  \nb,é\n'],
   ['the output of etcdctl', `{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg==","mod_revision":3,"value":"w6k="}],"count":2}`],
   ['values in base64', '{"key":"a","value":"eA==","base64":true}\n{"key":"b","value":"é","base64":false}'],
@@ -124,6 +125,8 @@ test.each<[string, string | Buffer]>([
   ['line 6 has 3 cells, but the header has 2', 'Stock\r\n\r\nkey,value\r\na,"x\r\ny"\r\nb,1,5'],
   ['line 2 has 3 cells, but the header has 2', 'key,value\na,1,5'],
   ['line 2 is the header, but "a,1" in line 1 could be an entry: move the header to the top, or delete that line', 'a,1\nkey,value\nz,2'],
+  ['line 3 repeats the header, as in files that were joined: delete that line', '\ufeffkey,value\na,1\n\ufeffkey,value\nb,2'],
+  ['line 2 is the rule of a table, as in Markdown: delete that line', '| key | value |\n|---|:---:|\n| a | 1 |'],
   ['the header has the column value twice', 'key,value,value\na,1,5'],
 ])('a file is refused: %s', async (message, content) => {
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
