@@ -13,8 +13,8 @@
  */
 import { parseDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
-import { connectionsOf, expectedRequests, LAB_LOAD, REQUEST_OVERHEAD_MS, WRITE_COST_MS } from './load.ts';
-import type { MeasureStep } from './plan.ts';
+import { connectionsOf, expectedRequests, LAB_LOAD, type LoadOptions, REQUEST_OVERHEAD_MS, WRITE_COST_MS } from './load.ts';
+import { type MeasureStep, rowsOf, type Step } from './plan.ts';
 
 /** The second and last part of the default warm-up: a short row is repeated until the rate of its writes is steady. */
 export interface Rehearsal {
@@ -57,12 +57,16 @@ export function planRehearsal(rows: readonly MeasureStep[], keys: number): Rehea
   return maxRounds === 0 ? null : { round, maxRounds, compilesAhead: false };
 }
 
-/** Returns null unless all of these rows, which run on one cluster, are dominated by their delays. `writes` are those of the warm-up. */
-export function planCompilingAhead(rows: readonly MeasureStep[], keys: number, writes: number): Rehearsal | null {
-  const [first] = rows;
+/**
+ * Returns null unless these steps, which run on one cluster, have rows that are all dominated by their delays, and no fault.
+ * @param load the load of the warm-up, which has this many `writes`
+ */
+export function planCompilingAhead(steps: readonly Step[], { keys, valueBytes }: LoadOptions, writes: number): Rehearsal | null {
+  const [first] = rowsOf({ steps });
   const roundWrites = Math.floor(writes * AHEAD.shareOfWrites);
-  if (first === undefined || roundWrites === 0 || !rows.every(isDominatedByDelays)) return null;
-  const round = toRound(first, { writes: roundWrites, keys, clients: Math.max(clientsOf(first), AHEAD.minClients), delay: AHEAD.delay });
+  if (first === undefined || roundWrites === 0 || steps.some(needsCompilers)) return null;
+  const clients = Math.max(clientsOf(first), AHEAD.minClients);
+  const round = toRound({ ...first, load: { ...first.load, valueBytes } }, { writes: roundWrites, keys, clients, delay: AHEAD.delay });
   return { round, maxRounds: AHEAD.rounds, compilesAhead: true };
 }
 
@@ -96,10 +100,12 @@ function isDominatedByOverhead(row: MeasureStep): boolean {
   return row.modelMs !== null && row.modelMs < overheadMs(row) && !hasLoss;
 }
 
-/** A read has no simulated delay, and an action runs code that no round has run. Both need the compilers. */
-function isDominatedByDelays({ modelMs, load, during }: MeasureStep): boolean {
-  if (modelMs === null || load.readShare > 0 || during.length > 0) return false;
-  return modelMs >= MIN_WAIT_PER_OVERHEAD * Math.max(REQUEST_OVERHEAD_MS, connectionsOf(load, modelMs) * WRITE_COST_MS);
+/** The reads of a load have no simulated delay, and a fault or an action during a load runs code that no round has run. */
+function needsCompilers(step: Step): boolean {
+  if (step.kind !== 'measure') return !['quorum', 'network', 'parity', 'put', 'get', 'del', 'wait'].includes(step.kind);
+  const { modelMs, load, during } = step;
+  if (modelMs === null || load.readShare > 0 || during.length > 0) return true;
+  return modelMs < MIN_WAIT_PER_OVERHEAD * Math.max(REQUEST_OVERHEAD_MS, connectionsOf(load, modelMs) * WRITE_COST_MS);
 }
 
 function plannedWrites(row: MeasureStep): number {

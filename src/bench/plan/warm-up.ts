@@ -17,6 +17,7 @@ import {
   type MeasureStep,
   type RebuildStep,
   rowsOf,
+  type Step,
   storeOfCluster,
 } from './plan.ts';
 import { describeEarlyEnd, maxWritesOf, planCompilingAhead, planRehearsal, type Rehearsal } from './rehearsal.ts';
@@ -67,10 +68,15 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const writes = plan.isWarm ? filledKeys : coldWrites;
   // A rehearsal is a part of the default warm-up, so a user who has chosen the number of writes gets none.
   const mayRehearse = !keepsDelays && initialWarmUp === undefined;
-  const ahead = mayRehearse ? planCompilingAhead(rows, load.keys, writes) : null;
+  const ahead = mayRehearse ? planCompilingAhead(stepsOfCluster(plan, rebuild), load, writes) : null;
   if (ahead !== null) return { writes: writes - maxWritesOf(ahead), load, filledKeys, keepsDelays, rehearsal: ahead, maxWrites: writes };
   const rehearsal = mayRehearse ? planRehearsal(rows, load.keys) : null;
   return { writes, load, filledKeys, keepsDelays, rehearsal, maxWrites: writes + (rehearsal === null ? 0 : maxWritesOf(rehearsal)) };
+}
+
+/** Returns the writes that the warm-up makes however fast the nodes are. */
+export function certainWritesOf({ writes, rehearsal, maxWrites }: WarmUpPlan): number {
+  return rehearsal?.compilesAhead ? maxWrites : writes;
 }
 
 /** Returns how many writes warm up a cluster by default, apart from filling its keys. A plan that measures no time needs none. */
@@ -140,13 +146,17 @@ function describeLaterRuns(plan: ClusterExperiment, runs: number): string {
 }
 
 /**
- * Returns the rows that run on the cluster that `rebuild` starts, or with null on the first one. A step of the kind `cluster` replaces it.
+ * Returns the steps that run on the cluster that `rebuild` starts, or with null on the first one. A step of the kind `cluster` replaces it.
  */
-function rowsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
+function stepsOfCluster({ steps }: ClusterExperiment, rebuild: RebuildStep | null): readonly Step[] {
   const rebuildIndex = rebuild === null ? -1 : steps.findIndex(({ step }) => step === rebuild.step);
   const later = steps.slice(rebuildIndex + 1);
   const next = later.findIndex(({ kind }) => kind === 'cluster');
-  return rowsOf({ steps: next === -1 ? later : later.slice(0, next) });
+  return next === -1 ? later : later.slice(0, next);
+}
+
+function rowsOfCluster(plan: ClusterExperiment, rebuild: RebuildStep | null): readonly MeasureStep[] {
+  return rowsOf({ steps: stepsOfCluster(plan, rebuild) });
 }
 
 function warmUpsOf(plan: ClusterExperiment): WarmUpPlan[] {

@@ -2,7 +2,7 @@
 import { waitsForFollowers } from '../../bench/plan/follower-waits.ts';
 import { describeLoad } from '../../bench/plan/load.ts';
 import { type ClusterExperiment, describeCluster, formatEstimate, type MeasureStep, type Step } from '../../bench/plan/plan.ts';
-import { describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
+import { certainWritesOf, describeWarmUp, warmUpOf } from '../../bench/plan/warm-up.ts';
 import type { LoadedScenario } from '../../bench/scenario/loader.ts';
 import { type Action, describeAction } from '../../cluster/model/action.ts';
 import { oneLine } from '../../lib/text.ts';
@@ -54,7 +54,7 @@ export function planDocument(plan: ClusterExperiment) {
     why: plan.why,
     cluster: plan.testbed.kind === 'temporary' ? plan.testbed.spec : plan.testbed.view.name,
     seed: plan.seed,
-    initial_warmup_writes: warmUpOf(plan).writes,
+    initial_warmup_writes: certainWritesOf(warmUpOf(plan)),
     initial_warmup_max_writes: warmUpOf(plan).maxWrites,
     steps: plan.steps.map((step) => ({
       step: step.step,

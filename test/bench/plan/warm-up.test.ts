@@ -4,8 +4,8 @@ import { fillingOf, warmUpOf } from '../../../src/bench/plan/warm-up.ts';
 import { loadScenario } from '../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../src/bench/scenario/plan-scenario.ts';
 
-function planOf(step: object, initialWarmUp?: number): ClusterExperiment {
-  const loaded = loadScenario(JSON.stringify({ name: 'plan', steps: [step] }));
+function planOf(step: object | object[], initialWarmUp?: number): ClusterExperiment {
+  const loaded = loadScenario(JSON.stringify({ name: 'plan', steps: [step].flat() }));
   const planned = loaded.ok ? planScenario(loaded.value, { clusterName: 'plan', target: null, seed: null }) : loaded;
   if (!planned.ok) throw new Error(planned.message);
   return { ...planned.value, ...(initialWarmUp !== undefined && { initialWarmUp }) };
@@ -32,6 +32,20 @@ test.each([
   { of: '9000 given writes', step: { load: { ...READS, keys: 5_000 } }, given: 9_000, writes: 9_000, filledKeys: 5_000 },
 ])('the warm-up for $of has $writes writes, which fill $filledKeys keys', ({ step, given, writes, filledKeys }) => {
   expect(warmUpOf(planOf(step, given))).toMatchObject({ maxWrites: writes, filledKeys });
+});
+
+test.each([
+  { next: { parity: 'now' }, compilesAhead: true },
+  { next: { kill: 'n2' }, compilesAhead: undefined },
+  { next: { 'stale-reads': { writes: 5 } }, compilesAhead: undefined },
+])('a load and then $next compiles ahead: $compilesAhead', ({ next, compilesAhead }) => {
+  expect(warmUpOf(planOf([{ load: {} }, next])).rehearsal?.compilesAhead).toBe(compilesAhead);
+});
+
+test('the rounds of every cluster have the small values for which their number was chosen', () => {
+  const plan = planOf({ load: { writes: 5 }, sweep: { value_bytes: [16, 1_000_000], followers: [1, 2] } });
+  const rebuilds = plan.steps.filter((step) => step.kind === 'cluster');
+  expect(new Set(rebuilds.map((rebuild) => warmUpOf(plan, rebuild).rehearsal?.round.load.valueBytes))).toEqual(new Set([16]));
 });
 
 function fillings(step: object, initialWarmUp?: number) {

@@ -54,7 +54,7 @@ function staleReads(all: readonly Measurement[]): string[] {
   const [stale, reads] = [sum(all, 'reads_stale'), sum(all, 'reads') - sum(all, 'reads_failed')];
   if (reads === 0) return [];
   const bound = sum(all, 'reads_unjudged') > 0 ? 'At least ' : '';
-  return [`${bound}${stale} of ${count(reads, 'read')} ${stale === 1 ? 'was' : 'were'} stale.`];
+  return [`${bound}${stale} of ${count(reads, 'read')} ${stale === 1 || reads === 1 ? 'was' : 'were'} stale.`];
 }
 
 /** A `get` step has a `contradiction` if its response contradicts an acknowledged write. */
