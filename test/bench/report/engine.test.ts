@@ -31,6 +31,12 @@ describe('a comparison of databases', () => {
     expect(chart.alt).toMatch(/^Mean latency of a write: kvctl [^?]+; Redis \d+ ms\? at 1/);
   });
 
+  test('has no column for the delays of each engine, which would displace the percentiles, and draws their common model', () => {
+    const { table, chart } = reportOf(storyOf({ delay: 'n2=167,n3=333,n4=500,n5=667,n6=833' }, {}));
+    expect(table.columns.map(({ heading }) => heading)).toEqual(['store', 'quorum', 'mean', 'median', 'p95', 'p99', 'writes', 'increase']);
+    expect(JSON.stringify(chart.spec)).toContain('model: 833');
+  });
+
   test.for([
     { system: 'Darwin 24.1.0 arm64', stores: ['kvctl', 'PostgreSQL'], isSaid: true },
     { system: 'Darwin 24.1.0 arm64', stores: ['kvctl', 'Redis'], isSaid: false },

@@ -6,6 +6,7 @@
  */
 
 import { list } from '../../../lib/text.ts';
+import { SAME_MODEL } from '../../analysis/metrics/noise.ts';
 import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
@@ -115,7 +116,11 @@ export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Pan
 
 /** Returns true if the delays predict the same latency for all sweeps, as they do in a comparison of engines. */
 function haveOneModel(rows: readonly SweptRow[]): boolean {
-  return [...Map.groupBy(rows, ({ x }) => x).values()].every((same) => new Set(same.map((row) => row.model_ms)).size === 1);
+  return [...Map.groupBy(rows, ({ x }) => x).values()].every((same) => {
+    // A row without a model gives NaN, which equals no other model.
+    const models = same.map((row) => row.model_ms ?? Number.NaN);
+    return same.length === 1 || Math.max(...models) - Math.min(...models) <= SAME_MODEL * Math.max(...models);
+  });
 }
 
 /** Returns the 95 % intervals as bars from `y` to `high`. Only the latency and the stale reads have them, the stale reads in percent. */

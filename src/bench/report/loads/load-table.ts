@@ -42,6 +42,9 @@ import {
 /** The table of all phases has the whole text of longer events. */
 const MAX_EVENTS_LENGTH = 28;
 
+/** The name of an engine stands for these conditions. A database has constant delays in place of the planned ones, as its chart says. */
+const OF_ENGINE: readonly ConditionName[] = ['store', 'settings', 'delay'];
+
 const DUE_NOTE = 'A request counts in the phase of its start, even if a later event hit it.';
 const UNFINISHED_NOTE = 'A load ended before an action was done: use a longer load.';
 const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a sixth of this mean: use longer delays.`;
@@ -100,8 +103,7 @@ function conditionsInColumns(lines: readonly Line[], run: Run): ConditionName[] 
   const withinSteps = [...Map.groupBy(loads, ({ step }) => step).values()].flatMap(differingConditions);
   const names = labelledConditions(loads).filter((name) => {
     if (loads.some(({ swept }) => name in swept) || withinSteps.includes(name)) return true;
-    // The name of an engine stands for its store and its settings.
-    return CONDITIONS[name].of === 'cluster' && !(run.compares_engines && (name === 'store' || name === 'settings'));
+    return CONDITIONS[name].of === 'cluster' && !(run.compares_engines && OF_ENGINE.includes(name));
   });
   const hasQuorum = variesInQuorum(lines) || (!isScenario(run) && loads.some(({ sweep }) => sweep.sweep.parameter === 'quorum'));
   return hasQuorum ? [...new Set([...names, 'quorum' as const])] : names;
