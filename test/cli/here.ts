@@ -45,7 +45,8 @@ export async function runHere(home: Home, words: readonly string[], options: Her
   process.env = home.env(env);
   // The directory itself cannot be changed in the threads of `npm run test:mutants`.
   spies.push(vi.spyOn(process, 'cwd').mockReturnValue(home.path));
-  if (stdin !== undefined) spies.push(vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)]) as never));
+  if (stdin !== undefined)
+    spies.push(vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)], { objectMode: false }) as never));
   const { isTTY, columns, rows } = process.stdout;
   if (terminal !== undefined) Object.assign(process.stdout, { isTTY: true, ...terminal });
   try {

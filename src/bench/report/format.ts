@@ -101,11 +101,6 @@ export function rangeText(low: string, high: string): string {
   return `${lowUnit === highUnit ? lowNumber : low} to ${high}`;
 }
 
-/** Cuts a text to at most `most` characters, of which the last is an ellipsis. */
-export function short(text: string, most: number): string {
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
-}
-
 /** Turns a text into a part of a file name, with lower-case letters, digits and hyphens. The result is never empty. */
 export function slug(text: string): string {
   return (

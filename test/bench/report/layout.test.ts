@@ -43,6 +43,8 @@ const STEPS: readonly ((name: string, outcome: () => Lab) => SweptLab)[] = [
   (name, outcome) => sweepOf(name, 'concurrency', ['1', '5'], (value) => ({ concurrency: Number(value), ...outcome() })),
   (name, outcome) => sweepOf(name, 'delay', ['10', '0-400'], (delay) => ({ delay, ...outcome() })),
   (name, outcome) => sweepOf(name, 'quorum', ['2'], outcome),
+  (name, outcome) => sweepOf(name, 'quorum', ['1', '2'], (value) => ({ quorums: [Number(value)], readShare: 0.5, ...outcome() })),
+  (name, outcome) => sweepOf(name, 'quorum', ['2'], () => ({ rate: 20, ...outcome() })),
   (name, outcome) => sweepOf(name, 'quorum', ['2'], () => ({ down: ['n4'], keys: 3, ...outcome() })),
 ];
 
@@ -128,6 +130,12 @@ test('a phase has its percentiles, and only the whole load has a throughput', ()
   expect(cellsOf(table, 'load').slice(3)).toEqual(['crash', '+1.0 s kill n4', 'whole load']);
   for (const heading of ['median', 'p95', 'p99']) expect(cellsOf(table, heading).join(' ')).toMatch(/^(?:[\d.]+\*? ?){6}$/);
   expect(cellsOf(table, 'writes/s').slice(3)).toEqual(['', '', expect.stringMatching(/^\d/)]);
+});
+
+test('a load that only reads has its throughput and its latency beside a load that writes', () => {
+  const input = inputOf({ sweeps: [singleLoad('writing', SMALL), singleLoad('reading', { ...SMALL, readShare: 1 })] });
+  expect(cellsOf(firstTable(input), 'requests/s')).toEqual(Array(2).fill(expect.stringMatching(/^[1-9]/)));
+  expect(chartsOf(documentOf(input))[0]!.alt).toMatch(/reading[^:]*: no writes\. Mean latency of a read\. [^.]*reading[^:]*: \d/);
 });
 
 test('the charts begin with the first sweep, or else with the timeline', () => {

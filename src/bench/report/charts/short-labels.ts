@@ -2,7 +2,7 @@
  * Shortens the labels of one chart so that they stay distinct. With room for 16 characters, `delay n2=10,n3=10,n4=50 ms` and `delay
  * n2=10,n3=10,n4=90 ms` become `delay …n4=50 ms` and `delay …n4=90 ms`.
  */
-import { short } from '../format.ts';
+import { shortened } from '../../../lib/text.ts';
 
 /** A part ends with a space, a comma, or the hyphen of a name. */
 const BETWEEN_PARTS = /(?<=[ ,]|[a-z]-)/;
@@ -15,7 +15,7 @@ const GAP = '…';
 export function shortLabels(texts: readonly string[], maxLength: number): string[] {
   const long = [...new Set(texts.filter((text) => text.length > maxLength))];
   const withoutShared = withoutSharedParts(long, maxLength);
-  const cut = withoutShared.map((text) => short(text, maxLength));
+  const cut = withoutShared.map((text) => shortened(text, maxLength - 1));
   const isDistinct = (label: string, among: readonly string[]): boolean => among.indexOf(label) === among.lastIndexOf(label);
   return texts.map((text) => {
     const index = long.indexOf(text);

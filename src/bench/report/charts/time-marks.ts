@@ -9,10 +9,10 @@
  */
 
 import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
+import { shortened } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
-import { short } from '../format.ts';
 import { firstRowOf, nameRows } from '../sweep.ts';
 import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';
 
@@ -58,7 +58,7 @@ export function marksInOrder(marks: readonly Mark[]): readonly Mark[] {
 
 export function markStrip(result: Run, scale: TimeScale): MarkStrip {
   const marks = marksInOrder(result.marks);
-  const withText = placeMarks(marks, scale, (mark) => short(mark.text, MAX_LABEL_LENGTH), MAX_TEXT_LANES);
+  const withText = placeMarks(marks, scale, (mark) => shortened(mark.text, MAX_LABEL_LENGTH - 1), MAX_TEXT_LANES);
   const doTextsFit = withText.every((placement) => placement.lane !== null);
   const placed = doTextsFit ? withText : placeByKind(marks, scale);
   const periods = loadPeriods(result);
@@ -88,7 +88,7 @@ function placeByKind(marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
 /** Places the marks of one kind, in lanes that count from 0. If they need too many lanes, all share one lane and get no labels. */
 function placeOneKind(kind: Mark['kind'], marks: readonly Mark[], scale: TimeScale): PlacedMark[] {
   // The heading names the kind, so `kill n2` gets the label `n2`.
-  const labelled = placeMarks(marks, scale, ({ text }) => short(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH), MAX_LANES_OF_KIND);
+  const labelled = placeMarks(marks, scale, ({ text }) => shortened(text.replace(`${kind} `, ''), MAX_LABEL_LENGTH - 1), MAX_LANES_OF_KIND);
   const doLabelsFit = labelled.every(({ lane }) => lane !== null);
   return doLabelsFit ? labelled : labelled.map((placement) => ({ ...placement, label: '', lane: 0 }));
 }

@@ -6,7 +6,7 @@
  * of all events; `end` is null if it may still take effect.
  */
 import type { Judgement, ShownOperation, ShownViolation } from '../../../history/judgement.ts';
-import { visible } from '../../../lib/text.ts';
+import { shortened, visible } from '../../../lib/text.ts';
 import { conclusionText, processText } from './text.ts';
 
 /** Characters of a value in the sentence. */
@@ -30,7 +30,7 @@ export function wrongRead({ operations }: ShownViolation): ShownOperation | null
 }
 
 function describeWrongRead(wrong: ShownOperation, violation: ShownViolation): string {
-  const value = wrong.value.length > MAX_VALUE ? `${wrong.value.slice(0, MAX_VALUE)}…` : wrong.value;
+  const value = shortened(wrong.value, MAX_VALUE);
   const read = `client ${processText(wrong)} read ${visible(value)} from ${keyText(violation)}`;
   if (violation.operations.length === 1) return `${read}, but no client wrote that value`;
   return isReadBeforeWrite(wrong, violation.operations) ? `${read} before that value was written` : `${read} after that value was replaced`;

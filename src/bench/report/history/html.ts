@@ -7,9 +7,9 @@
  *
  * The `outcome` of an operation is `ok`, `fail`, or `info` if it is unknown, and `f` is its kind. `visible` escapes control characters.
  */
+
 import type { Judgement, ShownOperation, ShownOperations, ShownOrder, ShownViolation } from '../../../history/judgement.ts';
-import { capitalised, visible } from '../../../lib/text.ts';
-import { short } from '../format.ts';
+import { capitalised, shortened, visible } from '../../../lib/text.ts';
 import { escapeHtml, figureElement, page, paragraph, section, table } from '../formats/html.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { findingText, wrongRead } from './finding.ts';
@@ -267,7 +267,7 @@ function findLane(lanes: readonly Lane[], operation: ShownOperation): number {
 
 function laneParts(name: string, isFirst: boolean, top: number, right: number): string[] {
   const line = `<line class="lane" x1="0" x2="${right}" y1="${top}" y2="${top}"/>`;
-  const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(short(name, MAX_LANE_NAME_LENGTH))}</text>`;
+  const text = `<text x="8" y="${top + LANE_PX / 2 + 4}">client ${escapeHtml(shortened(name, MAX_LANE_NAME_LENGTH - 1))}</text>`;
   return isFirst ? [line, text] : [];
 }
 
@@ -358,5 +358,5 @@ function axisParts(moments: readonly number[], x: (position: number) => number, 
 }
 
 function barLabel(text: string): string {
-  return visible(short(text, MAX_LABEL_LENGTH));
+  return visible(shortened(text, MAX_LABEL_LENGTH - 1));
 }

@@ -9,7 +9,7 @@ import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
 import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';
 import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
 import { requestsPerSecond, throughputIn } from '../../analysis/rows/row-values.ts';
-import type { LossCount, Outage } from '../../analysis/schemas/result-schema.ts';
+import type { LossCount, Outage, RowValues } from '../../analysis/schemas/result-schema.ts';
 import { durationText, latencyCell, secondsText, signed } from '../format.ts';
 import { metricCell } from '../metric-text.ts';
 import { hasCurve } from '../sweep.ts';
@@ -104,7 +104,7 @@ const COLUMNS: readonly LoadColumn[] = [
     priority: 'medium',
     isOfWholeLoad: true,
     isShown: ({ writes }) => writes,
-    value: ({ wholeRow }) => (wholeRow === undefined ? null : throughputIn(wholeRow)),
+    value: throughput(throughputIn),
   },
   {
     heading: 'requests',
@@ -113,8 +113,8 @@ const COLUMNS: readonly LoadColumn[] = [
     priority: 'medium',
     isOfWholeLoad: true,
     // With a higher fraction of reads, the same clients make fewer writes, so `writes/s` alone would suggest a slower cluster.
-    isShown: ({ writes, loads }) => !writes || loads.some(({ swept }) => 'read_share' in swept),
-    value: ({ wholeRow }) => (wholeRow === undefined ? null : requestsPerSecond(wholeRow)),
+    isShown: ({ loads }) => loads.some((load) => !hasWrites(load) || 'read_share' in load.swept),
+    value: throughput(requestsPerSecond),
   },
   { heading: 'increase', isNumber: true, group: 'increase', priority: 'medium', isShown: ({ writes }) => writes, value: increaseCell },
   { heading: 'model', isNumber: true, group: 'model', priority: 'high', value: ({ wholeRow }) => latencyCell(wholeRow?.model_ms) },
@@ -177,6 +177,16 @@ export function valueColumns(loads: readonly LabelledLoad[], groups: readonly Co
 
 function latency(field: 'mean_ms' | 'median_ms' | 'p95_ms' | 'p99_ms'): LoadColumn['value'] {
   return (line) => latencyCell(line[field]);
+}
+
+/** The throughput of a split load is that of its rows, each weighted with its duration. */
+function throughput(rateOf: (row: RowValues) => number | null): LoadColumn['value'] {
+  return ({ wholeRow, load: { rows } }) => {
+    if (wholeRow !== undefined) return rateOf(wholeRow);
+    const parts = rows.map((row) => ({ rate: rateOf(row) ?? Number.NaN, ms: row.ended_ms - row.began_ms }));
+    const mean = parts.reduce((sum, { rate, ms }) => sum + rate * ms, 0) / parts.reduce((sum, { ms }) => sum + ms, 0);
+    return Number.isNaN(mean) ? null : mean;
+  };
 }
 
 function isThin(percentile: number): (line: Line) => boolean {

@@ -89,7 +89,8 @@ function metricsOf(
   const writes = loads.some(hasWrites);
   const isOfLoad = parameter !== undefined && parameter !== 'from' && CONDITIONS[parameter].of === 'load';
   const candidates: readonly (readonly [isShown: boolean, ...metrics: ReportedMetric[]])[] = [
-    [true, writes ? latency : readLatency],
+    [writes, latency],
+    [!loads.every(hasWrites), readLatency],
     [isOfLoad, writes && parameter !== 'read_share' ? throughput : requests],
     [exposure.outage, outage],
     [exposure.lost || loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost), LOST],
@@ -116,7 +117,9 @@ function barsOfLoads(loads: LabelledLoads, metric: ReportedMetric): Panel {
   const points = loads.map(({ row }) => metricPoint(row, metric));
   const texts = points.map((point, place) => {
     if (point !== null) return pointText(point, valueFormatter(metric));
-    return metric.isLatency && loads[place]?.row.fails ? 'no write succeeded' : 'not measured';
+    const load = loads[place] as LabelledLoad;
+    if (metric.isLatency && metric !== REPORTED_METRICS.readLatency && !hasWrites(load)) return 'no writes';
+    return metric.isLatency && load.row.fails ? 'no write succeeded' : 'not measured';
   });
   const labels = shortLabels(loads.map(loadLabel), MAX_LABEL);
   const bars = points.map((point, place) => ({ place, length: point?.y ?? 0, text: `${labels[place]}: ${texts[place]}` }));

@@ -6,7 +6,7 @@
  * any other condition in a column.
  */
 
-import { capitalised } from '../../../lib/text.ts';
+import { capitalised, shortened } from '../../../lib/text.ts';
 import {
   CONDITIONS,
   type ConditionName,
@@ -22,7 +22,7 @@ import { conditionColumn, titleWithConditions } from '../captions.ts';
 import { isScenario } from '../classify.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
-import { BOUND_NOTE, secondsText, short } from '../format.ts';
+import { BOUND_NOTE, secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { lagCellNotes, rampDownNotes } from '../tables/metric-notes.ts';
@@ -131,7 +131,7 @@ function labelColumns(lines: readonly Line[], names: readonly ConditionName[], r
 function nameColumn(maxEventsLength: number): LoadColumn {
   const value = ({ load, phase, isTotal }: Line): string => {
     if (isTotal) return 'whole load';
-    return phase?.index ? `+${secondsText(phase.from_ms)} s ${short(eventsText(phase), maxEventsLength)}` : load.sweep.step;
+    return phase?.index ? `+${secondsText(phase.from_ms)} s ${shortened(eventsText(phase), maxEventsLength - 1)}` : load.sweep.step;
   };
   return { heading: 'load', value };
 }

@@ -6,6 +6,7 @@
  * its reads at each node, and the latency of its reads.
  */
 
+import { shortened } from '../../../lib/text.ts';
 import { greatestLag, type LagSample, type LagSamples, peakLags, sortKnownLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import { lostIn } from '../../analysis/loads.ts';
@@ -14,7 +15,7 @@ import { roundUp } from '../charts/axes.ts';
 import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf, wrapToWidth } from '../charts/chart.ts';
 import { addScaleRemark, type LatencyAxis, latencyAxis, outcomeText, requestsPanel } from '../charts/time.ts';
 import { assignLanes, type TimeScale } from '../charts/time-marks.ts';
-import { lagWithNode, lostClause, short, staleText } from '../format.ts';
+import { lagWithNode, lostClause, staleText } from '../format.ts';
 import type { RawRequest } from '../input.ts';
 import { GAP_LEGEND, lagPlot, readLanes, type TimelinePlot } from './follower-panels.ts';
 import { eventsText, type LabelledLoad, loadLabel, startNote } from './labels.ts';
@@ -180,7 +181,7 @@ function sparseAxis(requests: readonly RawRequest[], height: number): LatencyAxi
 function headerView(heading: string, events: readonly { readonly s: number; readonly text: string }[], { endMs }: TimeScale) {
   const spans = events.map((event) => {
     const from = ((event.s * 1000) / endMs) * WIDTH;
-    const text = short(event.text, MAX_LABEL_LENGTH);
+    const text = shortened(event.text, MAX_LABEL_LENGTH - 1);
     return { text, from, to: from, labelWidth: widthOf(text, FONT_SIZE) };
   });
   // A label may reach beyond the plot, so that it is always to the right of its line.

@@ -5,6 +5,7 @@
  * `model` the one that the delays predict. In the requests of chaos, `info` counts those whose outcome is unknown.
  */
 
+import { shortened } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import type {
   ChaosFault,
@@ -20,7 +21,7 @@ import type {
 import { describeGot } from '../../analysis/verdict/run-verdict.ts';
 import { marksInOrder } from '../charts/time-marks.ts';
 import { type Block, tableBlock } from '../document.ts';
-import { numberText, short } from '../format.ts';
+import { numberText } from '../format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {
@@ -69,7 +70,9 @@ const CONTRADICTIONS: Readonly<Record<Contradiction, string>> = {
 export function notableResponses(result: RunResult): string[] {
   const requests = result.steps.filter(({ kind }) => REQUEST_KINDS.includes(kind));
   const notable = requests.filter(({ status, contradiction }) => status === 'failed' || contradiction !== undefined);
-  return notable.map((step) => `Step "${step.step}" (${short(step.title, MAX_TITLE)}): ${responseText(step)}${remarkOn(step, result)}`);
+  return notable.map(
+    (step) => `Step "${step.step}" (${shortened(step.title, MAX_TITLE - 1)}): ${responseText(step)}${remarkOn(step, result)}`,
+  );
 }
 
 /** Returns what follows the response of a step, like ` (stale: the key was deleted)` or `, as expected`; may be empty. */
@@ -84,7 +87,7 @@ export function responsesTable(result: RunResult): TitledTable | null {
   const shown = result.steps.filter(({ status }) => status !== 'skipped');
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: ({ step }) => step },
-    { heading: 'what', value: ({ title }) => short(title, MAX_TITLE) },
+    { heading: 'what', value: ({ title }) => shortened(title, MAX_TITLE - 1) },
     {
       heading: 'response',
       isBrief: true,
