@@ -60,7 +60,7 @@ const ENTRIES = {
   lost: {
     names: ['lost'],
     headings: ['lost'],
-    meaning: 'number of acknowledged writes of the whole load that are [known to be lost](verdicts.md#lost-writes) at its end',
+    meaning: 'number of acknowledged writes of the whole load that are [known to be lost](exit-codes.md#lost-writes) at its end',
     column: 'lost',
     covers: 'lost_writes',
     needs:

@@ -174,7 +174,7 @@ const LOST_TOTAL_LOWER_BOUND: Bound = { side: 'lower', doubt: 'whether more writ
 export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
   {
     names: ['lost_total'],
-    meaning: 'number of acknowledged writes of all steps that [were lost](verdicts.md#lost-writes)',
+    meaning: 'number of acknowledged writes of all steps that [were lost](exit-codes.md#lost-writes)',
     covers: 'lost_writes',
     needs:
       'a leader at the end. It may be only a lower bound if a load writes a key again after the leader has changed, unless that was a promotion of PostgreSQL, MariaDB or Redis',
