@@ -1,4 +1,12 @@
-/** Says whether writes fail after a command has changed the quorum, a node or a link, and gives the one next step of that command. */
+/**
+ * Says whether writes fail after a command has changed the quorum, a node or a link, and gives the one next step of that command.
+ *
+ * If undoing the command is enough, the note suggests that: after `kvctl kill n5`, it suggests `kvctl restart n5`. kvctl prints no note
+ * while followers only have to connect, or while an automatic failover is about to end the outage.
+ *
+ * A command that fails because of the cluster's state ends with the same cause and next step. It quotes a request or a node's log only if
+ * the diagnosis has no explanation.
+ */
 
 import { diagnoseChange, type EffectOfChange } from '../cluster/inspect/advice.ts';
 import { type Cluster, optionOf } from '../cluster/inspect/cluster-ref.ts';

@@ -1,4 +1,9 @@
-/** Names the running clusters that a command does not use, in one note. The command does not need them, so nothing here throws. */
+/**
+ * Names the running clusters that a command does not use, in one note. The command does not need them, so nothing here throws.
+ *
+ * `put` and `get` omit this note on a running cluster, because looking for containers would slow them down. If Docker does not respond in
+ * time, the note says so instead of naming the containers.
+ */
 
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import { isRunning } from '../cluster/inspect/liveness.ts';

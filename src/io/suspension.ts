@@ -6,6 +6,9 @@
  * process neither worked nor waited for a processor, so a busy machine causes none. Only Linux reports that wait: elsewhere, a wait of
  * more than a second counts as a suspension. On every system, so does a synchronous wait of that length for a child process.
  *
+ * If kvctl is suspended for more than a second, as when the machine sleeps or after Ctrl-Z, this time does not count towards a timeout. If
+ * `chaos` leaves out a fault because kvctl was suspended, its report says so.
+ *
  * Only commands start the watch. For a node, a pause is a fault that is injected on purpose, and its time counts.
  */
 import type { Ms } from '../lib/units.ts';
