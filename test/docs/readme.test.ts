@@ -81,5 +81,5 @@ it.each([
 
 it('README begins with the two commands that .ci/run tests', () => {
   const [, firstBlock] = readFileSync(new URL('../../README.md', import.meta.url), 'utf8').split('```');
-  expect(firstBlock).toBe('sh\nnpm ci; node bin/kvctl bench --quorums 1-5\nnpm test\n');
+  expect(firstBlock).toBe('sh\nnpm ci && node bin/kvctl bench --quorums 1-5\nnpm test\n');
 });
