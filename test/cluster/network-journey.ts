@@ -5,6 +5,7 @@
  * The expectation is kept from the typed commands alone. A write either arrives in the end or never, so no assertion
  * depends on the speed of the machine.
  */
+import { DEFAULT_SEED } from '../../src/cluster/spec/spec.ts';
 import { watch } from 'node:fs';
 import { expect } from 'vitest';
 import { observeNodes } from '../../src/cluster/drivers/select-driver.ts';
@@ -271,7 +272,7 @@ export class NetworkJourney {
     };
     const askedOf = (id: string) => ({ delay: this.#node(id).delay, loss: this.#node(id).loss, isCut: this.#isCut(id) });
     const followers = this.#followers();
-    expect([shown.leader, shown.seed, followers.map(linkOf)], this.#story()).toEqual([this.#leader, 1, followers.map(askedOf)]);
+    expect([shown.leader, shown.seed, followers.map(linkOf)], this.#story()).toEqual([this.#leader, DEFAULT_SEED, followers.map(askedOf)]);
     const { stdout: status } = await runHere(this.#home, ['status', '-o', 'json']);
     expect(JSON.parse(status).warnings, `every node has the table after\n${this.#story()}`).toBeUndefined();
     await this.#checkWrite(shown);

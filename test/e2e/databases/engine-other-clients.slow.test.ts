@@ -33,7 +33,7 @@ describe.each(['postgres', 'redis', 'mariadb'] as const)('%s', (engine) => {
     await cutOff('n3');
     await sendTo(engine, 'n1', write);
     expect(await parity('--wait', '2s')).toMatchObject({ exitCode: 3, statuses: [expect.any(String), 'lag'] });
-    expect(await parity()).toMatchObject({ exitCode: 0, statuses: [expect.any(String), 'lag'] });
+    expect(await parity()).toMatchObject({ exitCode: 3, statuses: [expect.any(String), 'lag'] });
     await expect.poll(() => run('status')).toMatch(/^n3 .* behind /m);
     await healAll();
 

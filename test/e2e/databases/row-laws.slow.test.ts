@@ -83,7 +83,7 @@ const PROMOTION = [
   { network: { delay: 1 } },
   { name: 'promotion', load: { rate: 50, duration: '1s' }, during: [{ at: '100ms', promote: 'n2' }] },
   { kill: 'n3' },
-  { name: 'killed', load: { ...READS, duration: '20ms' } },
+  { name: 'killed', load: { ...READS, duration: '20ms' }, expect: ['reads_failed>0'] },
 ];
 
 /** Returns the counts of each row of a sweep, by its value. `own` are the reads of a version that no other row of the sweep has read. */

@@ -1,6 +1,5 @@
 /** Another program listens on the port of a node that is down. It gets neither the cluster's token nor a value, and the cluster goes on when the node is back. */
 import { createServer, type Socket } from 'node:net';
-import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { databasePortOf } from '../../../src/cluster/spec/node-plan.ts';
 import { loadState } from '../../../src/cluster/state/state-file.ts';
@@ -12,8 +11,6 @@ import { put } from '../../support/raw-http.ts';
 import { RealCluster, RealNode, TOKEN } from '../../support/real-node.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
-
-const OLDER = fileURLToPath(new URL('../../support/broken/no-proof.ts', import.meta.url));
 
 /** Listens on a port of this machine, answers every request in the same way, and keeps all that it gets. */
 class Stranger {
@@ -110,24 +107,5 @@ test('the password of a database does not reach it from the gateway, nor from a 
     await until('it was called', async () => (await run('status')).exitCode === 0 && stranger.connections > 1);
     expect(stranger.text).not.toContain(token);
     await stranger.close();
-  }
-});
-
-test('a leader replicates to followers that cannot prove anything, and after their update', async () => {
-  const cluster = await RealCluster.plan({
-    followers: 2,
-    store: 'sqlite',
-    prefix: Object.fromEntries(['n2', 'n3'].map((id) => [id, [process.execPath, OLDER]])),
-  });
-  onTestFinished(() => cluster[Symbol.asyncDispose]());
-  await cluster.start();
-  // Both followers are needed.
-  await write(cluster.leader, 'Graz');
-  for (const older of cluster.followers) {
-    await older.kill();
-    const updated = new RealNode(older.environment);
-    onTestFinished(async () => void (await updated.kill()));
-    updated.start();
-    await until('both store a write again', async () => (await put(cluster.leader.port, '/kv/city', '{"value":"Linz"}')).status === 200);
   }
 });

@@ -13,7 +13,7 @@ import type { ChangeName } from '../../../store/api/variations.ts';
 import { call } from '../../../support/raw-http.ts';
 import { requireEngine } from '../../../support/require.ts';
 
-const ONLY_NODE: readonly ChangeName[] = ['markRollbacksSeen', 'setFaults'];
+const ONLY_NODE: readonly ChangeName[] = ['markRollbacksSeen', 'setCompiler', 'setFaults'];
 
 test('a gateway drops no part of a request', async (context) => {
   requireEngine(context, 'redis');
@@ -31,7 +31,7 @@ test('a foreign web page cannot release held writes', async (context) => {
   requireEngine(context, 'redis');
   const cluster = await startBehindGateway('redis');
   const send = senderFor(cluster, GATEWAY_TOKEN);
-  const catchUp = async (headers: object): Promise<number> => (await send('POST', '/catch-up', 'a=b', headers)).status;
+  const catchUp = async (headers: object): Promise<number> => (await send('POST', '/catch-up', '{}', headers)).status;
   expect(await send('POST', '/admin/hold', '{}')).toMatchObject({ status: 200 });
   expect(await send('PUT', '/kv/held?quorum=0', '{"value":1}')).toMatchObject({ status: 200 });
   for (const origin of ['http://other.example', 'http://localhost.other.example', 'null'])
