@@ -5,11 +5,12 @@
  * The expectation is kept from the typed commands alone. A write either arrives in the end or never, so no assertion
  * depends on the speed of the machine.
  */
-import { DEFAULT_SEED } from '../../src/cluster/spec/spec.ts';
+
 import { watch } from 'node:fs';
 import { expect } from 'vitest';
 import { observeNodes } from '../../src/cluster/drivers/select-driver.ts';
 import { accessTo } from '../../src/cluster/inspect/cluster-ref.ts';
+import { DEFAULT_SEED } from '../../src/cluster/spec/spec.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvctlError } from '../../src/lib/errors.ts';

@@ -12,7 +12,7 @@ test.for(ENGINES)('on %s, a replica that is cut off returns stale reads, and its
     { at: '2500ms', kill: 'n1' },
   ];
   const load = { ...READING, duration: '3s' };
-  const run = await runSteps({ store, followers: 2, quorum: 1, delay: '5' }, [{ load, during }]);
+  const run = await runSteps({ store, followers: 2, quorum: 1, delay: '5' }, [{ load, during }], { expect: { all: ['failed>0'] } });
   const { rows, result } = run;
   const partitionedMs = result.timelines?.[0]?.phases[1]?.done_ms ?? 0;
   const { requests = 0, stale = 0 } = atNode(rows[0], 'n3');

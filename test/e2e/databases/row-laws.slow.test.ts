@@ -83,7 +83,7 @@ const PROMOTION = [
   { network: { delay: 1 } },
   { name: 'promotion', load: { rate: 50, duration: '1s' }, during: [{ at: '100ms', promote: 'n2' }] },
   { kill: 'n3' },
-  { name: 'killed', load: { ...READS, duration: '20ms' }, expect: ['reads_failed>0'] },
+  { name: 'killed', load: { ...READS, duration: '20ms' } },
 ];
 
 /** Returns the counts of each row of a sweep, by its value. `own` are the reads of a version that no other row of the sweep has read. */
@@ -127,14 +127,19 @@ describe.for<StoreName>(['sqlite', ...ENGINES])('%s', { timeout: 300_000 }, (sto
   /** kvctl's own nodes and etcd name their refusals themselves. */
   const refusesLikeDatabase = store !== 'sqlite' && store !== 'etcd';
   const runs = new Map<string, Promise<Measured>>();
-  const once = (context: TestContext, name: string, steps: readonly object[]): Promise<Measured> => {
+  const once = (context: TestContext, name: string, steps: readonly object[], thresholds: object = {}): Promise<Measured> => {
     if (isEngine(store)) requireEngine(context, store);
-    const measured = runs.get(name) ?? run(home, name, { cluster, steps }, KEYS);
+    const measured = runs.get(name) ?? run(home, name, { cluster, steps, expect: thresholds }, KEYS);
     runs.set(name, measured);
     return measured;
   };
   const counted = (context: TestContext) =>
-    once(context, 'counted', [...inBothOrders(store, countedSweeps), ...(refusesLikeDatabase ? PROMOTION : [])]);
+    refusesLikeDatabase
+      ? once(context, 'counted', [...inBothOrders(store, countedSweeps), ...PROMOTION], {
+          promotion: ['failed<=50'],
+          killed: ['reads_failed>0'],
+        })
+      : once(context, 'counted', inBothOrders(store, countedSweeps));
   const timed = (context: TestContext) => once(context, 'timed', inBothOrders(store, timedSweeps));
 
   test.for(['keys', 'size', 'delay', 'quorum'])(

@@ -122,8 +122,12 @@ const CASES: Readonly<Record<string, (context: TestContext) => Promise<void>>> =
 
   'a scenario marks its row': async () => {
     const port = await freePorts(2);
-    const scenario = { name: 'load', cluster: { followers: 1, quorum: 1, delay: 100 }, steps: [{ load: { duration: '5s' }, expect: ['mean<1m'] }] };
-    writeFileSync(join(home.path, 'load.yaml'), JSON.stringify(scenario));
+    const scenario = {
+      name: 'load',
+      cluster: { followers: 1, quorum: 1, delay: 100 },
+      steps: [{ load: { duration: '5s' } }],
+    };
+    writeFileSync(join(home.path, 'load.yaml'), JSON.stringify({ ...scenario, expect: { all: ['mean<60s'] } }));
     const command = new Command(...words(`run load.yaml --port ${port} --initial-warmup 0 --out run`));
     await untilLoadWrites(`http://127.0.0.1:${port}`);
     await command.stopFor(SHORT_STOP_MS);

@@ -8,7 +8,7 @@ import { freePorts, until } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
 import { expectOk } from '../../support/expect-error.ts';
 import { put } from '../../support/raw-http.ts';
-import { RealCluster, RealNode, TOKEN } from '../../support/real-node.ts';
+import { RealCluster, type RealNode, TOKEN } from '../../support/real-node.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
