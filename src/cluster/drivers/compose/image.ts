@@ -25,6 +25,7 @@ const SOURCE_FILES = [
   'src/store/handshake',
   'src/io/alarm.ts',
   'src/io/clock.ts',
+  'src/io/compiler.ts',
   'src/io/file-error.ts',
   'src/io/file-lock.ts',
   'src/io/host',
