@@ -1,6 +1,6 @@
 /** The kvctl of a released commit, built from the history of this clone. */
 import { execFile, spawn } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -23,10 +23,9 @@ export class Release {
     const root = join(CACHE, commit);
     const mark = join(root, 'installed');
     await withLock(join(CACHE, `${commit}.lock`), { doing: `install ${commit}`, timeoutMs: INSTALLING_MS }, async () => {
-      // The packages may have been those of a checkout that is gone.
-      if (existsSync(mark) && existsSync(join(root, 'node_modules'))) return;
+      if (existsSync(mark)) return;
       await extract(commit, root);
-      await build(root);
+      await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: root });
       writeFileSync(mark, '');
     });
     return new Release(root);
@@ -49,16 +48,4 @@ async function extract(commit: string, root: string): Promise<void> {
   await run('git', ['archive', '--output', archive, commit], { cwd: packageRoot });
   await run('tar', ['-xf', archive], { cwd: root });
   rmSync(archive);
-}
-
-/** Uses the packages of the checkout, which takes seconds. Only a commit that cannot be built with them gets those of its lock file. */
-async function build(root: string): Promise<void> {
-  const packages = join(root, 'node_modules');
-  symlinkSync(join(packageRoot, 'node_modules'), packages);
-  try {
-    await run('npm', ['run', 'prepare'], { cwd: root });
-  } catch {
-    rmSync(packages);
-    await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: root });
-  }
 }
