@@ -20,7 +20,7 @@ const upgrade = (headers: Readonly<Record<string, string>> = {}) => {
 
 const PROBE = { from: 'n1', lineage: 'l', epoch: 1, incarnation: null, start: null, members: [], head: '1.0', committedThrough: '1.0' };
 const lineOf = (order: number) =>
-  `${JSON.stringify({ ...PROBE, order, quorum: 1, kMin: 1, page: null, history: null, peers: null, records: [] })}\n`;
+  `${JSON.stringify({ ...PROBE, order, quorum: 1, quorumSetAt: '1.0', kMin: 1, page: null, history: null, peers: null, records: [] })}\n`;
 
 async function startFollower(): Promise<RealNode> {
   const port = await freePorts(1);

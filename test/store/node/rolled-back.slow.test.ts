@@ -1,12 +1,16 @@
 /** `GET /admin/rolled-back` and `kvctl list --rolled-back` on a real node, with a file that the test has written. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { withChecksum } from '../../../src/store/node/store/rollback-file.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { RealCluster, TOKEN } from '../../support/real-node.ts';
 
-const lineOf = (seq: number, key: string, value: string | null) =>
-  `${JSON.stringify({ version: `1.${seq}`, key, value, need: 1, timestamp_ms: 1.5, instead: seq === 1 ? '2.1' : null })}\n`;
+function lineOf(seq: number, key: string, value: string | null): string {
+  const row = { version: `1.${seq}`, key, value, need: 1, timestamp_ms: 1.5 };
+  return `${withChecksum(JSON.stringify({ ...row, instead: seq === 1 ? '2.1' : null, may_lose_acknowledged: true }))}\n`;
+}
 
 test('what a node rolled back is listed once for each version, without a line that is not complete', async () => {
   using home = new Home();
