@@ -242,7 +242,9 @@ test(`${REQUESTS} random requests are answered one by one, and leave nothing beh
 
   const status = await leader.status();
   expect([status?.pid, status?.phase, status?.waiting_writes]).toEqual([pid, 'open', 0]);
-  for (const node of cluster.nodes) expect(node.complaints).toEqual([]);
+  // A request with a node's name and token, but another path, looks like that of a node with another protocol.
+  const complaints = cluster.nodes.flatMap((node) => node.complaints);
+  expect(complaints.filter((line) => !line.includes('does not use protocol'))).toEqual([]);
   console.log(`fuzz: resident after each fifth: ${rss.map((bytes) => `${Math.round(bytes / MIB)} MiB`).join(', ')}`);
   // The first fifth is for warming up. A leak per request would show four times as much in the rest.
   expect(rss.at(-1)).toBeLessThan((rss[0] as number) + 32 * MIB);

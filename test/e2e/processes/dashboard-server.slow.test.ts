@@ -101,7 +101,7 @@ test('beside a cluster that is stopped it makes one, which others can use, write
   expect(await home.kvctl(['quorum', '5', '-n', own])).toMatchObject({ exitCode: 0 });
   await dashboard.marked('quorum 3 → 5');
   expect(await home.kvctl(['quorum', '4', '-n', own])).toMatchObject({ exitCode: 0 });
-  expect(await dashboard.act({ do: 'kill', node: 'n1' })).toMatchObject({ ok: true });
+  expect(await dashboard.act({ command: 'kill n1' })).toMatchObject({ ok: true });
   await until('another node leads', () => !['n1', null, undefined].includes(dashboard.cluster?.leader), TIMEOUT_MS);
   expect(dashboard.cluster).toMatchObject({ failoverMs: 2000, hasSuccessor: false, isForced: false });
   expect(await dashboard.interrupt()).toBe(105);
@@ -116,13 +116,13 @@ test('after a forced promotion it reports that none of its writes is lost, and C
   const dashboard = await Dashboard.start(home);
   // Its first poll may have timed out, and it sends no write before it has seen a leader.
   await until('n1 leads', () => dashboard.cluster?.leader === 'n1', TIMEOUT_MS);
-  await dashboard.act({ do: 'write' });
+  await dashboard.act({ command: 'put' });
   await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
   expect(await home.kvctl(['kill', 'n1,n2'])).toMatchObject({ exitCode: 0 });
   expect(await home.kvctl(['promote', 'n3', '--force'])).toMatchObject({ exitCode: 0 });
   await until('n3 leads', () => dashboard.cluster?.leader === 'n3', TIMEOUT_MS);
   expect(dashboard.cluster).toMatchObject({ isForced: true, lost: null });
-  await dashboard.act({ do: 'write' });
+  await dashboard.act({ command: 'put' });
   await until('n3 was asked for the write', () => dashboard.cluster?.lost === 0, TIMEOUT_MS);
 
   expect(await dashboard.interrupt()).toBe(105);
@@ -142,15 +142,15 @@ test('it knows the last leader and the quorum without a leader, and blames a new
   await untilShown({ leader: null, lastLeader: 'n1', quorum: 2 });
   await run('restart', 'n1');
   await untilShown({ leader: 'n1' });
-  expect(await dashboard.act({ do: 'write' })).toMatchObject({ ok: true });
+  expect(await dashboard.act({ command: 'put' })).toMatchObject({ ok: true });
 
   await run('down', '--purge');
   await up(spec, { home: home.path });
   await untilShown({ leader: 'n1', replacedMs: expect.any(Number) });
-  await dashboard.act({ do: 'write' });
+  await dashboard.act({ command: 'put' });
   await run('promote', 'n2');
   await untilShown({ leader: 'n2' });
-  await dashboard.act({ do: 'write' });
+  await dashboard.act({ command: 'put' });
   await untilShown({ lost: 0 });
   await dashboard.interrupt();
 });
@@ -206,7 +206,7 @@ describe('on a cluster that runs', () => {
   test('it sends nothing unless it is asked', async () => {
     await until('three seconds have passed', () => dashboard.lines.filter(({ kind }) => kind === 'time').length > 3, TIMEOUT_MS);
     expect(dashboard.lines.flatMap((line) => (line.kind === 'writes' ? line.writes : []))).toEqual([]);
-    const { version, command } = (await dashboard.act({ do: 'write' })) as Extract<ActionResponse, { ok: true }>;
+    const { version, command } = (await dashboard.act({ command: 'put' })) as Extract<ActionResponse, { ok: true }>;
     expect([version, command]).toEqual(['1.1', 'kvctl put dashboard-1 1']);
     expect(await home.kvctl(['get', 'dashboard-1'])).toMatchObject({ stdout: '1\n' });
     await until('the write has reached everybody', () => isWhole(dashboard.write('1.1')), TIMEOUT_MS);
@@ -217,17 +217,17 @@ describe('on a cluster that runs', () => {
     const { nodes, token } = loadState('default', home.path);
     const client = new KvClient({ token });
     await client.setFaults(nodes[1]?.url ?? '', { disk: 'fail-write' }).finally(() => client.close());
-    await dashboard.act({ do: 'write' });
+    await dashboard.act({ command: 'put' });
     const condition = () => dashboard.cluster?.nodes.find(({ id }) => id === 'n2')?.condition;
     await until('n2 is shown as unreachable', () => condition() === 'unreachable', TIMEOUT_MS);
-    expect(await dashboard.act({ do: 'restart', node: 'n2' })).toEqual(done('kvctl restart n2'));
+    expect(await dashboard.act({ command: 'restart n2' })).toEqual(done('kvctl restart n2'));
     await until('n2 is back', () => condition() === 'running', TIMEOUT_MS);
   });
 
   test('the load is as high as it was asked for, and ends', async () => {
-    expect(await dashboard.act({ do: 'rate', rate: 40 })).toEqual(done('kvctl dashboard --rate 40'));
+    expect(await dashboard.act({ command: 'dashboard --rate 40' })).toEqual(done('kvctl dashboard --rate 40'));
     await until('writes come', () => (dashboard.cluster?.writesPerSecond ?? 0) > 20, TIMEOUT_MS);
-    await dashboard.act({ do: 'rate', rate: 0 });
+    await dashboard.act({ command: 'dashboard --rate 0' });
     await until('no more come', () => dashboard.cluster?.writesPerSecond === 0, TIMEOUT_MS);
     await until('all nodes are equal', () => dashboard.cluster?.nodes.every(({ isEqual }) => isEqual) ?? false, TIMEOUT_MS);
   });
