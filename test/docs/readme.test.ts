@@ -1,5 +1,5 @@
 /** The tables in the documents must agree with the code. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { ROW_METRICS } from '../../src/bench/analysis/metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, WAIT_METRICS } from '../../src/bench/analysis/metrics/step-metrics.ts';
@@ -9,8 +9,7 @@ import { EXIT_MEANINGS } from '../../src/cli/exit-codes.ts';
 import { NODE_STATES } from '../../src/cli/node-states.ts';
 import { API_ERRORS, EXIT } from '../../src/lib/errors.ts';
 import { type NodeSetting, NUMBER_SETTINGS } from '../../src/store/api/settings.ts';
-import { isUpdating } from '../support/datadriven/golden-tests.ts';
-import { checkTables } from './check-tables.ts';
+import { expectGeneratedTable } from './generated-table.ts';
 import { prometheusTable } from './prometheus-table.ts';
 import { runFileTables } from './run-file-tables.ts';
 import { metricTable, scenarioTables } from './scenario-tables.ts';
@@ -58,7 +57,6 @@ const REFERENCE = 'scenario-reference.md';
 it.each([
   { page: 'command-line.md', name: 'states', source: 'src/cli/node-states.ts', table: stateTable },
   { page: 'exit-codes.md', name: 'codes', source: 'src/cli/exit-codes.ts', table: exitCodeTable },
-  { page: 'grading.md', name: 'checks', source: 'src/grader/checks', table: checkTables() },
   { page: 'http.md', name: 'errors', source: 'src/lib/errors.ts', table: errorTable },
   { page: 'http.md', name: 'settings', source: 'src/store/api/settings.ts', table: settingTable },
   { page: 'http.md', name: 'metrics', source: 'src/store/node/metrics.ts', table: prometheusTable() },
@@ -69,15 +67,7 @@ it.each([
   { page: REFERENCE, name: 'account-metrics', source: METRICS, table: metricTable(LOSS_TOTAL_METRICS) },
   { page: REFERENCE, name: 'parity-metrics', source: METRICS, table: metricTable(PARITY_METRICS) },
   { page: REFERENCE, name: 'wait-metrics', source: METRICS, table: metricTable(WAIT_METRICS) },
-])('$page has the table $name of $source', ({ page, name, source, table }) => {
-  const file = new URL(`../../docs/${page}`, import.meta.url);
-  const open = `<!-- ${name}: made from ${source} by \`npm run test:update\` -->\n`;
-  const text = readFileSync(file, 'utf8');
-  const [before, rest] = text.split(open) as [string, string];
-  const made = `${before}${open}${table.join('\n')}\n${rest.slice(rest.indexOf(`<!-- /${name} -->`))}`;
-  if (isUpdating()) writeFileSync(file, made);
-  else expect(text).toBe(made);
-});
+])('$page has the table $name of $source', (generated) => expectGeneratedTable(generated));
 
 it('README begins with the two commands that .ci/run tests', () => {
   const [, firstBlock] = readFileSync(new URL('../../README.md', import.meta.url), 'utf8').split('```');

@@ -1,6 +1,6 @@
 /** The state files and the smaller files that released commits stored keep their meaning. */
 
-import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -11,9 +11,6 @@ import { encodeLinks } from '../../src/cluster/spec/runtime-settings.ts';
 import type { NodeState } from '../../src/cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
-import type { GradeReport } from '../../src/grader/report/document.ts';
-import { StoredResults } from '../../src/grader/report/stored-results.ts';
-import { chosenChecks } from '../../src/grader/run-checks.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { readMapping } from '../../src/labs/api/mapping-file.ts';
 import { Home } from '../cli/kvctl.ts';
@@ -50,25 +47,6 @@ test.each([
     expect(readFileSync(paths.stateFile, 'utf8')).toBe(text);
   },
 );
-
-test('the verdicts that `check` of b4417dc stored are kept beside a new one', () => {
-  const [home, root] = [directoryWith({}), directoryWith({ 'server.js': '' })];
-  const add = (): unknown => {
-    const report = { checks: [{ id: 'parity', verdict: 'fail' }] } as unknown as GradeReport;
-    return new StoredResults(root, { checks: chosenChecks(null), timeout: 1_000 }, home).add({ report });
-  };
-  // The name of the file depends on the directory of the submission.
-  add();
-  const [file = ''] = globSync(join(home, 'checks', '*.json'));
-  cpSync(join(testdata, 'checks', 'b4417dc.json'), file);
-  const sample = JSON.parse(readFileSync(file, 'utf8'));
-  add();
-  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({
-    decided: { 'leader-only': 'pass', 'round-trip': 'pass', parity: 'fail' },
-    decided_by: sample.decided_by,
-    results: [{}, ...sample.results],
-  });
-});
 
 test.each(['508242e', 'format-2'])('the backup of a remote cluster that a benchmark of %s wrote is found, and has its settings', (name) => {
   const file = 'c41f1b928c5d90ec.json';

@@ -1,5 +1,5 @@
 /** Which results are used again, and what is said of the one before. */
-import { chmodSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, globSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { GradeOptions } from '../../../src/grader/grade-submission.ts';
@@ -88,4 +88,23 @@ test('a submission changes with the names, links and modes of its files, and not
   const others = [digestOf({ a: '1' }), digestOf({ b: '1' }), digestOf({ a: '1' }, (file) => chmodSync(file, 0o755))];
   expect(new Set([...links, ...others]).size).toBe(5);
   expect(digestOf({ a: '1', '.DS_Store': '', '__pycache__/a': '', '.pytest_cache/a': '' })).toBe(others[0]);
+});
+
+test('the verdicts that `check` of b4417dc stored are kept beside a new one', () => {
+  const [home, root] = [directoryWith({}), directoryWith({ 'server.js': '' })];
+  const add = (): unknown => {
+    const report = { checks: [{ id: 'parity', verdict: 'fail' }] } as unknown as GradeReport;
+    return new StoredResults(root, OPTIONS, home).add({ report });
+  };
+  // The name of the file depends on the directory of the submission.
+  add();
+  const [file = ''] = globSync(join(home, 'checks', '*.json'));
+  cpSync(new URL('../../released/testdata/checks/b4417dc.json', import.meta.url), file);
+  const sample = JSON.parse(readFileSync(file, 'utf8'));
+  add();
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({
+    decided: { 'leader-only': 'pass', 'round-trip': 'pass', parity: 'fail' },
+    decided_by: sample.decided_by,
+    results: [{}, ...sample.results],
+  });
 });

@@ -205,7 +205,7 @@ function isLostCell(cell: string, load: RawLoad): boolean {
 
 /** The columns in which only a whole load has a value. */
 const OF_WHOLE_LOAD = { 'writes/s': '', 'requests/s': '', 'read mean': '', lost: '' };
-const NO_LATENCIES = { mean: '-', median: '-', p95: '-', p99: '-', 'writes/s': '-', 'read mean': '-', 'max lag': '-' };
+const NO_LATENCIES = { mean: '-', median: '-', p95: '-', p99: '-', 'read mean': '-', 'max lag': '-' };
 
 function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
   return { ...latencyCells(load, run), lost: (cell) => isLostCell(cell, load) };
@@ -215,7 +215,9 @@ function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
 function totalCells(load: RawLoad, run: RawRun): Cells {
   const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
   const isSplit = new Set(load.requests.map(({ row }) => row)).size > 1;
-  return { ...wholeLoadCells(load, run), ...blanks, ...(isSplit && NO_LATENCIES), load: 'whole load', 'write outage': '', increase: '' };
+  // Each segment of an open loop counts its own wait for late responses, so only the planned rate is a certain bound.
+  const ofSplit = { ...NO_LATENCIES, ...(load.concurrency === undefined && { 'writes/s': (cell: string) => Number(cell) <= 20.5 }) };
+  return { ...wholeLoadCells(load, run), ...blanks, ...(isSplit && ofSplit), load: 'whole load', 'write outage': '', increase: '' };
 }
 
 function phaseCells(load: RawLoad, run: RawRun): Cells[] {
