@@ -14,7 +14,6 @@ import { loadState } from '../../src/cluster/state/state-file.ts';
 import { thisProcess } from '../../src/io/process.ts';
 import { readMapping } from '../../src/labs/api/mapping-file.ts';
 import { Home } from '../cli/kvctl.ts';
-import { directoryWith } from '../labs/directory.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 
