@@ -99,6 +99,9 @@ export function testBrokenCluster(faults: readonly string[]): void {
     expect(failures).toBeGreaterThanOrEqual(4);
   });
 
+  // While a benchmark has the cluster, kvctl refuses to change a delay.
+  if (faults.includes(LONG_DELAY)) return;
+
   test('a benchmark that meets this fault during its run ends with the cause of status', LONG, async () => {
     const home = homeOfTest();
     await startCluster(home, await freePorts(5));
@@ -109,8 +112,6 @@ export function testBrokenCluster(faults: readonly string[]): void {
     const story = ran.stdout + ran.stderr;
     expect(ran.exitCode, story).not.toBe(0);
     expect(story).not.toMatch(/\b(GET|POST|PUT|DELETE) \//);
-    // The rows of a benchmark only say that another client has changed the network.
-    if (faults.includes(LONG_DELAY)) return expect(story).toContain('another client changed delays');
     if (!explanationOf(ran).includes(BENCHMARK_LACKS_MAJORITY)) expect(explanationOf(ran), story).toContain(await causeOfStatus(home));
     const [commands = []] = advisedCommands(explanationOf(ran));
     await typeAdvice(home, commands, story);
