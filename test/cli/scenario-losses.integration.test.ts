@@ -39,7 +39,7 @@ test('writes that later steps lose are the headline, even if a load overwrites t
   const after = ['partition n1', 'kill n1', 'promote n2 by force'];
   expect(result.lost_writes).toEqual({ acknowledged: 43, lost: 22, is_exact: true, after });
   const loss = '22 of 43 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
-  expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended.' });
+  expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended. 2 of 2 `get` steps missed an acknowledged write.' });
   expect(warnings).toContain(loss);
   expect(result.steps.flatMap(({ contradiction }) => contradiction ?? [])).toEqual(['deleted', 'lost']);
   expect(screen).toContain('(get a at n2): 1 (stale: the key was deleted)');
