@@ -11,15 +11,18 @@ import { copyClone, copySources } from '../support/compose-clone.ts';
 import { composeCommand, docker } from '../support/docker.ts';
 import { requireDocker } from '../support/require.ts';
 
-test.for(['9ffc147', '86ef929', 'b4417dc', '108c129', '5cd5ba0', 'b76411a'])('the data directories of %s', async (commit, ctx) => {
-  const home = await upgradeAfter(await requireRelease(ctx, commit), [], HISTORY);
-  expect(await answerOf(home, 'status')).toMatchObject({ leader: 'n2', write_quorum: 2 });
-  expect(await answerOf(home, 'list', '--rolled-back', '--node', 'n1')).toMatchObject({
-    items: [{ key: 'lost', value: 9, version: '1.5' }],
-  });
-  expect(await answerOf(home, 'get', 'a')).toMatchObject({ version: '2.6' });
-  await expectEverywhere(home, { a: 2, b: { x: [1, 2] }, text: 'ș ü' });
-});
+test.for(['9ffc147', '86ef929', 'b4417dc', '108c129', '5cd5ba0', 'b76411a', '4f2ad0c'])(
+  'the data directories of %s',
+  async (commit, ctx) => {
+    const home = await upgradeAfter(await requireRelease(ctx, commit), [], HISTORY);
+    expect(await answerOf(home, 'status')).toMatchObject({ leader: 'n2', write_quorum: 2 });
+    expect(await answerOf(home, 'list', '--rolled-back', '--node', 'n1')).toMatchObject({
+      items: [{ key: 'lost', value: 9, version: '1.5' }],
+    });
+    expect(await answerOf(home, 'get', 'a')).toMatchObject({ version: '2.6' });
+    await expectEverywhere(home, { a: 2, b: { x: [1, 2] }, text: 'ș ü' });
+  },
+);
 
 test.for([
   { engine: 'redis', commit: '108c129', shape: 'has no digests' },
