@@ -56,9 +56,13 @@ export function listFields(names: readonly string[]): string {
   return shown.join(', ') + (names.length > shown.length ? ` and ${names.length - shown.length} more` : '');
 }
 
+export function expectedFields(fields: Fields): string {
+  const names = requiredNames(fields).map((name) => JSON.stringify(name));
+  return `the ${names.length === 1 ? 'field' : 'fields'} ${list(names)}`;
+}
+
 export function describeMissingFields(fields: Fields, found: readonly string[]): string {
-  const expected = requiredNames(fields).map((name) => JSON.stringify(name));
-  return `expected the ${expected.length === 1 ? 'field' : 'fields'} ${list(expected)}, got ${listFields(found) || 'none'}`;
+  return `expected ${expectedFields(fields)}, got ${listFields(found) || 'none'}`;
 }
 
 /** Returns the lines that suggest a command for records with these fields, each after a line feed. */

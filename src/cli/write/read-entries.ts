@@ -7,8 +7,6 @@
 
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { pipeline } from 'node:stream';
-import { CsvError, parse } from 'csv-parse';
 import { KvctlError } from '../../lib/errors.ts';
 import { Inexact } from '../../lib/exact.ts';
 import { count, jsonStart, parseJson } from '../../lib/text.ts';
@@ -22,14 +20,12 @@ import {
   firstRowsOf,
   headerOf,
   isEmpty,
-  LINE_ENDS,
-  likelyHeaderOf,
-  lineCountOf,
   MAX_HEADER_CHARACTERS,
   MAX_HEADER_LINE,
   parseHeader,
   refuseEntriesAbove,
 } from './csv-header.ts';
+import { readRows } from './csv-rows.ts';
 import { type EtcdRange, emptyListOf, etcdRange, isCertainExport, type ListName, listNameOf } from './exports.ts';
 import {
   adviseFields,
@@ -41,7 +37,8 @@ import {
   mayBeRecord,
   requiredNames,
 } from './fields.ts';
-import { Lines, MAX_CHARACTERS, tooLongError } from './read-lines.ts';
+import { missingHeaderError } from './missing-header.ts';
+import { Lines } from './read-lines.ts';
 import { isObject, type Members, readObjects, recordListOf } from './read-objects.ts';
 
 export interface Entry {
@@ -72,9 +69,8 @@ const BASE64_EXPORTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 export class EntryReader {
-  readonly #keepsCellsAsStrings: boolean;
   readonly #file: string;
-  readonly #encoding: string | undefined;
+  readonly #options: ReadOptions;
   readonly #fields: Fields;
   readonly #keyHashes = new Set<string>();
   #repeatedKey: string | null = null;
@@ -102,9 +98,8 @@ export class EntryReader {
   /** @param file the argument of --from, for suggested commands */
   constructor(file: string, options: ReadOptions = {}) {
     this.#file = file;
-    this.#encoding = options.encoding;
+    this.#options = options;
     this.#fields = fieldsOf(options);
-    this.#keepsCellsAsStrings = options.string ?? false;
   }
 
   /** Warnings about the parts of the file that were ignored or converted so far. */
@@ -156,7 +151,7 @@ export class EntryReader {
 
   /** Throws `usage` with a message that names the line or the entry. */
   async *read(input: AsyncIterable<Uint8Array>): AsyncGenerator<Entry> {
-    const lines = new Lines(input, this.#encoding);
+    const lines = new Lines(input, this.#options.encoding);
     // The first line that is not blank shows the format. The lines up to it are read ahead, and then put back.
     const readAhead: string[] = [];
     while (!/\S/.test(readAhead.at(-1) ?? '')) {
@@ -174,26 +169,16 @@ export class EntryReader {
       length += next.value.length;
     }
     const beginning = readAhead.join('\n');
-    const header = this.#findHeader(beginning);
-    refuseEntriesAbove(header, this.#fields);
-    this.#skippedLines = header.above.filter((row) => !isEmpty(row)).map(({ text }) => text.trim());
-    const start = header.above.reduce((length, { text }) => length + text.length, 0);
-    yield* this.#readCsv(lines.after([beginning.slice(start)]), header);
-  }
-
-  #findHeader(beginning: string): CsvRow {
     const rows = firstRowsOf(beginning);
     const header = headerOf(rows, this.#fields);
-    if (header !== undefined) return header;
-    const likely = likelyHeaderOf(rows);
-    if (likely !== undefined) throw usage(`line ${likely.line}: ${this.#missingFields(likely.cells.filter((cell) => cell !== ''))}`);
-    const { 0: text, index } = /\S.*/.exec(beginning) as RegExpExecArray;
-    const expected = 'expected JSON like {"a": 1}, or CSV with a header like key,value';
-    throw usage(`line ${lineCountOf(beginning.slice(0, index))}: ${expected}, got ${jsonStart(text, 60)}`);
+    if (header === undefined) throw missingHeaderError(this.#file, this.#options, beginning, rows);
+    refuseEntriesAbove(header, this.#fields);
+    this.#skippedLines = header.above.filter((row) => !isEmpty(row)).map(({ text }) => text.trim());
+    yield* this.#readCsv(lines.after([beginning.slice(header.start)]), header);
   }
 
   async *#readJson(lines: AsyncIterable<readonly string[]>): AsyncGenerator<Entry> {
-    if (this.#keepsCellsAsStrings) throw usage('--string is only for CSV, because JSON has its own types');
+    if (this.#options.string) throw usage('--string is only for CSV, because JSON has its own types');
     // An object contains the entries only if it is the whole file, so it waits for the end.
     let only: Members | null = null;
     let isFirst = true;
@@ -281,28 +266,11 @@ export class EntryReader {
     }
   }
 
-  async *#readCsv(lines: AsyncIterable<readonly string[]>, { text: header, delimiter, line: first }: CsvRow): AsyncGenerator<Entry> {
-    // Spaces belong to a cell, unless the header shows that they pad the delimiters.
-    const unquoted = header.replace(/"[^"]*"/g, '');
-    const padding = { ltrim: unquoted.includes(`${delimiter} `), rtrim: unquoted.includes(` ${delimiter}`) };
-    const parser = parse({ ...padding, delimiter, record_delimiter: LINE_ENDS, max_record_size: MAX_CHARACTERS, relax_column_count: true });
-    // An error of the input reaches the loop below, because it destroys the parser. The empty lines keep the numbers in its errors right.
-    const rows: AsyncIterable<string[]> = pipeline(textsOf('\n'.repeat(first - 1), lines), parser, () => {});
+  async *#readCsv(lines: AsyncIterable<readonly string[]>, header: CsvRow): AsyncGenerator<Entry> {
     let columns: readonly string[] | null = null;
-    let nextLine = 1;
-    try {
-      for await (const cells of rows) {
-        const line = nextLine;
-        nextLine += lineCountOf(cells.join());
-        // Spreadsheets save empty rows as `,,`.
-        if (cells.every((cell) => cell === '') || (cells.length === 1 && cells[0]?.trim() === '')) continue;
-        if (columns === null) columns = parseHeader(cells, this.#fields);
-        else yield this.#parseRow(columns, checkedRow(cells, columns, line));
-      }
-    } catch (error) {
-      if (!(error instanceof CsvError)) throw error;
-      if (error.code === 'CSV_MAX_RECORD_SIZE') throw tooLongError(`entry ${this.#entryCount + 1} has a quote that is not closed, or`);
-      throw usage(`invalid CSV: ${error.message.slice(0, 200)}`);
+    for await (const row of readRows(lines, header)) {
+      if (columns === null) columns = parseHeader(row.cells, this.#fields);
+      else yield this.#parseRow(columns, checkedRow(row, columns, header));
     }
   }
 
@@ -332,7 +300,7 @@ export class EntryReader {
 
   /** A cell is JSON only if `list -o csv` would print that JSON in this way, so 007 and 1.10 stay strings. */
   #parseCell(cell: string): unknown {
-    if (this.#keepsCellsAsStrings) return cell;
+    if (this.#options.string) return cell;
     if (cell === '') this.#emptyCells += 1;
     if (NUMBER_WITH_COMMA.test(cell)) this.#numberWithComma ??= cell;
     const value = parseJson(cell);
@@ -398,11 +366,6 @@ export class EntryReader {
   #ignore(members: Members): void {
     for (const name of Object.keys(members)) this.#ignored.add(name);
   }
-}
-
-async function* textsOf(first: string, batches: AsyncIterable<readonly string[]>): AsyncGenerator<string> {
-  yield first;
-  for await (const lines of batches) if (lines.length > 0) yield `${lines.join('\n')}\n`;
 }
 
 /** Keys are text and values are JSON, so only text can be stored. */

@@ -7,7 +7,14 @@ test.each([
   ['small objects', '{"key":"a","value":[', '{},', 45, '1]}', 'a line or a record is larger than'],
   ['small objects in many lines', '{"a":[', '{},\n', 200, '1]}', 'a line or a record is larger than'],
   ['a string', '{"key":"a","value":"', 'x', 250, '"}', 'a line or a record is larger than'],
-  ['a quote that is not closed', 'key,value\na,"', 'key,value\n', 264, '', 'entry 1 has a quote that is not closed, or is larger than'],
+  [
+    'a quote that is not closed',
+    'key,value\na,"',
+    'key,value\n',
+    264,
+    '',
+    'the row in line 2 has a quote that is not closed, or is larger than',
+  ],
 ])('a record with %s is refused with a heap of 256 MB', async (_, start, repeated, mebibytes, end, message) => {
   const program = `import { EntryReader } from '${READER}';
     const [start, repeated, end] = ${JSON.stringify([start, repeated, end])};

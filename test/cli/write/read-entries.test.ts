@@ -47,6 +47,8 @@ test.each<[string, string | Buffer]>([
   ['CSV with a space after each comma', 'key, value\na, x\nb, "é"\n'],
   ['CSV of a spreadsheet', '\ufeff"Value";Key;\r\nx;a;\r\né;b;\r\n;;\r\n'],
   ['CSV with aligned columns', 'key  | value\na    | x\nb    | é\n'],
+  ['CSV of NumPy', '# key,value\na,x\nb,é\n'],
+  ['CSV of NumPy with tabs', '# key\tvalue\na\tx\nb\té\n'],
   ['CSV with a line of spaces', 'key,value\na,x\n  \nb,é\n'],
   ['the output of etcdctl', `{${ETCD_HEADER},"kvs":[${ETCD_PAIR},{"key":"Yg==","mod_revision":3,"value":"w6k="}],"count":2}`],
   ['values in base64', '{"key":"a","value":"eA==","base64":true}\n{"key":"b","value":"é","base64":false}'],
@@ -271,6 +273,36 @@ test.each<[string, ReadOptions, Read['entries']]>([
   ['[{"id":7,"items":[{}]}]', { keyField: 'id' }, [['7', { id: 7, items: [{}] }]]],
   ['{"data":[{"id":12345678901234567890,"n":null}]}', { keyField: 'id', valueField: 'n' }, [['12345678901234567890', null]]],
   ['{"key":"a","n":1}', { valueField: 'n' }, [['a', 1]]],
+  ['# key,value\na,x', { keyField: '# key', valueField: 'value' }, [['a', 'x']]],
+  ['# Größe\n# code,n\na,1', { keyField: 'code' }, [['a', { code: 'a', n: 1 }]]],
+  [
+    'key\tvalue\na\t{"max":3}\nb\t27" screen',
+    {},
+    [
+      ['a', { max: 3 }],
+      ['b', '27" screen'],
+    ],
+  ],
+  [
+    'key\tvalue\na\t"x\ny"\nb\t"x\t""y"\nc\tC:\\\\n',
+    {},
+    [
+      ['a', 'x\ny'],
+      ['b', 'x\t"y'],
+      ['c', 'C:\\\\n'],
+    ],
+  ],
+  ['key,value\na,"x\ny,z"', {}, [['a', 'x\ny,z']]],
+  [
+    'key | value\na | -\n- | -',
+    {},
+    [
+      ['a', '-'],
+      ['-', '-'],
+    ],
+  ],
+  ['key|value\n-|', {}, [['-', '']]],
+  ['key,value\n-,-', {}, [['-', '-']]],
 ])('%j is read with the fields %j', async (content, options, entries) => {
   expect((await read(content, options)).entries).toEqual(entries);
 });
@@ -288,12 +320,68 @@ test.each([
   ['{"k":"a","v":1}', '"k", "v"', 'k --value-field v'],
   ['[{"a":1,"b":2,"id":3}]', '"a", "b", "id"', 'id'],
   ['{"a":1}\n{"a":2}', '"a"', 'a'],
-  ['code,"long\nname"\nFR,France', '"code", "long\\\\nname"', 'code'],
-  ['Countries;\nname;code\nFrance;FR', '"name", "code"', 'code --value-field name'],
 ])('the refusal of %j lists its fields, and a command that reads it', async (content, found, options) => {
   await expect(read(content)).rejects.toThrow(new RegExp(`got ${found}\n.*\n  kvctl put --from in --key-field ${options}$`));
   const [keyField = '', valueField] = options.split(' --value-field ');
   expect((await read(content, { keyField, ...(valueField && { valueField }) })).entries).not.toEqual([]);
+});
+
+test.each([
+  ['lamp,desk\nchair,office', 'separated by commas, such as:\n  key,value'],
+  ['id,42\nname,shop', 'separated by commas, such as:\n  key,value'],
+  ['lamp,\nchair,office', 'separated by commas, such as:\n  key,value'],
+  ['lamp;1,5;oak\nchair;2;ash', 'separated by semicolons, such as:\n  key;value;column3'],
+  ['limits\t{"max":3}', 'separated by tabs, such as:\n  key\tvalue'],
+  ['# code|name\nFR|France', 'separated by bars, such as:\n  key|value'],
+  ['a,b,c,d,e,f,g,h,i', 'separated by commas'],
+  ['lamp;1,5\nchair;2,5', 'with the same separator as in its rows'],
+])('the refusal of %j shows the first line and both ways, without a command', async (content, advice) => {
+  const message = `line 1: expected a header with the fields "key" and "value", got ${JSON.stringify(content.split('\n')[0])}
+if the file has no header, add a first line that names the columns,
+${advice}
+if it has a header, name the columns of the key and the value with
+--key-field and --value-field; with only --key-field, the value is the whole row`;
+  await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
+});
+
+test('a row with a field that the user has named is the header, and gets a command', async () => {
+  await expect(read('Countries;\nname;code\nFrance;FR', { keyField: 'code', valueField: 'nmae' })).rejects.toThrow(
+    /^line 2: .* got "name", "code"\n.*\n {2}kvctl put --from in --key-field code --value-field name$/,
+  );
+});
+
+test.each([
+  ['key,value\na,27" screen', 'line 2, column 2: the cell has a quote within its text'],
+  ['Stock\r\n\r\nkey;value\r\na;"x\r\ny"\r\n"b" c;1', 'line 6, column 1: the cell has a quote within its text'],
+  ['key | value\na | "x" y', 'line 2, column 2: the cell has a quote within its text'],
+  ['key\tvalue\na\t"Less is more\nb\tx', 'line 2, column 2: the cell begins with a quote that is not closed'],
+])('the refusal of %j says how to quote the cell', async (content, finding) => {
+  const message = `${finding}\nput the cell in quotes, and double each quote within it, as in "27"" screen"`;
+  await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
+});
+
+test.each([
+  ['key\tvalue\nmotto\t"Less is more\nlamp\tdesk\nchair\toffice\nscreen\t27"\nshelf\toak', '2 and 5', 'tabs'],
+  ['key\tvalue\r\n"a\r\nb"\t"Less\r\nscreen\t27" wide', '3 and 4', 'tabs'],
+  ['key\tvalue\t"note\na\t1\t27"\nb\t2\tx', '1 and 2', 'tabs'],
+  ['key|value\na|"\nb|"', '2 and 3', 'bars'],
+])('the quotes in %j do not swallow rows', async (content, lines, separators) => {
+  const message = `the quotes in lines ${lines} enclose line breaks and ${separators}, so these lines could be one cell or several rows
+export the data as CSV with commas or as NDJSON, which are unambiguous`;
+  await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
+});
+
+test.each(['key | value\n-- | --', 'key|value\n-|-', '|key|value|\n| :- | -: |', `key|value\n:-:|${'-'.repeat(2_000)}`])(
+  'a rule of Markdown is refused with any number of hyphens (%#)',
+  async (content) => {
+    await expect(read(content)).rejects.toThrow('line 2 is the rule of a table');
+  },
+);
+
+test('a cell gets a type only if kvctl prints that value in the same way', async () => {
+  const cells = ['1.5', 'false', '[1,2]', '{"a":1}', '1e3', 'TRUE', 'null', '{"a": 1}', '"x"'];
+  const { entries } = await read(toCsv(cells.map((value, index) => ({ key: `k${index}`, value }))));
+  expect(entries.map(([, value]) => value)).toEqual([1.5, false, [1, 2], { a: 1 }, ...cells.slice(4)]);
 });
 
 test.each([
