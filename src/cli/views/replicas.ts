@@ -41,6 +41,7 @@ export function printRemarks({ out }: Context, cluster: Cluster, parity: ParityA
 export type Cause = 'cut off' | 'down' | 'paused';
 
 export function renderParity(context: Context, rows: readonly LogParityRow[], causes: ReadonlyMap<string, Cause> = new Map()): string {
+  if (rows.every(isMatchOfNoKeys)) return formatConclusion(rows);
   const style = { match: 'green', lag: 'yellow', mismatch: 'red', unreachable: 'red', unknown: 'red' } as const;
   const hasDifferences = rows.some(({ keys }) => keys.length > 0);
   // Only databases have a log position. A heading that begins with `>` is aligned to the right.
@@ -77,6 +78,10 @@ export function renderParity(context: Context, rows: readonly LogParityRow[], ca
   return [replicas, ...(reasons.length === 0 ? [] : ['', renderReasons(context, reasons), '']), formatConclusion(rows)].join('\n');
 }
 
+function isMatchOfNoKeys({ status, compared_keys: compared, unverified_keys: unverified }: LogParityRow): boolean {
+  return status === 'match' && compared === 0 && unverified === undefined;
+}
+
 function formatConclusion(rows: readonly LogParityRow[]): string {
   if (rows.length === 0) return 'nothing was compared: the cluster has no followers';
   if (rows.every(({ compared_by }) => compared_by === null)) return 'nothing was compared: no follower could be read';
@@ -96,7 +101,7 @@ function formatConclusion(rows: readonly LogParityRow[]): string {
   const keys = unverified ?? `${fewest === most ? '' : `${fewest} to `}${count(most, 'key')} compared`;
   if (rows.some(({ log }) => log !== undefined)) return `${finding} (${keys}; other data by position in the log)`;
   if (most > 0 || unverified !== null) return `${finding} (${keys})`;
-  return rows.some(({ keys }) => keys.length > 0) ? `${finding}, which has no keys` : 'nothing was compared: the leader has no keys';
+  return rows.every(isMatchOfNoKeys) ? 'nothing was compared: the nodes have no keys' : `${finding}, which has no keys`;
 }
 
 /** Describes the follower with the most unverified keys; null if none has any. */
