@@ -43,7 +43,7 @@ export async function connectToContainers(
     projects,
     signal,
     onRefusal: (error) => warnOfRefusal(context, error),
-    onWait: (progress) => out.once('note', `waiting for the containers to start: ${progress}`),
+    onWait: (awaited) => out.once('note', `waiting for the ${awaited}`),
   });
 }
 

@@ -93,8 +93,8 @@ export interface ComposeQuery {
   /** Limits the wait for nodes that are starting or slow. */
   readonly timeoutMs?: number | undefined;
   readonly onRefusal?: (error: KvctlError) => void;
-  /** Called with the progress of each poll that finds the nodes still starting. */
-  readonly onWait?: (progress: string) => void;
+  /** Called at the first poll that finds the nodes still starting. */
+  readonly onWait?: (awaited: 'leader' | 'followers') => void;
 }
 
 interface ProjectResponses {
@@ -150,6 +150,7 @@ async function waitForNodes(directory: string | null, query: ComposeQuery): Prom
   const listProjects = projectLister(directory, query);
   // The number of consecutive polls, up to the present one, in which a node reported the data of another cluster.
   let pollsWithOtherData = 0;
+  let isWaiting = false;
   const poll = async (): Promise<ProjectResponses | null> => {
     const observed = await observeProject(await listProjects(), query);
     const hasOtherData = observed?.answers.some((answer) => findsOtherData(answer, observed.answers));
@@ -159,7 +160,8 @@ async function waitForNodes(directory: string | null, query: ComposeQuery): Prom
   const isFinal = (observed: ProjectResponses | null): boolean => {
     if (observed === null || hasNeededNodes(observed, query)) return true;
     if (isStarting(observed)) {
-      onWait?.(describeProgress(observed));
+      if (!isWaiting) onWait?.(observed.answers.some(({ phase }) => phase === 'open') ? 'followers' : 'leader');
+      isWaiting = true;
       return false;
     }
     // During a first start, one poll can wrongly show nodes with the data of another cluster, so a second poll must confirm that.
@@ -222,15 +224,6 @@ function hasNeededNodes({ project, answers }: ProjectResponses, { needs = 'leade
   const lastLeader = newestOf(answers)?.leader;
   const isLeaderDown = project.containers.some(({ id, process }) => id === lastLeader && process !== 'running');
   return isLeaderDown && answers.length >= majorityOf(project.containers.length);
-}
-
-function describeProgress(observed: ProjectResponses): string {
-  const { project, answers } = observed;
-  const silent = silentIn(observed).map(({ id }) => id);
-  const progress = `${answers.length} of ${runningIn(project).length} nodes respond`;
-  const candidate = answers.find(({ role, waiting_finding: finding }) => role === 'leader' && finding !== undefined);
-  if (silent.length === 0 && candidate !== undefined) return `${progress}, and ${candidate.node} waits: ${candidate.waiting_finding}`;
-  return silent.length === 0 || answers.length === 0 ? progress : `${progress}, but not ${silent.join(', ')}`;
 }
 
 function silentIn({ project, answers }: ProjectResponses): RunningContainer[] {

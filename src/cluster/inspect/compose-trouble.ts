@@ -15,6 +15,7 @@ import { isRunning } from './liveness.ts';
 
 /** Older versions of Compose pass a variable with an empty default, like `${NAME:-}`, to the node as literal text, which the node refuses. */
 const OLDEST_PODMAN_COMPOSE = '1.6';
+const REMOVED_NETWORK = /\bnetwork (?:\S{1,200} )?not found/;
 
 /** Returns the error of the first node that has failed, and what to do. Returns null if none has failed. */
 export async function explainFailure(project: UserProject): Promise<string | null> {
@@ -29,10 +30,14 @@ export async function explainFailure(project: UserProject): Promise<string | nul
     return `${finding}, because podman-compose ${version} is too old for this Compose file.\n${advice}`;
   }
   const cause = (await readLastError(failed.id, failed)) ?? `exit code ${failed.exitCode}`;
+  // `up -d` alone would start the same containers, which refer to the removed network by its id.
+  if (REMOVED_NETWORK.test(failed.startError ?? ''))
+    return `${finding}: ${cause}\nCreate the containers again with \`${command} up -d --force-recreate\`, which keeps their volumes.`;
   return `${finding}: ${cause}\n${remedyFor(failed)}, and run \`${command} up -d\`.`;
 }
 
-function remedyFor({ id, hasRefusedSetting, exceededMemoryBytes }: NodeContainer): string {
+function remedyFor({ id, startError, hasRefusedSetting, exceededMemoryBytes }: NodeContainer): string {
+  if (startError !== null) return 'Remove the cause';
   if (hasRefusedSetting) return 'Correct the setting';
   if (exceededMemoryBytes !== null && exceededMemoryBytes > 0) return 'Increase NODE_MEMORY';
   return `Remove the cause, which ${suggest(`logs ${id}`)} may show`;

@@ -44,7 +44,7 @@ export async function inspectNodes(cluster: Cluster): Promise<readonly Inspected
   const observed = await observeNodes(cluster);
   return observed.map(({ node: { id, url, data_dir, log }, state, identity, container }) => {
     const isDisconnected = container?.isConnected === false;
-    const failedContainer = container?.hasFailed ? { containerId: container.id, exceededMemoryBytes: container.exceededMemoryBytes } : null;
+    const failedContainer = container?.hasFailed ? { ...container, containerId: container.id } : null;
     return { id, url, process: state, pid: identity?.pid ?? null, isDisconnected, failedContainer, data_dir, log };
   });
 }

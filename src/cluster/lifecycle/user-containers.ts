@@ -12,6 +12,7 @@ import { killContainers, setContainersPaused, startContainers, stopContainers } 
 import type { NodeContainer, UserProject } from '../drivers/compose/user-project.ts';
 import type { FaultOutcome, PauseOptions } from '../faults/process-faults.ts';
 import { commandsFor, type ProjectCluster, REMOTE_RESPONSE_TIMEOUT_MS } from '../inspect/cluster-ref.ts';
+import { explainFailure } from '../inspect/compose-trouble.ts';
 import { fetchFailures } from '../inspect/node-reports.ts';
 import { aliveIn, refreshProject, runningIn } from '../inspect/project-cluster.ts';
 import { graceSeconds } from '../spec/spec.ts';
@@ -68,7 +69,12 @@ export async function restartInProject(
   if (emptied.length > 0) await checkDataLoss(cluster, emptied, options);
   await stopCleanly(alive);
   const stoppedAt = performance.now();
-  await startContainers(cluster.compose.containers.filter(({ id }) => wanted.includes(id)));
+  await startContainers(cluster.compose.containers.filter(({ id }) => wanted.includes(id))).catch(async (error: unknown) => {
+    const { compose } = await refreshProject(cluster);
+    const containers = compose.containers.filter(({ id, startError }) => wanted.includes(id) && startError !== null);
+    const message = await explainFailure({ ...compose, containers });
+    throw message === null ? error : new KvctlError('node_failed', { message, isDiagnosed: true }, {}, error);
+  });
   await waitForContainers(cluster, wanted, stoppedAt, options);
   return wanted;
 }

@@ -22,6 +22,8 @@ export interface ObservedNode {
     /** False if the container was taken off its network, where no client can reach it. */
     readonly isConnected: boolean;
     readonly hasFailed: boolean;
+    /** Why Docker could not start the container the last time; null if it could. */
+    readonly startError: string | null;
     /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
     readonly exceededMemoryBytes: number | null;
   } | null;

@@ -63,6 +63,7 @@ function composeCluster(urls: readonly string[], ageMs: number): RemoteCluster {
         process: 'running',
         exitCode: 0,
         hasFailed: false,
+        startError: null,
         hasRefusedSetting: false,
         exceededMemoryBytes: null,
         hostname: '',

@@ -136,7 +136,19 @@ test.for([
   },
 );
 
+test('after the network of stopped containers was removed, the advice of restart and status keeps the data', async () => {
+  for (const line of ['put kept 1', 'down']) expect(await kvctl(line), line).toMatchObject({ exitCode: 0 });
+  await shell(`docker network rm ${project}_default`);
+  for (const line of ['restart', 'status'])
+    expect((await kvctl(line)).marked, line).toMatch(
+      /n1 of Compose project "\S+" has failed: .*network \w+ not found\n.*up -d --force-recreate`/,
+    );
+  await followAdviceOf('restart');
+  expect((await kvctl('get kept')).stdout).toBe('1\n');
+});
+
 test('down --purge prints the command that removes the containers', async () => {
   await followAdviceOf('down --purge');
   expect(belongingsOf(project)).toEqual([]);
+  expect((await kvctl('get kept')).stderr).toContain('start the containers of the Compose file with `docker compose up -d`');
 });

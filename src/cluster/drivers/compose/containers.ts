@@ -24,12 +24,12 @@ export async function observeContainers(state: ClusterState): Promise<ObservedNo
   return state.nodes.map((node) => {
     const found = containers.find(({ service }) => service === node.id);
     if (found === undefined) return { node, state: 'stopped', identity: null, container: null };
-    const { id, isConnected, hasFailed, exceededMemoryBytes } = found;
+    const { id, isConnected, hasFailed, startError, exceededMemoryBytes } = found;
     return {
       node,
       state: PROCESS_STATES[found.state] ?? 'stopped',
       identity: null,
-      container: { id, isConnected, hasFailed, exceededMemoryBytes },
+      container: { id, isConnected, hasFailed, startError, exceededMemoryBytes },
     };
   });
 }

@@ -34,8 +34,10 @@ export interface ServiceContainer {
   /** The container engine's word: running, paused, exited, … */
   readonly state: string;
   readonly exitCode: number;
-  /** True if its program has ended with an error or for lack of memory, and was not stopped or killed on purpose. */
+  /** True if it could not start, or if its program has ended with an error or for lack of memory, and not on purpose. */
   readonly hasFailed: boolean;
+  /** Why the container engine could not start it the last time; null if it could. */
+  readonly startError: string | null;
   /** True if any of its processes was killed for lack of memory. */
   readonly isOutOfMemory: boolean;
   /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
@@ -58,6 +60,7 @@ interface InspectedContainer {
   readonly State: {
     readonly Status: string;
     readonly ExitCode: number;
+    readonly Error?: string;
     readonly OOMKilled: boolean;
     readonly StartedAt: string;
     readonly FinishedAt: string;
@@ -111,13 +114,15 @@ function isOfComposeRun({ Name, Config: { Labels } }: InspectedContainer): boole
 function toServiceContainer({ Id, State, Config, HostConfig, NetworkSettings }: InspectedContainer): ServiceContainer {
   const hasExited = State.Status === 'exited';
   const lackedMemory = hasExited && State.OOMKilled && State.ExitCode === KILLED;
+  const startError = ((hasExited || State.Status === 'created') && State.Error) || null;
   return {
     id: Id.slice(0, SHORT_ID_LENGTH),
     project: Config.Labels[PROJECT_LABEL] ?? '',
     service: Config.Labels[SERVICE_LABEL] ?? '',
     state: State.Status,
     exitCode: State.ExitCode,
-    hasFailed: lackedMemory || (hasExited && State.ExitCode > 0 && State.ExitCode <= LAST_ERROR_CODE),
+    startError,
+    hasFailed: startError !== null || lackedMemory || (hasExited && State.ExitCode > 0 && State.ExitCode <= LAST_ERROR_CODE),
     isOutOfMemory: State.OOMKilled,
     exceededMemoryBytes: lackedMemory ? (HostConfig?.Memory ?? 0) : null,
     startedAt: Date.parse(State.StartedAt),

@@ -65,12 +65,17 @@ export function viewProjectLogs({ name, containers }: UserProject, ids: readonly
 
 export interface FailedContainer {
   readonly containerId: string;
+  readonly startError: string | null;
   /** The memory limit at which the container was ended: 0 if it has none, and null if it was not ended for lack of memory. */
   readonly exceededMemoryBytes: number | null;
 }
 
-/** Returns why the node of a failed container has ended; null if it had enough memory, and its log does not end with an error. */
-export async function readLastError(node: string, { containerId, exceededMemoryBytes }: FailedContainer): Promise<string | null> {
+/** Returns why the node of a failed container has ended; null if it has started, had enough memory, and its log does not end with an error. */
+export async function readLastError(
+  node: string,
+  { containerId, startError, exceededMemoryBytes }: FailedContainer,
+): Promise<string | null> {
+  if (startError !== null) return visible(startError);
   if (exceededMemoryBytes === 0) return 'the machine ran out of memory';
   if (exceededMemoryBytes !== null) return `its container reached the memory limit of ${Math.round(exceededMemoryBytes / 2 ** 20)} MiB`;
   // A node that gives up ends its log with the error, and the line before may report damaged data. So two lines are enough.

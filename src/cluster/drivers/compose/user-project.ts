@@ -32,6 +32,7 @@ export interface NodeContainer {
   readonly process: ProcessState;
   readonly exitCode: number;
   readonly hasFailed: boolean;
+  readonly startError: ServiceContainer['startError'];
   /** True if the node has failed because of its variables. */
   readonly hasRefusedSetting: boolean;
   readonly exceededMemoryBytes: ServiceContainer['exceededMemoryBytes'];
@@ -119,7 +120,7 @@ function isSamePath(a: string, b: string): boolean {
 }
 
 function toNodeContainer(container: ServiceContainer): NodeContainer {
-  const { id, service, state, exitCode, hasFailed, exceededMemoryBytes, startedAt, hostname, environment, ports } = container;
+  const { id, service, state, exitCode, hasFailed, startError, exceededMemoryBytes, startedAt, hostname, environment, ports } = container;
   const published = ports[`${environment.get('PORT')}/tcp`]?.find(({ HostIp }) => WITH_LOOPBACK.includes(HostIp));
   const url = published === undefined ? null : `http://127.0.0.1:${published.HostPort}`;
   const hasRefusedSetting = hasFailed && exitCode === INVALID_SETTING;
@@ -130,6 +131,7 @@ function toNodeContainer(container: ServiceContainer): NodeContainer {
     process,
     exitCode,
     hasFailed,
+    startError,
     hasRefusedSetting,
     exceededMemoryBytes,
     startedAt,
