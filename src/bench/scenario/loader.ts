@@ -31,9 +31,6 @@ export interface LoadedScenario {
 /** The largest number of mistakes that are reported at once. */
 const MAX_MISTAKES = 20;
 
-const SWEEP_WITHOUT_LOAD =
-  'a sweep needs `load` in the same step: write `load: { writes: 100 }` below `sweep`, with the same indentation and without a dash';
-
 /** Makes the allowed fields the message of an issue about unknown ones, because zod's final issues do not refer to their schema. */
 const WITH_FIELDS: z.core.ParseContext<Issue> = {
   error: ({ code, inst }) => (code === 'unrecognized_keys' ? Object.keys((inst as z.ZodObject).shape).join() : undefined),
@@ -147,7 +144,6 @@ function explain(issue: Issue, source: YamlSource, base: Path): FileMistake[] {
   const got = valueAt(source.data, path);
   if (issue.code === 'unrecognized_keys') return explainUnknownFields(issue, source, path, got);
   if (issue.code === 'invalid_union') return explainUnion(issue, source, path, got);
-  if (got === undefined && isLoadOfStep(path)) return [{ path, message: SWEEP_WITHOUT_LOAD }];
   let hint = issue.code === 'invalid_type' ? exampleAt(path) : '';
   // YAML ends an item of a list at the comma of `mean<0,5`.
   if (path[0] === 'expect' && typeof got === 'number') hint = '; a fraction is written with a point, as in mean<0.5';

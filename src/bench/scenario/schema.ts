@@ -203,7 +203,7 @@ const sweep = z
     when: ({ issues }) => issues.length === 0,
   })
   .describe(
-    'Runs `load` for each value of a parameter, given as a range or a list; `quorum: all` means those of `kvctl bench`. Several parameters run each combination.',
+    'Runs `load`, or the load of `kvctl bench`, for each value of a parameter, given as a range or a list; `quorum: all` means those of `kvctl bench`. Several parameters run each combination.',
   );
 
 const key = z
@@ -274,7 +274,7 @@ const parity = z.union([
 /** The kinds of steps, by the field that distinguishes each. Every action is one. */
 export const STEPS = {
   load: z.strictObject({ name: name.optional(), quorum: quorum.optional(), load, during: during.optional() }),
-  sweep: z.strictObject({ name: name.optional(), sweep, load, during: during.optional() }),
+  sweep: z.strictObject({ name: name.optional(), sweep, load: load.prefault({}), during: during.optional() }),
   'stale-reads': step(
     'stale-reads',
     staleReads.describe('Reads each write at a follower after its acknowledgement, and counts stale reads.'),
