@@ -17,6 +17,12 @@ export function thisMachine(): Machine {
   return { host: hostname(), id: host.machineId() };
 }
 
+/** Returns a text that differs between machines, and stays the same on this one. */
+export function stableMachineName(): string {
+  const { host: name, id } = thisMachine();
+  return host.isRenamedByNetwork && id !== '' ? id : `${name} ${id}`;
+}
+
 /** Returns true if a pid of that machine is valid here. */
 export function isThisMachine({ host: name, id }: Machine): boolean {
   if (host.isRenamedByNetwork) return name === hostname() || (id !== '' && id === host.machineId());

@@ -68,12 +68,17 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
       args: { id: text },
       run: async ({ id }) => {
         const { url } = nodes.nodeOf(id);
-        const versions = new Set<string>();
-        await until(`${id} takes writes of the load`, async () => {
+        const versionsNow = async (): Promise<string[]> => {
           const { epoch } = await client.status(url);
           const { items } = await client.list(url, { prefix: 'kvctl_bench_' });
-          for (const { value, version } of items) if (/--q\d/.test(`${value}`) && version.startsWith(`${epoch}.`)) versions.add(version);
-          return versions.size > 1;
+          return items.flatMap(({ value, version }) => (/--q\d/.test(`${value}`) && version.startsWith(`${epoch}.`) ? version : []));
+        };
+        // The node may still have the keys of an earlier benchmark.
+        const versions = new Set(await versionsNow());
+        const earlier = versions.size;
+        await until(`${id} takes writes of the load`, async () => {
+          for (const version of await versionsNow()) versions.add(version);
+          return versions.size > earlier + 1;
         });
       },
     }),

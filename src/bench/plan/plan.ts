@@ -351,7 +351,7 @@ export function describeCluster(plan: ClusterExperiment): string {
   const delay = delayForRun === null ? formatDelayMap(view.delays) : formatDelays(delayForRun);
   const settings = [`delay ${delay} ms`, ...describeDeviations(view.settings)].join(', ');
   const facts = `1 leader, ${count(view.nodes.length - 1, 'follower')}, ${view.store}, ${settings}, seed ${seed}`;
-  return `"${view.name}", running: ${facts}. Afterwards its ${restored} are restored, and the keys of the run are deleted`;
+  return `"${view.name}", running: ${facts}. Afterwards its ${restored} are restored`;
 }
 
 /** Returns true if the sweeps replace the cluster's own value of this parameter in all that the plan measures. */

@@ -64,7 +64,7 @@ export function warmUpOf(plan: ClusterExperiment, rebuild: RebuildStep | null = 
   const filledKeys = countFilledKeys(plan, rows, load);
   // The same writes warm up and fill, so the larger of the two numbers is enough for both jobs.
   const coldWrites = initialWarmUp ?? Math.max(defaultWarmingWrites(plan, load, keepsDelays), filledKeys);
-  // A cluster that an earlier run has warmed up still needs the keys filled, because each run deletes its keys in the end.
+  // A cluster that an earlier run has warmed up still needs the keys filled, because each run begins by deleting them.
   const writes = plan.isWarm ? filledKeys : coldWrites;
   // A rehearsal is a part of the default warm-up, so a user who has chosen the number of writes gets none.
   const mayRehearse = !keepsDelays && initialWarmUp === undefined;

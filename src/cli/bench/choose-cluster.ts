@@ -2,7 +2,6 @@
 
 import type { ClusterChoice } from '../../bench/plan/plan.ts';
 import type { Experiment } from '../../bench/run-experiment.ts';
-import { removeKeysOfEarlierRuns } from '../../bench/testbeds/cluster/benchmark-keys.ts';
 import { openRunningCluster, viewRunningCluster } from '../../bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../bench/testbeds/cluster/testbed.ts';
 import { restoreAfterKilled, waitForOtherBenchmark } from '../../cluster/admin/settings-lease.ts';
@@ -113,8 +112,7 @@ async function restoreFirst({ out }: Context, cluster: Cluster): Promise<void> {
   const failures = await restoreAfterKilled(cluster);
   if (failures === null) return;
   if (failures.length === 0) out.note('restored the settings that a killed `kvctl bench` had left');
-  const { warnings } = await removeKeysOfEarlierRuns(cluster);
-  for (const warning of [...failures, ...warnings]) out.warn(warning);
+  for (const warning of failures) out.warn(warning);
 }
 
 /** Returns the selected cluster if it runs, the one elsewhere, or that of Compose if the options fit it; null if a cluster has to be made. */

@@ -160,7 +160,7 @@ export function addBenchOptions(command: Command): void {
     .option('--port <port>', 'port of n1 of the temporary cluster', integer(0))
     .addOption(new Option('--target <kind>', 'where the temporary cluster runs (default: local)').choices(TARGETS))
     .option('--wait-timeout <duration>', 'timeout for the nodes to become ready (default: 30s)', duration)
-    .option('--restore', "only restore a killed run's settings, and remove leftover keys");
+    .option('--restore', "only remove benchmarks' keys, and restore a killed run's settings");
   command
     .optionsGroup('Lost writes, on a temporary cluster:')
     .option(

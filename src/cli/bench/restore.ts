@@ -46,6 +46,6 @@ function whyNoSettingsAreRestored(cluster: Cluster): string {
 
 function describeRunning(benchmark: Benchmark): string {
   const finding = `nothing was changed, because a benchmark (pid ${benchmark.pid}) still uses this cluster`;
-  if (!benchmark.isSuspended) return `${finding}: it restores the settings and removes its own keys when it ends`;
+  if (!benchmark.isSuspended) return `${finding}: repeat this command when it has ended`;
   return `${finding}\n${describeSuspended(benchmark)} and repeat this command`;
 }

@@ -21,6 +21,7 @@ import { openPage } from '../open-page.ts';
 import { runWarnings } from '../views/run.ts';
 import { type SeriesView, showSeries } from '../views/series.ts';
 import { SeriesProgress } from '../views/series-progress.ts';
+import { noteKeptKeys } from './kept-keys.ts';
 import { checkOutFolder } from './out-folder.ts';
 import type { ExperimentOptions } from './run-and-print.ts';
 import { createRunContext } from './run-context.ts';
@@ -57,6 +58,7 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showSeries(out, { ...series, report }));
+  await noteKeptKeys(context, options.plan);
   const opened = report ?? runs.findLast(({ hasReport }) => hasReport);
   if (options.openReport && opened) await openPage(context, reportPath(opened.folder));
   return exitCode;

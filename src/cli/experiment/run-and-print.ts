@@ -6,6 +6,7 @@ import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { openPage } from '../open-page.ts';
 import { runWarnings, showRun } from '../views/run.ts';
+import { noteKeptKeys } from './kept-keys.ts';
 import { checkOutFolder } from './out-folder.ts';
 import { createRunContext } from './run-context.ts';
 
@@ -42,6 +43,7 @@ async function runAndPrintResult(context: Context, options: ExperimentOptions, r
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showRun(out, view));
+  await noteKeptKeys(context, options.plan);
   // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
   if (!isListed) for (const warning of runWarnings(view.result)) out.warn(warning);

@@ -28,7 +28,7 @@ function setupAndTeardown({ testbed }: ExperimentPlan): readonly [setup: string,
     case 'temporary':
       return [`starting ${testbed.spec.followers + 1} nodes`, 'removing the temporary cluster'];
     case 'running':
-      return ['reading quorum and network of the cluster', 'restoring its settings, and deleting the keys of the run'];
+      return ['reading quorum and network of the cluster', 'restoring its settings'];
     case 'database':
       return ['preparing the database', 'checking the replicas, and removing what the run wrote'];
     case 'program':

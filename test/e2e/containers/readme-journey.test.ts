@@ -37,7 +37,8 @@ const PROGRESS: readonly RegExp[] = [
 const EXPLAINED: readonly (readonly [note: RegExp, explanation: string])[] = [
   [/^using the containers of Compose project "[\w-]+"$/, 'Each command says that it uses the containers'],
   [/^version \d+\.\d+$/, 'Every write gets a *version*'],
-  [/^waiting for the containers to start: /, 'waits for them if they are still starting'],
+  [/^waiting for the (leader|followers)$/, 'waits for them if they are still starting'],
+  [/^keys like kvctl_bench_\w+ stay until `kvctl bench --restore`$/, 'leaves its keys there'],
 ];
 
 /** Returns the notes and warnings of a command that README.md neither shows in its transcript nor explains. */

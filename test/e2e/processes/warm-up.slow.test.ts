@@ -11,8 +11,6 @@ const home = sharedHome();
 /** Without the variable that shortens the warm-up in other tests. */
 const env = { KVCTL_WARM_UP_WRITES: '' };
 const MEASURED_WRITES = 10;
-/** The run writes one key, and deletes it at the end. */
-const DELETES = 1;
 
 beforeAll(async () => {
   await succeed(home, ...`up --followers 1 --quorum 1 --delay 0 --store memory --port ${await freePorts(2)}`.split(' '));
@@ -36,14 +34,14 @@ test.each([
   'bench $options makes the $writes unmeasured writes that its plan, progress and report name',
   async ({ options, writes, plan, method }) => {
     const folder = join(home.path, `run-${writes}`);
+    await succeed(home, 'bench', '--restore');
     const before = await nextSeq();
     const words = ['bench', '--quorums', '1', '--keys', '1', '--writes', `${MEASURED_WRITES}`, '--out', folder, ...options];
     const { exitCode, stderr } = await runHere(home, words, { env });
     expect(MEASURED, stderr).toContain(exitCode);
-    expect((await nextSeq()) - before - 1).toBe(writes + MEASURED_WRITES + DELETES);
+    expect((await nextSeq()) - before - 1).toBe(writes + MEASURED_WRITES);
     expect(stderr).toContain(plan);
     expect(stderr.includes(`warm-up: ${writes} writes`)).toBe(writes > 0);
-    expect(stderr).toContain('the keys of the run are deleted');
     expect(readFileSync(join(folder, 'summary.md'), 'utf8')).toContain(`**Warm-up**: ${method}`);
   },
 );

@@ -17,7 +17,7 @@ export const MEASURED: readonly Mask[] = [
   ['time', /(?<="\w*(?:latency|elapsed|timestamp|now|silent|at|stored|ended|sent|acked|wall_clock)_ms": ?)[\d.e-]+/g],
   ['time', /(?<=quorum;dur=|"replication_latencies":\[)[\d.]+/g],
   ['host', /(?<="host": ")[^"]*/g],
-  ['id', /[\da-f]{8}-[\da-f-]{27}|(?<=checkkey)[\da-f]+/g],
+  ['id', /[\da-f]{8}-[\da-f-]{27}|(?<=checkkey)[\da-f]+|(?<=kvctl_bench_)[\da-f]{6}(?=_key)/g],
   ['number', /(?<=pid |"pid": ?)[1-9]\d*|(?<=had blocked )\d+ messages?|(?<=^seed \d+ of the random delays, used for )\d+ writes?/gm],
 ];
 

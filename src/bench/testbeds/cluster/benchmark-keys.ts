@@ -1,11 +1,13 @@
-/** The keys of a benchmark on a cluster that others use: they have names of their own, and are removed afterwards. */
+/** The keys of a benchmark on a cluster that others use: they have names of their own, and stay until the next benchmark. */
 
-import { randomBytes } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { type AtLeader, type ClusterWithLeader, createAtLeader } from '../../../cluster/admin/at-leader.ts';
 import { findBenchmark } from '../../../cluster/admin/backup-store.ts';
 import { type Cluster, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { whatLacks } from '../../../cluster/inspect/diagnosed-error.ts';
+import { stateHome } from '../../../cluster/state/paths.ts';
 import { traitsOf } from '../../../databases/traits.ts';
+import { stableMachineName } from '../../../io/process.ts';
 import { afterAwake } from '../../../io/suspension.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
@@ -14,6 +16,7 @@ import type { Ms } from '../../../lib/units.ts';
 
 /** Every key of a benchmark begins with this prefix, which no other program is expected to use. */
 const BENCHMARK_PREFIX = 'kvctl_bench_';
+const PREFIX_DIGITS = 6;
 const KEYS_PER_PAGE = 500;
 const CONCURRENT_DELETES = 50;
 /** The timeout of a delete that waits for no follower. It can still wait for the row lock of a write that lacks its quorum. */
@@ -43,13 +46,18 @@ interface Pass {
 
 const STALLED: Leftover = { hasFailed: true, why: `no delete succeeded for ${STALL_MS / 1_000} s` };
 
-/** Returns a key prefix that is unique to one run, because a run on another machine may use the cluster at the same time. */
-export function newPrefix(): string {
-  return `${BENCHMARK_PREFIX}${randomBytes(3).toString('hex')}_`;
+/**
+ * Returns the key prefix of the benchmarks of this machine and state directory, which wait for each other. Any other benchmark may use the
+ * cluster at the same time, and so has another prefix.
+ */
+export function ownPrefix(): string {
+  const hash = createHash('sha256').update(`${stableMachineName()}\n${stateHome()}`).digest('hex');
+  return `${BENCHMARK_PREFIX}${hash.slice(0, PREFIX_DIGITS)}_`;
 }
 
-export function removeKeysOfRun(cluster: Cluster, atLeader: AtLeader, prefix: string): Promise<Cleanup> {
-  return new KeyRemover(prefix, () => true).run(cluster, atLeader);
+/** Call it only while this benchmark has the cluster. After Ctrl-C, it ends with the present page of keys. */
+export function removeOwnKeys(cluster: Cluster, atLeader: AtLeader, signal: AbortSignal): Promise<Cleanup> {
+  return new KeyRemover(ownPrefix(), () => !signal.aborted).run(cluster, atLeader);
 }
 
 /** Removes the keys of all runs, but none while a benchmark is on record as running. */

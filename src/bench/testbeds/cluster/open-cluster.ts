@@ -1,6 +1,6 @@
 /**
  * Opens the cluster on which an experiment runs, and restores it afterwards. A cluster that was started for the experiment is removed
- * with its data; one that was running before gets back its quorum, its delays and its seed.
+ * with its data; one that was running before gets back its quorum, its delays and its seed, and keeps the keys.
  *
  * The caller that opens a cluster must close it, however the experiment ends.
  * If opening fails, everything that was started is removed first.
@@ -43,7 +43,7 @@ import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts'
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
 import { unreachableFollowers } from './away-nodes.ts';
-import { newPrefix, removeKeysOfRun } from './benchmark-keys.ts';
+import { ownPrefix } from './benchmark-keys.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
@@ -124,7 +124,7 @@ export async function openRunningCluster(
   if (lease === null) return openRunningCluster(cluster, signal, onWait);
   const access = accessTo(initial.cluster);
   const client = new KvClient(access);
-  const opened: ExperimentCluster = withFollowers({
+  return withFollowers({
     name: cluster.name,
     access,
     store: storeOf(cluster),
@@ -135,17 +135,16 @@ export async function openRunningCluster(
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
     leader: initial.leader,
-    keyPrefix: newPrefix(),
+    keyPrefix: ownPrefix(),
     requireRestorable: () => atLeader((target) => requireMajority(target, lease.backup.quorum)),
     found: initial.cluster,
     lease,
     close: async () => {
-      const warnings = await cleanUp(cluster, atLeader, lease, opened.keyPrefix);
+      const warnings = (await lacksLeader(cluster, atLeader)) ? [adviseRestore(cluster, lease)] : await lease.release();
       await Promise.all([client.close(), watchdog.dismiss()]);
       return warnings;
     },
   });
-  return opened;
 }
 
 /** Starts the process that restores the settings if the benchmark is killed. */
@@ -159,14 +158,7 @@ function watchSettings({ cluster, leader }: ClusterWithLeader): Watchdog {
   });
 }
 
-async function cleanUp(cluster: Cluster, atLeader: AtLeader, lease: SettingsLease, keyPrefix: string): Promise<string[]> {
-  if (await lacksLeader(cluster, atLeader)) return [adviseRestore(cluster, lease)];
-  // Delete the keys first: deletes draw random delays, and would advance the sequence that restoring the seed resets.
-  const { warnings } = await removeKeysOfRun(cluster, atLeader, keyPrefix);
-  return [...warnings, ...(await lease.release())];
-}
-
-/** Returns true if the cluster has no leader until the user acts, so that every request of a cleanup would fail. */
+/** Returns true if the cluster has no leader until the user acts, so that its settings cannot be restored. */
 async function lacksLeader(cluster: Cluster, atLeader: AtLeader): Promise<boolean> {
   try {
     await atLeader(({ client, leader }) => client.quorum(leader.url));
@@ -179,12 +171,11 @@ async function lacksLeader(cluster: Cluster, atLeader: AtLeader): Promise<boolea
 
 /** Says how to undo what a benchmark has left in a cluster without a leader. */
 function adviseRestore(cluster: Cluster, lease: SettingsLease): string {
-  const restore = suggest('bench --restore', optionOf(cluster));
+  const option = optionOf(cluster);
   const { quorum } = lease.backup;
   if (lease.isStored && ownStateOf(cluster) !== null)
-    return `once a node leads, ${restore} restores quorum ${quorum} and the network, and removes the keys of this run`;
-  const setQuorum = suggest(`quorum ${quorum}`, optionOf(cluster));
-  return `once a node leads, restore the quorum with ${setQuorum}, check ${suggest('network', optionOf(cluster))}, and remove the keys of this run with ${restore}`;
+    return `once a node leads, ${suggest('bench --restore', option)} restores quorum ${quorum} and the network`;
+  return `once a node leads, restore the quorum with ${suggest(`quorum ${quorum}`, option)}, and check ${suggest('network', option)}`;
 }
 
 /** Throws `node_failed` if too few nodes are up to restore `originalQuorum`, the quorum that the cluster had before the benchmark. */

@@ -46,13 +46,18 @@ export class OtherClients {
 
   /** Call it before the first change of a setting. */
   async watchForWriters(): Promise<void> {
-    this.#writesAtStart = await this.#countWrites();
+    await this.restartCount();
     await sleep(WATCH_MS, this.#run.signal);
     await this.checkWrites(0);
     if (!this.#hasWarned && (await this.#isLogGrowing())) this.#warn();
   }
 
-  /** Warns if the leader has received more than the benchmark's own writes since `watchForWriters`. */
+  /** Makes `checkWrites` ignore all writes so far. */
+  async restartCount(): Promise<void> {
+    this.#writesAtStart = await this.#countWrites();
+  }
+
+  /** Warns if the leader has received more than the benchmark's own writes since the count began. */
   async checkWrites(ownWrites: number): Promise<void> {
     const writes = await this.#countWrites();
     // The benchmark of a database bypasses the gateway, which counts the writes.

@@ -125,7 +125,7 @@ async function sendWarmUp(context: StepContext, settings: RowSettings, load: Loa
 }
 
 /** Waits until the reachable followers are in sync. `delays` are those of the messages in transit, and set the timeout. */
-async function letFollowersCatchUp(context: StepContext, settings: RowSettings, delays: Delays = settings.delays): Promise<void> {
+export async function letFollowersCatchUp(context: StepContext, settings: RowSettings, delays: Delays = settings.delays): Promise<void> {
   const { cluster, control, signal } = context;
   const unreached = [...settings.delays.keys()].filter((id) => !settings.up.has(id));
   const gone = new Set([...control.faults.unableToFollow, ...unreached]);

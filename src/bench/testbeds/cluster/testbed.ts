@@ -25,6 +25,7 @@ import { applySettings, applySettingsIfLeading } from './apply-settings.ts';
 import { runChaosStep } from './chaos-step.ts';
 import { runDataStep, runWaitStep } from './data-steps.ts';
 import { runDurabilityStep } from './durability-step.ts';
+import { removeEarlierKeys } from './earlier-keys.ts';
 import { measureRow } from './measure-step.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { OtherClients } from './other-clients.ts';
@@ -91,6 +92,7 @@ export class ClusterTestbed implements Testbed {
       const changesQuorum = rowsOf(plan).some(({ set }) => set.quorum !== null && set.quorum !== quorum);
       // Setting the quorum back after the run can need a majority of the nodes. If too few are up, the run fails before it changes it.
       if (changesQuorum) await cluster.requireRestorable();
+      if (cluster.found !== undefined) await removeEarlierKeys(this.#contextOf(run), cluster.found);
       await this.#warmUp(cluster, run, null);
     });
   }
