@@ -13,9 +13,9 @@ steps:
     load: { writes: 40, keys: 5 }
   - quorum: 2
   - name: crash
-    load: { rate: 50, duration: 800ms, keys: 5 }
+    load: { rate: 50, duration: 3s, keys: 5 }
     during:
-      - { at: 200ms, kill: n4 }
+      - { at: 500ms, kill: n4 }
   - restart: n4
   - parity: { within: 10s }
 expect:

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { runSchema } from '../../src/bench/analysis/schemas/result-schema.ts';
+import { type Phase, runSchema, type Timeline } from '../../src/bench/analysis/schemas/result-schema.ts';
 import { documentOf } from '../../src/bench/report/report.ts';
 import { RUN_FORMAT } from '../../src/bench/run-folder/layout.ts';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
@@ -57,6 +57,13 @@ test.each(readdirSync(runs))('the run %s opens whole, has a report, and is not c
   // The headline and the recommendation are derived again.
   const stored = JSON.parse(files['summary.json'] ?? '', (field, value) => (field.startsWith('recommend') ? undefined : value));
   delete stored.answer;
+  // So are the values of the phases, of which only the sums must stay.
+  const writesByLoad = (timelines: readonly Timeline[] = []): number[] =>
+    timelines.map(({ phases }) => phases.reduce((sum, { writes }) => sum + writes, 0));
+  if (stored.timelines !== undefined) {
+    expect(writesByLoad(result.timelines)).toEqual(writesByLoad(stored.timelines));
+    for (const timeline of stored.timelines) timeline.phases = timeline.phases.map(({ events, failed }: Phase) => ({ events, failed }));
+  }
   expect(result).toMatchObject(stored);
   expect(trials).toEqual(recordsIn(files['trials.ndjson']));
   // The migration corrects the quorum of a request that followed a change of the quorum.

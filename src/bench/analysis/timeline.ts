@@ -4,10 +4,11 @@
  *
  * A mark has the time at which its event began (`began_ms`), and the time at which it had taken effect (`at_ms`). A phase begins when its
  * event begins, and a request belongs to the phase in which it was due. `cutLoad` applies this rule, also to the segments of a split load.
+ * A success shows nothing about a fault that was still under way, so it stays in the phase before that fault.
  *
  * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
-import { type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { isFault, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -34,6 +35,8 @@ interface Boundary {
   readonly fromMs: Ms;
   /** When all its marks had taken effect. */
   readonly doneMs: Ms;
+  /** When its faults had taken effect; absent without any. */
+  readonly faultsDoneMs?: Ms;
 }
 
 /** Returns a scenario with its timelines. A stored timeline is kept only if the requests of its load are gone. */
@@ -51,12 +54,17 @@ export function addTimelines(result: RunResult, samples: RequestsByRow, lag: Lag
  * Returns each boundary with the requests that were due from its time until the next boundary. The warm-up belongs to the first one.
  * @param boundaries in the order of their times
  */
-export function cutLoad<Cut extends { readonly fromMs: Ms }>(
+export function cutLoad<Cut extends Pick<Boundary, 'fromMs' | 'faultsDoneMs'>>(
   requests: readonly Sample[],
   boundaries: readonly Cut[],
 ): (Cut & { readonly requests: readonly Sample[] })[] {
   const startsMs = boundaries.map(({ fromMs }) => fromMs);
-  const byIndex = Map.groupBy(requests, ({ phase, intendedMs }) => (phase === 'warmup' ? 0 : partAt(startsMs, intendedMs)));
+  const indexOf = ({ phase, ok, intendedMs, startMs }: Sample): number => {
+    let index = phase === 'warmup' ? 0 : partAt(startsMs, intendedMs);
+    while (ok && startMs < (boundaries[index]?.faultsDoneMs ?? startMs)) index--;
+    return index;
+  };
+  const byIndex = Map.groupBy(requests, indexOf);
   return boundaries.map((boundary, index) => ({ ...boundary, requests: byIndex.get(index) ?? [] }));
 }
 
@@ -191,10 +199,12 @@ function phaseBoundaries(marks: readonly Mark[], originMs: Ms, endMs: Ms): Bound
   const during = marks.filter((mark) => beginningOf(mark) >= originMs && beginningOf(mark) <= endMs);
   const inOrder = during.toSorted((a, b) => beginningOf(a) - beginningOf(b));
   const sinceOrigin = (atMs: Ms): Ms => Number((atMs - originMs).toFixed(3));
+  const doneMsOf = (group: readonly Mark[]): Ms => sinceOrigin(Math.max(...group.map((mark) => mark.at_ms)));
   const later = [...Map.groupBy(inOrder, beginningOf)].map(([beganMs, group]) => ({
     marks: group,
     fromMs: sinceOrigin(beganMs),
-    doneMs: sinceOrigin(Math.max(...group.map((mark) => mark.at_ms))),
+    doneMs: doneMsOf(group),
+    ...(group.some(isFault) && { faultsDoneMs: doneMsOf(group.filter(isFault)) }),
   }));
   return [{ marks: [], fromMs: 0, doneMs: 0 }, ...later];
 }

@@ -9,7 +9,7 @@
  * own nodes.
  */
 
-import { type Action, describeAction, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, describeAction, isFault, TRAITS } from '../../cluster/model/action.ts';
 import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { applyAction, linksFrom, pairsOf, type RuntimeSettings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
@@ -440,8 +440,7 @@ export class Planner {
   /** Warns of a fault that begins after its load. An action that ends a fault, such as `restart`, may come later. */
   #warnIfLate({ atMs, action }: TimedAction, load: LoadOptions): void {
     const endMs = durationOf(load);
-    const beginsFault = TRAITS[action.kind].endedBy.length > 0;
-    if (endMs !== null && atMs > endMs && beginsFault)
+    if (endMs !== null && atMs > endMs && isFault(action))
       this.#warnings.push(`"${describeAction(action)}" at ${formatMs(atMs)} comes after the load, which ends at ${formatMs(endMs)}`);
   }
 

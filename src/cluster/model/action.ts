@@ -116,6 +116,11 @@ const TABLE = {
 
 export const TRAITS: Readonly<Record<MarkKind, ActionTraits>> = TABLE;
 
+/** Returns true for an action whose effect lasts until another action ends it. A stored run may have kinds that this version lacks. */
+export function isFault({ kind }: { readonly kind: string }): boolean {
+  return (TRAITS[kind as MarkKind]?.endedBy.length ?? 0) > 0;
+}
+
 /** The kinds that chaos draws as faults. */
 export type FaultKind = { [K in MarkKind]: (typeof TABLE)[K] extends { readonly chaos: string } ? K : never }[MarkKind];
 export const FAULT_KINDS = (Object.keys(TABLE) as MarkKind[]).filter((kind): kind is FaultKind => TRAITS[kind].chaos !== undefined);

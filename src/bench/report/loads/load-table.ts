@@ -6,6 +6,7 @@
  * any other condition in a column.
  */
 
+import { isFault } from '../../../cluster/model/action.ts';
 import { capitalised, shortened } from '../../../lib/text.ts';
 import {
   CONDITIONS,
@@ -17,7 +18,7 @@ import {
 } from '../../analysis/conditions.ts';
 import type { Run } from '../../analysis/loads.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
-import type { BenchResult, Row } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
 import { conditionColumn, titleWithConditions } from '../captions.ts';
 import { isScenario } from '../classify.ts';
 import { explainRowLocks } from '../explain/engine.ts';
@@ -194,6 +195,9 @@ function cellNotes(lines: readonly Line[]): string[] {
   if (lines.some(omitsTimeouts)) notes.push(LONG_FAILURES_NOTE);
   if (lines.some(({ phase }) => phase?.failed_later)) notes.push(DUE_NOTE);
   const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
-  if (timelines.some((timeline) => timeline.phases.some((phase) => phase.done_ms > timeline.ended_ms))) notes.push(UNFINISHED_NOTE);
+  // A missed fault is a caveat of its row.
+  const hasUnfinishedAction = ({ phases, ended_ms: endedMs }: Timeline): boolean =>
+    phases.some(({ done_ms: doneMs, events }) => doneMs > endedMs && !events.every(isFault));
+  if (timelines.some(hasUnfinishedAction)) notes.push(UNFINISHED_NOTE);
   return [...notes, THIN_NOTE, NOISE_NOTE, BOUND_NOTE];
 }

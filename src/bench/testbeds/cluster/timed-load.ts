@@ -11,7 +11,7 @@ import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from '../../plan/load.ts';
-import { changesSettings, type MeasureStep } from '../../plan/plan.ts';
+import { changesSettings, type MeasureStep, type TimedAction } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
 import { quantileKth } from '../../stats/order-statistic.ts';
 import type { Connect } from '../../workload/connect.ts';
@@ -29,12 +29,19 @@ export interface ChangedSettings {
   readonly doneMs: Ms;
 }
 
+export interface DoneAction extends TimedAction {
+  /** When it had taken effect, since the beginning of the load. */
+  readonly doneMs: Ms;
+}
+
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
   /** `elapsedMs` without the wait for the last requests to time out. */
   readonly activeMs: Ms;
   /** The settings after each change of the quorum or the network, by the planned time of the change in the load. */
   readonly settings: ReadonlyMap<Ms, ChangedSettings>;
+  /** The actions that have taken effect. The list is complete when `actions` has resolved. */
+  readonly done: readonly DoneAction[];
   /** Resolves when all actions have ended, also those that come after the end of the load. Rejects with the first failure. */
   readonly actions: Promise<void>;
 }
@@ -81,15 +88,19 @@ export async function runTimedLoad(
   let actions: Promise<void> = Promise.resolve();
   let beganMs = 0;
   const settings = new Map<Ms, ChangedSettings>();
-  const onSettingsChanged = async (plannedMs: Ms) => {
+  const done: DoneAction[] = [];
+  const onDone = async ({ atMs, action }: TimedAction) => {
     const doneMs = context.nowMs() - beganMs;
+    done.push({ atMs, action, doneMs });
+    // A split load gets a row for each segment, so it needs the new settings.
+    if (!step.isSplit || !changesSettings(action)) return;
     const found = await readRowSettings(context.cluster, context.control.faults.unavailable).catch(() => null);
-    if (found !== null) settings.set(plannedMs, { settings: await withObservedFaults(context, found), doneMs });
+    if (found !== null) settings.set(atMs, { settings: await withObservedFaults(context, found), doneMs });
   };
   const onBegin = () => {
     beganMs = context.nowMs();
     lag.start(beganMs);
-    actions = performActions(context, step, signal, { beganMs, onSettingsChanged, onFailure: () => failure.abort() });
+    actions = performActions(context, step, signal, { beganMs, onDone, onFailure: () => failure.abort() });
     // The caller awaits this promise only after the load, so a failure before that must not count as unhandled.
     actions.catch(() => undefined);
   };
@@ -109,18 +120,18 @@ export async function runTimedLoad(
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
-  const onSample = (done: number, dropped: number, writes: number) => {
+  const onSample = (ended: number, dropped: number, writes: number) => {
     if (dropped > 0 && !isWarned) {
       isWarned = true;
       context.warn(
         `${step.label}: ${MAX_OPEN_LOOP_REQUESTS} requests wait for their answers, so others that are due are not sent; lower the rate`,
       );
     }
-    context.progress({ phase: 'load', done, dropped, writes });
+    context.progress({ phase: 'load', done: ended, dropped, writes });
   };
   const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();
-  return { ...outcome, beganMs, activeMs: activeMsOf(outcome, spec.durationMs), settings, actions };
+  return { ...outcome, beganMs, activeMs: activeMsOf(outcome, spec.durationMs), settings, done, actions };
 }
 
 /** Returns how long the load lasted, without the wait for its last requests to time out. */
@@ -136,7 +147,7 @@ function activeMsOf({ samples, elapsedMs }: LoadOutcome, plannedMs: Ms | null): 
 interface ActionHooks {
   /** When the load began, on the clock of the run. */
   readonly beganMs: Ms;
-  readonly onSettingsChanged: (plannedMs: Ms) => Promise<void>;
+  readonly onDone: (action: TimedAction) => Promise<void>;
   readonly onFailure: () => void;
 }
 
@@ -146,9 +157,9 @@ interface ActionHooks {
  */
 async function performActions(
   context: StepContext,
-  { during, isSplit }: MeasureStep,
+  { during }: MeasureStep,
   signal: AbortSignal,
-  { beganMs, onSettingsChanged, onFailure }: ActionHooks,
+  { beganMs, onDone, onFailure }: ActionHooks,
 ): Promise<void> {
   const lastActionByNode = new Map<string, Promise<unknown>>();
   const results = await Promise.allSettled(
@@ -160,8 +171,7 @@ async function performActions(
       const done = Promise.allSettled(earlierActions).then(async () => {
         if (signal.aborted) return;
         await perform(context, action, beganMs + atMs);
-        // A split load gets a row for each segment, so it needs the new settings.
-        if (isSplit && changesSettings(action)) await onSettingsChanged(atMs);
+        await onDone({ atMs, action });
       });
       for (const id of nodes) lastActionByNode.set(id, done);
       await done.catch((error: unknown) => {

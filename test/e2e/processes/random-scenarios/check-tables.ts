@@ -6,6 +6,7 @@ import {
   type Event,
   endOf,
   failuresIn,
+  isFault,
   type Lag,
   meanOf,
   percentileOf,
@@ -64,11 +65,15 @@ export function phasesOf(load: RawLoad): RawPhase[] {
     if (starts.length > 1 && event.beganMs === last.fromMs) last.events.push(event);
     else starts.push({ events: [event], fromMs: event.beganMs });
   }
+  const phaseAt = (ms: number): number => starts.findLastIndex(({ fromMs }, index) => index === 0 || ms + 0.001 >= fromMs);
+  const phaseOf = ({ ok, intendedMs, startMs }: Write): number =>
+    starts.findLastIndex(
+      ({ events }, index) => index <= phaseAt(intendedMs) && !(ok && events.some((event) => isFault(event) && startMs < event.doneMs)),
+    );
   return starts.map((phase, index) => {
-    const has = (ms: number): boolean =>
-      (index === 0 || ms + 0.001 >= phase.fromMs) && ms + 0.001 < (starts[index + 1]?.fromMs ?? Infinity);
-    const isDue = ({ intendedMs }: Write): boolean => has(intendedMs);
-    return { ...phase, writes: load.writes.filter(isDue), reads: load.reads.filter(isDue), lag: load.lag.filter(({ atMs }) => has(atMs)) };
+    const isOwn = (request: Write): boolean => phaseOf(request) === index;
+    const lag = load.lag.filter(({ atMs }) => phaseAt(atMs) === index);
+    return { ...phase, writes: load.writes.filter(isOwn), reads: load.reads.filter(isOwn), lag };
   });
 }
 

@@ -104,6 +104,10 @@ export function readRawRun(folder: string, scenario: DrawnScenario): RawRun {
   return { ...scenario, loads, staleReads: linesOf('stale-reads.ndjson') };
 }
 
+export function isFault({ kind }: Event): boolean {
+  return ['kill', 'pause', 'partition', 'slow-disk'].includes(kind);
+}
+
 export function failuresIn(writes: readonly Write[]): number {
   return writes.filter(({ ok }) => !ok).length;
 }
