@@ -5,6 +5,7 @@
  * table of the network is that of the experiment, and no file records it.
  */
 import { traitsOf } from '../../databases/traits.ts';
+import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -82,6 +83,16 @@ export class DesiredSettings {
     if (lease === undefined) return void (await this.sendNetwork([leader.id]));
     const selected = selectedBy(change, (selector) => idsOf(this.#cluster, selector));
     await lease.overrideNetwork({ links: linkChanges(change, selected) });
+  }
+
+  /**
+   * Brings back the delays and losses of earlier settings, on a cluster without a lease.
+   * @param required the nodes whose errors are thrown
+   */
+  async restoreLinks({ links }: Pick<RuntimeSettings, 'links'>, required: readonly string[]): Promise<void> {
+    assert(this.#cluster.lease === undefined, 'the release of a lease restores its network');
+    this.#settings = { ...this.#settings, links };
+    await this.sendNetwork(required);
   }
 
   /** Restarts the leader's sequence of delays with this seed, and returns the leader's network. */

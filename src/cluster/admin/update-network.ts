@@ -5,7 +5,9 @@
  * is sent, so the next command can complete one that was killed.
  */
 import { until } from '../../io/wait.ts';
-import { KvctlError } from '../../lib/errors.ts';
+import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
+import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
@@ -33,16 +35,21 @@ export interface SentTable {
   readonly state: ClusterState;
   /** Of the nodes that have received the table. */
   readonly responses: ReadonlyMap<string, NetworkResponse>;
+  /** The errors of the nodes that have refused the table. They stay in `behind`. */
+  readonly refusals: ReadonlyMap<string, KvctlError>;
 }
 
-/** Throws `io` if the change cannot be recorded, and what `change` throws. Nothing is sent then. */
-export function updateNetwork(
+/**
+ * Throws `io` if the change cannot be recorded, and what `change` throws. Nothing is sent then. Throws `node_failed` if a node refuses the
+ * table, which is recorded and sent to the other nodes anyway.
+ */
+export async function updateNetwork(
   cluster: ClusterState,
   change: (state: ClusterState) => ClusterState,
   options: SendOptions = {},
 ): Promise<SentTable> {
   const paths = clusterPaths(cluster.name, options.home);
-  return withLock(paths.lock, { ...options, doing: 'kvctl' }, () => {
+  const sent = await withLock(paths.lock, { ...options, doing: 'kvctl' }, () => {
     const found = loadState(cluster.name, options.home);
     // Another token means that the cluster was purged, and a new one has its name.
     if (found.token !== cluster.token) throw noClusterError(cluster.name, options.home);
@@ -50,6 +57,15 @@ export function updateNetwork(
     writeState(paths, changed);
     return sendToBehind(changed, paths, options, SEND_TIMEOUT_MS);
   });
+  if (sent.refusals.size > 0) throw refusalError(sent.refusals);
+  return sent;
+}
+
+function refusalError(refusals: SentTable['refusals']): KvctlError {
+  const nodes = [...refusals.keys()].sort(compareNodeIds);
+  const byReason = Map.groupBy(nodes, (id) => refusals.get(id)?.finding);
+  const reasons = [...byReason].map(([reason, ids]) => `${list(ids)} refused the settings of the network: ${reason}`);
+  return new KvctlError('node_failed', `${reasons.join('; ')}. The change is recorded, and each later command sends it again`, { nodes });
 }
 
 /**
@@ -78,22 +94,29 @@ async function sendToBehind(state: ClusterState, paths: ClusterPaths, options: S
   const client = new KvClient({ ...accessTo(state), timeoutMs: SEND_TIMEOUT_MS });
   const sequence = { seed: inForce.spec.seed, isRestarted: options.restartsSequence === true };
   const responses = new Map<string, NetworkResponse>();
+  const refusals = new Map<string, KvctlError>();
   const send = async ({ id, url }: NodeState): Promise<void> => {
-    const response = await sendRow(client, url, rowOf(tableOf(inForce), id, nodeIdsOf(state)), sequence).catch(() => null);
-    if (response !== null) responses.set(id, response);
+    try {
+      responses.set(id, await sendRow(client, url, rowOf(tableOf(inForce), id, nodeIdsOf(state)), sequence));
+    } catch (error) {
+      if (!(error instanceof KvctlError)) throw error;
+      const isStartingOrEnding = error.code === 'unreachable' || NOT_LEADING_ERRORS.has(error.code);
+      if (!isStartingOrEnding) refusals.set(id, error);
+    }
   };
   let remaining = state;
   const sendToRemaining = async (): Promise<boolean> => {
     const observed = await driver.observe(state);
-    await Promise.all(receiversOf(remaining, observed).map(send));
+    const waiting = (): NodeState[] => receiversOf(remaining, observed).filter(({ id }) => !refusals.has(id));
+    await Promise.all(waiting().map(send));
     // A node that is down gets the table when it starts. The gateway of a database outlasts its nodes.
     const down = state.gateway === undefined ? idsIn(observed, 'stopped') : [];
     remaining = withBehind(state, remaining.behind?.filter((id) => !responses.has(id) && !down.includes(id)) ?? []);
-    return receiversOf(remaining, observed).length === 0 || options.signal?.aborted === true;
+    return waiting().length === 0 || options.signal?.aborted === true;
   };
   await until(sendToRemaining, { withinMs, everyMs: RETRY_MS });
   writeState(paths, remaining);
-  return { state: remaining, responses };
+  return { state: remaining, responses, refusals };
 }
 
 /** Leaves out the nodes that are away: a request would wait until its timeout, or reach another program that has taken the port. */

@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { accessTo } from '../../../src/cluster/inspect/cluster-ref.ts';
 import type { ClusterState, SettingsBackup } from '../../../src/cluster/state/cluster-state.ts';
-import { loadState } from '../../../src/cluster/state/state-file.ts';
+import { clusterPaths } from '../../../src/cluster/state/paths.ts';
+import { loadState, writeState } from '../../../src/cluster/state/state-file.ts';
 import { sameProcess, signalProcess } from '../../../src/io/process.ts';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
@@ -43,6 +44,16 @@ async function settingsAtLeader(): Promise<readonly unknown[]> {
   const [{ write_quorum: quorum }, { nodes }] = await Promise.all([client().quorum(urlOf('n1')), client().network(urlOf('n1'))]);
   return [quorum, nodes['n2']?.delay];
 }
+
+test('a change shows the reason for which nodes refuse the table, and keeps them listed', async () => {
+  await start(2, 1);
+  writeState(clusterPaths('default', home.path), { ...state(), loss: { n1: 7, n2: 7 } });
+  const { exitCode, stderr } = await run('network --delay 6');
+  expect(stderr).toMatch(/n1 refused the settings of the network: expected .*"loss":7/s);
+  expect([exitCode, state().behind]).toEqual([1, ['n1', 'n2', 'n3']]);
+  await json('network --loss 0');
+  expect([state().behind, await settingsAtLeader()]).toEqual([undefined, [1, '6']]);
+});
 
 test('a change over HTTP is named by status, is never copied, and ends with the next change', async () => {
   await start(2, 1);

@@ -20,8 +20,6 @@ import { loadState } from '../../../cluster/state/state-file.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { awakeNow } from '../../../io/suspension.ts';
 import { until } from '../../../io/wait.ts';
-import { delaysOf } from '../../../lib/delay-plan.ts';
-import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodeStatus, PromoteResponse, WriteResponse } from '../../../store/api/api.ts';
 import { isStreaming } from '../../../store/api/lag.ts';
@@ -54,8 +52,6 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
     recorder.recordTrial(trial);
     await context.keep({ row: step.step, trials: [trial] });
   }
-  // The trials have set their own delays at the leader.
-  await context.control.settings.sendNetwork();
   // Half of the trials promote unsafely (`alone`), and half safely.
   const trialsPerWay = step.trials.length / 2;
   const refusals = refused === 0 ? '' : ` (${refused} refused)`;
@@ -95,10 +91,13 @@ class Trial {
 
   async run(): Promise<DurabilityTrial> {
     const { way, promoted } = this.#planned;
+    const { settings } = this.#context.control;
+    const withoutDelays = settings.current;
     await this.#prepare();
     const { response, latencyMs } = await this.#writeAndCrashLeader();
     const heldBy = await this.#findHolders();
-    await this.#removeDelays();
+    // The leader has ended, and gets the table when it starts again.
+    await settings.restoreLinks(withoutDelays, [promoted]);
     this.#reportProgress(`promoting ${promoted} ${way === 'safe' ? 'safely' : 'alone'}`);
     const beganMs = awakeNow();
     const promotion = await this.#promote();
@@ -135,12 +134,6 @@ class Trial {
     return null;
   }
 
-  /** The delays of kvctl's own store end with the leader's process. Those of a database are in its gateway, which keeps running. */
-  async #removeDelays(): Promise<void> {
-    const { client, store } = this.#context.cluster;
-    if (traitsOf(store).hasGateway) await client.setNetwork(this.#leader.url, { nodes: { '*': { delay: '0' } } });
-  }
-
   /** Waits until all nodes have the same data and know the quorum, and then sets the delays and the seed of this trial. */
   async #prepare(): Promise<void> {
     const { client } = this.#context.cluster;
@@ -150,10 +143,9 @@ class Trial {
     await this.#waitUntil('n1 to lead with all links streaming', async () => isReady(await client.status(this.#leader.url), quorum));
     for (let i = 0; i < WARM_UP_WRITES; i++) await client.put(this.#leader.url, 'warm-up', `${i}`);
     await this.#waitUntil(`every node to be in sync and to have quorum ${quorum}`, () => this.#areAllInSync());
-    const ids = this.#followers.map(({ id }) => id);
-    const delays = delaysOf(this.#step.delay, ids);
-    const network = delays.map((distribution, i) => [ids[i] as string, { delay: formatDistribution(distribution) }] as const);
-    await client.setNetwork(this.#leader.url, { seed, nodes: Object.fromEntries(network) });
+    const { settings } = this.#context.control;
+    await settings.setNetwork({ nodes: 'followers', delay: this.#step.delay, loss: null });
+    await settings.restartSequence(seed);
   }
 
   async #areAllInSync(): Promise<boolean> {

@@ -243,7 +243,7 @@ export class ClusterTestbed implements Testbed {
     if (!isEngine(cluster.store) && run.plan.steps.some(({ kind }) => kind === 'partition'))
       await Promise.allSettled(cluster.nodes.map(({ url }) => cluster.client.setNetwork(url, { nodes: {} })));
     if (warmUp.rehearsal?.compilesAhead) await this.#setCompilers(cluster, 'early');
-    const samples = await warmUpCluster(cluster, run, warmUp);
+    const samples = await warmUpCluster(context, warmUp);
     // The samples lack the writes that Ctrl-C has cut off.
     if (!run.signal.aborted) await this.#otherClients?.checkWrites(samples.length);
     run.recorder.recordWarmUp(samples.length);

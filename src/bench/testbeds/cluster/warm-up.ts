@@ -2,26 +2,28 @@
 
 import { isResponding } from '../../../cluster/inspect/leader-rules.ts';
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
+import type { Distribution } from '../../../lib/distribution.ts';
 import type { Sample } from '../../../store/client/sample.ts';
-import type { PlanRun } from '../../execute/execute-plan.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { WarmUpPlan } from '../../plan/warm-up.ts';
 import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
-import { type ExperimentCluster, withoutPartitions } from './open-cluster.ts';
 import { readRowSettings } from './row-settings.ts';
+import type { StepContext } from './step-context.ts';
 
+const SHORT_DELAY: Distribution = { kind: 'uniform', min: 0, max: 3 };
+const NO_DELAY: Distribution = { kind: 'constant', value: 0 };
 /**
  * V8 discards optimised code when it meets a new case. So the warm-up has all cases of a row: new connections, new settings, writes with
  * and without a delay, and writes that wait for all followers or for the cluster's quorum. The delays are short, so that this takes
  * little time.
  */
 const ROUNDS = [
-  { delay: '0-3', waitsForAll: true },
-  { delay: '0', waitsForAll: false },
-  { delay: '0-3', waitsForAll: false },
-  { delay: '0', waitsForAll: false },
-  { delay: '0', waitsForAll: false },
+  { delay: SHORT_DELAY, waitsForAll: true },
+  { delay: NO_DELAY, waitsForAll: false },
+  { delay: SHORT_DELAY, waitsForAll: false },
+  { delay: NO_DELAY, waitsForAll: false },
+  { delay: NO_DELAY, waitsForAll: false },
 ];
 /** V8 optimises a function after a number of calls, and a node handles all writes of a batch in one call. So few in flight are better. */
 const CONNECTIONS = 10;
@@ -34,22 +36,21 @@ export const CONNECTIONS_WITH_DELAYS = 32;
 type SendWrites = (load: Required<Pick<LoadSpec, 'writes' | 'connections' | 'requestQuorum'>>) => Promise<void>;
 
 /** Sends the warm-up, waits until the followers have its writes, and restores the delays. Returns the requests that were made. */
-export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
-  const { plan, signal } = run;
+export async function warmUpCluster(context: StepContext, warmUp: WarmUpPlan): Promise<readonly Sample[]> {
+  const { cluster, control, plan, signal } = context;
   // `filledKeys` is the number of keys that are written in turn, so that later reads find values. `keepsDelays` is true if the delays must
   // not be shortened, because other clients use the cluster.
   const { writes, filledKeys, keepsDelays } = warmUp;
   if (writes === 0) return [];
-  run.progress({ phase: 'warmup', done: 0 });
+  context.progress({ phase: 'warmup', done: 0 });
   const { concurrency, valueBytes } = warmUp.load;
-  const { client, leader, keyPrefix } = cluster;
+  const { leader, keyPrefix } = cluster;
   const { delays, quorum } = await readRowSettings(cluster);
-  // Only the seed, the delays and the losses are restored. Partitions stay as they are, because the warm-up does not change them.
-  const networkBefore = withoutPartitions(await client.network(leader.url));
+  const settingsBefore = control.settings.current;
   // A connection to a database uses `delays` only to predict the least latency of a write, which a warm-up does not need.
   const connect = await connectorOf(cluster, { quorum, delays: [] });
   let samples: readonly Sample[] = [];
-  const onSample = (done: number): void => run.progress({ phase: 'warmup', done: samples.length + done });
+  const onSample = (done: number): void => context.progress({ phase: 'warmup', done: samples.length + done });
   const send: SendWrites = async (load) => {
     const keys = filledKeys === 0 ? { keys: warmUp.load.keys } : { keys: filledKeys, firstKey: samples.length };
     const spec = {
@@ -67,10 +68,14 @@ export async function warmUpCluster(cluster: ExperimentCluster, run: PlanRun, wa
   try {
     // With quorum 0, the writes do not wait for the delays that stay in force.
     if (keepsDelays) await send({ writes, connections: Math.max(concurrency, CONNECTIONS_WITH_DELAYS), requestQuorum: 0 });
-    else await sendRounds(cluster, { writes, quorum, signal }, send);
+    else await sendRounds(context, { writes, quorum }, send);
     await tryCheckParity(cluster, { withinMs: settleTimeoutMs(delays), signal });
   } finally {
-    if (!keepsDelays) await client.setNetwork(leader.url, networkBefore);
+    if (!keepsDelays) {
+      await control.settings.restoreLinks(settingsBefore, [leader.id]);
+      // The delays of the first step must not depend on how many the warm-up has drawn.
+      await control.settings.restartSequence(plan.seed);
+    }
   }
   return samples;
 }
@@ -80,18 +85,18 @@ interface Rounds {
   readonly writes: number;
   /** The quorum of the cluster. */
   readonly quorum: number;
-  readonly signal: AbortSignal;
 }
 
 /** Leaves the network with the delay of the last round. */
-async function sendRounds({ client, leader }: ExperimentCluster, { writes, quorum, signal }: Rounds, send: SendWrites): Promise<void> {
+async function sendRounds({ cluster, control, signal }: StepContext, { writes, quorum }: Rounds, send: SendWrites): Promise<void> {
+  const { client, leader } = cluster;
   const responding = (await client.replicaStatus(leader.url)).replicas.filter(isResponding).length;
   for (const [index, { delay, waitsForAll }] of ROUNDS.entries()) {
     // The first rounds take the remainder: 7 writes are divided into 2, 2, 1, 1 and 1.
     const extraWrite = index < writes % ROUNDS.length ? 1 : 0;
     const roundWrites = Math.floor(writes / ROUNDS.length) + extraWrite;
     if (roundWrites === 0 || signal.aborted) return;
-    await client.setNetwork(leader.url, { nodes: { '*': { delay, loss: 0 } } });
+    await control.settings.setNetwork({ nodes: 'followers', delay: { all: delay, perNode: new Map() }, loss: 0 });
     // No write may wait for a follower that does not respond. Null uses the quorum of the cluster.
     const requestQuorum = waitsForAll || responding < quorum ? responding : null;
     await send({ writes: roundWrites, connections: CONNECTIONS, requestQuorum });
