@@ -97,6 +97,8 @@ interface Unacknowledged {
   readonly hiddenUntil?: Promise<unknown>;
   /** Present if the server has reported the commit as a success, without its copies. */
   readonly isUnreplicated?: true;
+  /** Present if the server has reported the commit as a success, and ended before kvctl could ask whether it had waited. */
+  readonly isUnverified?: true;
   readonly acks: number;
 }
 

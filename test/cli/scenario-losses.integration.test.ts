@@ -37,8 +37,8 @@ test('writes that later steps lose are the headline, even if a load overwrites t
     'shows: It has ended.',
   );
   const after = ['partition n1', 'kill n1', 'promote n2 by force'];
-  expect(result.lost_writes).toEqual({ acknowledged: 43, lost: 22, is_exact: true, after });
-  const loss = '22 of 43 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
+  expect(result.lost_writes).toEqual({ acknowledged: 48, lost: 27, is_exact: true, after });
+  const loss = '27 of 48 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
   expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended. 2 of 2 `get` steps missed an acknowledged write.' });
   expect(warnings).toContain(loss);
   expect(result.steps.flatMap(({ contradiction }) => contradiction ?? [])).toEqual(['deleted', 'lost']);
@@ -69,14 +69,14 @@ test('a run that a failed step has ended still accounts for its writes', async (
 
 const DISTURBED = '{ name: first, load: { rate: 20, duration: 500ms }, during: [{ at: 0ms, network: { delay: 1 } }] }';
 
-test('a run that has lost nothing says so, and drops the doubt of its load', async () => {
+test('a run that has lost nothing says so', async () => {
   const { result, screen } = await run([DISTURBED, 'promote: n2', 'get: { key: key0 }'], 'expect: { first: [lost==0] }');
   expect(result.lost_writes).toEqual({ acknowledged: 10, lost: 0, is_exact: true, after: [] });
   expect(screen).toContain('ok: the expectation is met; no acknowledged write was lost');
   expect(screen).not.toMatch(/a later step|get key0/);
 }, 60_000);
 
-test('without a leader at the end the writes are not checked, and an expected error is no failure', async () => {
+test('without a leader at the end `lost==0` is not met, and an expected error is no failure', async () => {
   const steps = [
     DISTURBED,
     'partition: n3',
@@ -84,13 +84,46 @@ test('without a leader at the end the writes are not checked, and an expected er
     'kill: n1',
     'put: { key: a, value: 2, expect: { error: unreachable } }',
   ];
-  const { result, warnings, screen } = await run(steps, 'expect: { first: [lost==0], reads: [reads_stale<100] }');
+  const { result, warnings, screen } = await run(steps, 'expect: { first: [lost==0], reads: [reads_stale<100] }', 99);
   expect(result.lost_writes).toMatchObject({ lost: 0, is_exact: false });
   expect(warnings).toContain('not checked: whether acknowledged writes were lost: the cluster ended without a leader');
-  expect(warnings).toContain('not checked: first: whether a later step lost writes of this load');
   expect(warnings).toContain('not checked: reads: reads_stale<100 says little, because most reads found no value');
-  expect(screen).toContain('ok: all expectations are met ');
+  expect(result.expectations.filter((each) => !each.is_met)).toEqual([{ step: 'first', threshold: 'lost==0', got: null, is_met: false }]);
   expect(screen).not.toMatch(/no acknowledged write|a=2/);
+}, 60_000);
+
+test('`lost` counts what later steps lose, and is exact in the expectations and in the CSV file', async () => {
+  const steps = ['partition: n1', 'load: { writes: 20 }', 'kill: n1', 'promote: { node: n2, force: true }'];
+  const { result, home, folder } = await run(steps, 'expect: { all: [lost==0, lost==20, lost/ok==1] }', 99);
+  expect(result.expectations.map(({ got, is_met: isMet, bound }) => [got, isMet, bound])).toEqual([
+    [20, false, undefined],
+    [20, true, undefined],
+    [1, true, undefined],
+  ]);
+  const { stdout } = await runHere(home, ['report', folder, '-o', 'csv']);
+  const [names = [], cells = []] = stdout.split('\n').map((line) => line.split(',').reverse());
+  expect(cells[names.indexOf('lower_bounds')]).toMatch(/^(?!.*lost)/);
+}, 60_000);
+
+test('a lower bound of `lost` meets only the thresholds that every greater count meets', async () => {
+  // The second load overwrites the only key, and so hides whether the forced promotion has lost the writes of the first.
+  const first = '{ name: first, load: { writes: 5, keys: 1 } }';
+  const steps = [
+    first,
+    'parity',
+    '{ load: { rate: 20, duration: 2s, keys: 1 }, during: [{ at: 0ms, promote: { node: n2, force: true } }] }',
+  ];
+  const { result } = await run(steps, 'expect: { first: [lost==0, lost>=0] }', 99);
+  expect(result.expectations.filter(({ step }) => step === 'first')).toMatchObject([
+    { got: 0, bound: 'lower', is_met: false, is_undecided: true },
+    { got: 0, bound: 'lower', is_met: true },
+  ]);
+}, 60_000);
+
+test('a cluster that has ended with a leader keeps its exact count, even if a later cluster has none', async () => {
+  const steps = ['{ name: first, load: { writes: 5 } }', '{ sweep: { followers: [1] }, load: { writes: 5 } }', 'kill: n1'];
+  const { result } = await run(steps, 'expect: { all: [lost==0] }', 99);
+  expect(result.expectations.map(({ got }) => got)).toEqual([0, null]);
 }, 60_000);
 
 test('the account covers a cluster that a sweep replaces', async () => {

@@ -60,6 +60,6 @@ function play(store: Parameters<typeof traitsOf>[0], rounds: number, restartAt: 
     ledger.addMark({ kind: 'restart', text: '', nodes: ['n1'], at_ms: beganMs + restartAt - 0.25, until_ms: null }, step);
     const proof = ledger.judge({ atMs: beganMs + KEYS, epoch, rows: new Map(rows), isFinal: true });
     readableWrites(ledger, { beganMs, earlier, own, proof });
-    if (ledger.countLost(own, proof).lost > 0) throw new Error('the ledger has found a loss, although the leader has every write');
+    if (step.all.lost > 0) throw new Error('the ledger has found a loss, although the leader has every write');
   }
 }

@@ -85,6 +85,20 @@ export function lostIn({ lost, lost_writes: losses }: RowValues): LossCount | un
   return lost === undefined ? undefined : { lost, is_exact: lost === 0 };
 }
 
+/**
+ * Returns the metric `lost` of a load, from its last row: all its lost writes, whichever step or row has lost them. Undefined if they were
+ * not counted.
+ */
+export function allLostOf({ lost, lost_writes: losses }: RowValues): LossCount | undefined {
+  if (lost === undefined) return undefined;
+  return { lost, is_exact: losses === undefined ? lost === 0 : losses.own.is_exact && losses.later.is_exact };
+}
+
+/** Returns how many writes an application would have seen succeed. kvctl counts the unreplicated ones as failed, but they can be lost. */
+export function reportedSuccesses(rows: readonly Row[]): number {
+  return totalOf(rows, 'successes') + totalOf(rows, 'unreplicated');
+}
+
 export function hasLost({ lastRow }: Load): boolean {
   return (lostIn(lastRow)?.lost ?? 0) > 0;
 }

@@ -1,15 +1,14 @@
 /**
- * Adds the lost writes to the result of a scenario, and judges the thresholds on `lost_total`. A later step can lose the writes of an
- * earlier one, so these counts come from the audit of the whole run (write-audit.ts), and not from the single steps.
+ * Adds the lost writes to the result of a run on a cluster, and judges the thresholds on `lost_total`. A later step can lose the writes of
+ * an earlier one, so all counts come from the audit of the whole run (write-audit.ts), and not from the single steps.
  */
-import { boundSideOfMetric, lookupOf } from '../analysis/metrics/metric.ts';
 import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { isUndecided, judge, type Threshold } from '../analysis/metrics/threshold.ts';
-import type { ExpectationResult, LossTotal, Row } from '../analysis/schemas/result-schema.ts';
+import type { ExpectationResult, Row } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import type { Unconcluded } from '../analysis/verdict/run-verdict.ts';
-import { type Audit, isSettled, lossesByStep, otherLossFindings, totalLosses, withDoubts } from '../analysis/writes/loss-total.ts';
-import type { ExperimentPlan } from '../plan/plan.ts';
+import { type Audit, isSettled, lossDoubts, lossesByStep, otherLossFindings, totalLosses } from '../analysis/writes/loss-total.ts';
+import { type ExperimentPlan, isScenario } from '../plan/plan.ts';
+import { hasThresholdOnLost, judgeThreshold, unmeasured } from './judge-threshold.ts';
 
 interface ResultWithFindings {
   readonly result: Unconcluded;
@@ -18,12 +17,25 @@ interface ResultWithFindings {
 
 export function withAudit({ result, findings }: ResultWithFindings, audit: Audit, plan: ExperimentPlan): ResultWithFindings {
   const losses = lossesByStep(audit);
-  const total = totalLosses(audit, result.marks);
+  // A benchmark plans no fault, so its rows get a count only if there is a reason for one.
+  const countsAllLoads = isScenario(plan) || hasThresholdOnLost(plan);
+  const reported = new Set<string>();
   const withLosses = (row: Row, index: number, rows: readonly Row[]): Row => {
     // A split load has several rows, and only the last one gets the count.
     const endsLoad = rows[index + 1]?.load.name !== row.load.name;
-    return endsLoad ? { ...row, lost_writes: losses.get(row.load.name) } : row;
+    if (!endsLoad || !(countsAllLoads || row.load.has_new_leader)) return row;
+    reported.add(row.load.name);
+    return { ...row, ...losses.get(row.load.name) };
   };
+  const counted = { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withLosses) })) };
+  return {
+    result: isScenario(plan) ? withTotal(counted, audit, plan) : counted,
+    findings: [...findings, ...lossDoubts(audit), ...otherLossFindings(audit, reported)],
+  };
+}
+
+function withTotal(result: Unconcluded, audit: Audit, plan: ExperimentPlan): Unconcluded {
+  const total = totalLosses(audit, result.marks);
   // A `get` step that has missed an acknowledged write gets the reason, such as `lost` or `stale`.
   const steps = result.steps.map((step) => {
     const contradiction = audit.contradictions.get(step.step);
@@ -34,28 +46,14 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
   // settled audit can show that nothing was lost, so until then a count of 0 meets no threshold. A count above 0 can be judged at any
   // time, because it is a lower bound.
   const isKnown = isSettled(audit) || total.lost > 0;
-  const expectations = thresholds.map(({ threshold }) => judgeTotal(threshold, isKnown ? total : null));
+  const expectations = thresholds.map(
+    (each): ExpectationResult => (isKnown ? judgeThreshold(each, LOSS_TOTAL_METRICS, total) : unmeasured(each)),
+  );
   return {
-    result: {
-      ...result,
-      sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withLosses) })),
-      steps,
-      expectations: [...result.expectations, ...expectations],
-      // The counts are stored for every complete audit, even if it is not settled.
-      ...((audit.isComplete || total.lost > 0) && { lost_writes: total }),
-    },
-    findings: [...withDoubts(findings, audit), ...otherLossFindings(audit)],
+    ...result,
+    steps,
+    expectations: [...result.expectations, ...expectations],
+    // The counts are stored for every complete audit, even if it is not settled.
+    ...((audit.isComplete || total.lost > 0) && { lost_writes: total }),
   };
-}
-
-/** @param total null if nothing is known about the number of lost writes */
-function judgeTotal(threshold: Threshold, total: LossTotal | null): ExpectationResult {
-  const subject = { step: WHOLE_RUN, threshold: threshold.text };
-  if (total === null) return { ...subject, got: null, is_met: false };
-  const lookup = lookupOf(LOSS_TOTAL_METRICS, total);
-  const { got, isMet } = judge(threshold, lookup);
-  const bound = boundSideOfMetric(threshold, LOSS_TOTAL_METRICS, total);
-  // If the count is only a lower bound, `got` is a text like `>2`. The result then stores the plain count instead, and `bound` beside it.
-  const judged = bound === undefined ? { ...subject, got, is_met: isMet } : { ...subject, got: total.lost, is_met: isMet, bound };
-  return isUndecided(threshold, lookup) ? { ...judged, is_undecided: true } : judged;
 }

@@ -14,11 +14,11 @@ import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
-import { boundSideOfMetric, doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
+import { doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import { type RowEvidence, withoutSuspension } from '../analysis/metrics/row-metric.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
-import { isUndecided, judge, termsIn } from '../analysis/metrics/threshold.ts';
+import { judge, termsIn } from '../analysis/metrics/threshold.ts';
 import { counterfactual } from '../analysis/programs/counterfactual.ts';
 import { MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING, sufficientTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { reliabilityOf } from '../analysis/rows/caveats.ts';
@@ -49,16 +49,15 @@ import {
   type Workload,
 } from '../analysis/schemas/result-schema.ts';
 import type { OlderValues } from '../analysis/schemas/sweep-schema.ts';
-import { type Finding, failedRequests, findingAt, uncheckedFinding, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
+import { type Finding, failedRequests, findingAt, WHOLE_RUN, wholeStep } from '../analysis/verdict/finding.ts';
 import { conclude, type Ending } from '../analysis/verdict/run-verdict.ts';
-import type { Audit } from '../analysis/writes/loss-total.ts';
+import { type Audit, lossesByStep, type RowLosses } from '../analysis/writes/loss-total.ts';
 import { describeStages, durationOf, isOpenLoop, type LoadOptions, totalWrites } from '../plan/load.ts';
 import {
   type DurabilityStep,
   type Expectation,
   type ExperimentPlan,
   isOnCluster,
-  isScenario,
   type MeasureStep,
   rowsOf,
   type Step,
@@ -66,6 +65,7 @@ import {
   type TestbedChoice,
 } from '../plan/plan.ts';
 import { withAudit } from './add-audit.ts';
+import { isAboutLost, judgeThreshold, unmeasured } from './judge-threshold.ts';
 import { Marks } from './marks.ts';
 
 /** The cluster as it was when a row was measured. */
@@ -119,6 +119,12 @@ const NO_CLUSTER: ClusterFacts = {
   leaderUrl: '',
 };
 
+/**
+ * A later step can lose the writes of a load. So a threshold on `lost` is a function of the lost writes of all loads, by their names, and
+ * is judged again for each result.
+ */
+type ThresholdOnLost = (losses: ReadonlyMap<string, RowLosses>) => ExpectationResult;
+
 interface StepEnd {
   readonly status: 'done' | 'failed';
   readonly beganMs: Ms;
@@ -133,7 +139,7 @@ export class Recorder {
   readonly #steps: StepResult[] = [];
   readonly #parity: ParityColumn[] = [];
   readonly #staleReads: StaleReads[] = [];
-  readonly #expectations: ExpectationResult[] = [];
+  readonly #expectations: (ExpectationResult | ThresholdOnLost)[] = [];
   readonly #judged = new Set<Expectation>();
   readonly #trials: DurabilityTrial[] = [];
   readonly #findings = new Set<Finding>();
@@ -174,7 +180,7 @@ export class Recorder {
     if (measurements.comparedAtMs.settled !== null) addComparison('settled', measurements.comparedAtMs.settled, measurements.settled);
     for (const expectation of this.#expectationsOf(stepName)) {
       const isJudgedPerSegment = segments.length > 0 && isAboutWriteLatency(expectation);
-      if (!isJudgedPerSegment) this.#judgeRow(expectation, measurements);
+      if (!isJudgedPerSegment) this.#judgeRow(expectation, measurements, stepName);
     }
     for (const segment of segments) this.#judgeSegment(segment, rowResult);
   }
@@ -209,10 +215,10 @@ export class Recorder {
    * If `quorum 1` begins a segment at 3 s and takes effect at 3.2 s, the requests in between still had the old quorum. A threshold that
    * only these requests break is judged without them, and a finding says so.
    */
-  #judgeSegment(segment: SegmentEvidence, { row: loadName, lost, dropped }: RowValues): void {
+  #judgeSegment(segment: SegmentEvidence, { row: loadName, dropped }: RowValues): void {
     const segmentName = segment.row.row;
-    // Lost writes and dropped requests are counted only for the whole load.
-    const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, lost, dropped } });
+    // Dropped requests are counted only for the whole load.
+    const withTotals = (evidence: RowEvidence): RowEvidence => ({ ...evidence, row: { ...evidence.row, dropped } });
     const allRequests = withTotals(segment);
     const afterChange = withTotals(segment.afterChange ?? segment);
     for (const expectation of this.#plan.expectations) {
@@ -221,7 +227,7 @@ export class Recorder {
       if (!applies) continue;
       const isMetBy = (evidence: RowEvidence): boolean => judge(threshold, lookupOf(ROW_METRICS, evidence)).isMet;
       const isMetOnlyAfterChange = !isMetBy(allRequests) && isMetBy(afterChange);
-      this.#judgeRow(expectation, isMetOnlyAfterChange ? afterChange : allRequests, segmentName);
+      this.#judgeRow(expectation, isMetOnlyAfterChange ? afterChange : allRequests, loadName, segmentName);
       const remark = `${threshold.text} leaves out the requests that were sent before the change had taken effect`;
       if (isMetOnlyAfterChange) this.recordFindings([findingAt({ step: loadName, row: segmentName }, 'unchecked', remark)]);
     }
@@ -229,7 +235,7 @@ export class Recorder {
 
   /** Judges the expectations about a load that gets no row in a sweep, and records its failed writes. */
   judgeLoad(step: string, evidence: RowEvidence): void {
-    for (const expectation of this.#expectationsOf(step)) this.#judgeRow(expectation, evidence);
+    for (const expectation of this.#expectationsOf(step)) this.#judgeRow(expectation, evidence, step);
     this.recordFindings(failedRequests(wholeStep(step), 'write', evidence.row.fails, evidence.row.requests));
   }
 
@@ -281,6 +287,8 @@ export class Recorder {
   result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = [], audit?: Audit): RunResult {
     // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
     const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
+    const losses = audit === undefined ? new Map() : lossesByStep(audit);
+    const judged = this.#expectations.map((each) => (typeof each === 'function' ? each(losses) : each));
     const measured = {
       schema_version: 1,
       kind,
@@ -302,10 +310,10 @@ export class Recorder {
       steps: [...this.#steps, ...this.#skippedSteps()],
       marks: this.marks.list(nowMs),
       parity: [...this.#parity],
-      expectations: [...this.#expectations, ...this.#unjudgedExpectations()],
+      expectations: [...judged, ...this.#unjudgedExpectations()],
     } as const;
     const recorded = { result: measured, findings: [...this.#findings, ...ofTestbed] };
-    const { result, findings } = audit !== undefined && isScenario(this.#plan) ? withAudit(recorded, audit, this.#plan) : recorded;
+    const { result, findings } = audit === undefined ? recorded : withAudit(recorded, audit, this.#plan);
     return { ...result, ...conclude(result, ending, accepted, findings) };
   }
 
@@ -318,7 +326,7 @@ export class Recorder {
   /** Leaves out the expectations about the whole run, which `withAudit` judges. */
   #unjudgedExpectations(): ExpectationResult[] {
     const unjudged = this.#plan.expectations.filter((expectation) => !this.#judged.has(expectation) && expectation.subject !== WHOLE_RUN);
-    return unjudged.map(({ subject, threshold }) => ({ step: subject, threshold: threshold.text, got: null, is_met: false }));
+    return unjudged.map(unmeasured);
   }
 
   #durabilityResult(): DurabilityResult | null {
@@ -375,41 +383,38 @@ export class Recorder {
   }
 
   #judgeSubject<Data>(subject: string, metrics: readonly Metric<Data>[], data: Data): void {
-    for (const expectation of this.#expectationsOf(subject)) this.#judgeExpectation(expectation, metrics, data);
+    for (const expectation of this.#expectationsOf(subject)) {
+      this.#judged.add(expectation);
+      this.#recordJudged(this.#judge(expectation, metrics, data), expectation, metrics, data);
+    }
   }
 
-  #judgeRow(expectation: Expectation, evidence: RowEvidence, name = expectation.subject): void {
-    const unsuspended = withoutSuspension(evidence);
-    const isMetWithoutSuspension = unsuspended !== null && judge(expectation.threshold, lookupOf(ROW_METRICS, unsuspended)).isMet;
-    this.#judgeExpectation(expectation, ROW_METRICS, evidence, { name, isMetWithoutSuspension });
-  }
-
-  /**
-   * Records the result under `name`. A missed threshold is *inconclusive* if the machine may be the cause: the scenario accepts a slow
-   * machine and a faster one would meet the threshold, or only a suspension of kvctl broke it. It is *undecided* if kvctl knows only a
-   * bound of the value, and the true value may meet the threshold.
-   */
-  #judgeExpectation<Data>(
-    expectation: Expectation,
-    metrics: readonly Metric<Data>[],
-    data: Data,
-    { name = expectation.subject, isMetWithoutSuspension = false } = {},
-  ): void {
-    const { threshold } = expectation;
-    const lookup = lookupOf(metrics, data);
-    const { got, isMet } = judge(threshold, lookup);
+  /** @param subject the name under which the result is recorded: that of the load, or of one of its segments */
+  #judgeRow(expectation: Expectation, evidence: RowEvidence, loadName: string, subject = loadName): void {
     this.#judged.add(expectation);
-    const isTooSlow = !isMet && this.#plan.accepted.slowMachine === true && isMetWhenFaster(threshold, metrics, data);
-    const bound = got === null ? undefined : boundSideOfMetric(threshold, metrics, data);
-    const wasSuspended = !isMet && isMetWithoutSuspension;
-    let result: ExpectationResult = { step: name, threshold: threshold.text, got, is_met: isMet };
-    if (bound !== undefined) result = { ...result, bound };
-    if (isUndecided(threshold, lookup)) result = { ...result, is_undecided: true };
-    if (isTooSlow || wasSuspended) result = { ...result, is_inconclusive: true };
-    if (wasSuspended) result = { ...result, was_suspended: true };
+    const resultFor = (data: RowEvidence): ExpectationResult => {
+      const result = this.#judge({ ...expectation, subject }, ROW_METRICS, data);
+      const unsuspended = result.is_met ? null : withoutSuspension(data);
+      // If only a suspension of kvctl has broken the threshold, the machine is the cause.
+      const wasSuspended = unsuspended !== null && judge(expectation.threshold, lookupOf(ROW_METRICS, unsuspended)).isMet;
+      return wasSuspended ? { ...result, is_inconclusive: true, was_suspended: true } : result;
+    };
+    if (!isAboutLost(expectation)) this.#recordJudged(resultFor(evidence), expectation, ROW_METRICS, evidence);
+    else this.#expectations.push((losses) => resultFor({ ...evidence, row: { ...evidence.row, ...losses.get(loadName) } }));
+  }
+
+  /** A missed threshold is *inconclusive* if the scenario accepts a slow machine, and a faster one would meet the threshold. */
+  #judge<Data>(expectation: Expectation, metrics: readonly Metric<Data>[], data: Data): ExpectationResult {
+    const result = judgeThreshold(expectation, metrics, data);
+    const isTooSlow = !result.is_met && this.#plan.accepted.slowMachine === true && isMetWhenFaster(expectation.threshold, metrics, data);
+    return isTooSlow ? { ...result, is_inconclusive: true } : result;
+  }
+
+  /** Also records what a met threshold leaves open, because a value is only a bound. */
+  #recordJudged<Data>(result: ExpectationResult, { threshold }: Expectation, metrics: readonly Metric<Data>[], data: Data): void {
     this.#expectations.push(result);
-    const doubts = isMet ? doubtsAbout(threshold, metrics, data) : [];
-    this.recordFindings(doubts.map((doubt) => uncheckedFinding(wholeStep(name), doubt)));
+    const bounds = result.is_met ? doubtsAbout(threshold, metrics, data) : [];
+    this.recordFindings(bounds.map(({ doubt }) => findingAt(wholeStep(result.step), 'unchecked', doubt)));
   }
 }
 

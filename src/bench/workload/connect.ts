@@ -183,10 +183,12 @@ class DatabaseConnection implements LoadClient {
     const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
     return this.#timeRequest(async () => {
       const outcome = await this.#engine.write(this.#server, { key, value, quorum, timeoutMs });
-      const { seq, acks, failureReason } = outcome;
-      if (failureReason === null) return { error: null, version: formatSeq(seq), acks, floorMs: this.#floorMs(quorum) };
+      const { seq, acks } = outcome;
+      if (outcome.failureReason === null) return { error: null, version: formatSeq(outcome.seq), acks, floorMs: this.#floorMs(quorum) };
       const failure = { error: 'quorum_not_met', ...NO_RESULT };
-      return 'isUnreplicated' in outcome ? { ...failure, isUnreplicated: true } : failure;
+      // The ledger needs the version of each write that the server has reported as successful.
+      if (seq === null || !(outcome.isUnreplicated || outcome.isUnverified)) return failure;
+      return { ...failure, version: formatSeq(seq), ...(outcome.isUnreplicated && { isUnreplicated: true }) };
     });
   }
 

@@ -230,5 +230,6 @@ function quorumNotMetError(required: number, outcome: WriteOutcome, isSameEpoch:
     required,
     version: seq === null ? null : formatSeq(seq),
     ...('isUnreplicated' in outcome && { unreplicated: true }),
+    ...('isUnverified' in outcome && { unverified: true }),
   });
 }

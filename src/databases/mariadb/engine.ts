@@ -238,7 +238,7 @@ export class MariadbEngine implements Engine {
       const [{ seq, existed }] = response as [{ seq: number; existed: number }];
       // The write is committed, whatever happens to this check.
       const isConfirmed = quorum === 0 || (await isSemiSynchronous(client).catch((error: Error) => error));
-      if (isConfirmed instanceof Error) return unknownOutcome(reasonOf(isConfirmed));
+      if (isConfirmed instanceof Error) return { seq, acks: 0, isUnverified: true, failureReason: reasonOf(isConfirmed) };
       if (!isConfirmed) return { seq, acks: 0, isUnreplicated: true, failureReason: SEMI_SYNC_OFF_REASON };
       return { seq, existed: existed === 1, acks: quorum, failureReason: null };
     });

@@ -10,6 +10,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { Client, type Dispatcher } from 'undici';
 import { parseJson } from '../../lib/text.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
+import { plainSuccessIn } from '../api/plain-success.ts';
 import type { Sample } from './sample.ts';
 
 /** The result of one request. `startMs` and `endMs` are times of `performance.now()`. */
@@ -123,6 +124,7 @@ export class LoadConnection implements LoadClient {
     const body = parseBody((only ?? Buffer.concat(this.#chunks)).toString());
     const endMs = performance.now();
     const error = errorOf(this.#status, body);
+    const committed = error === null ? null : plainSuccessIn(body?.['detail']);
     this.#answer({
       startMs: this.#startMs,
       endMs,
@@ -130,8 +132,8 @@ export class LoadConnection implements LoadClient {
       status: this.#status,
       error,
       ...(error === 'storage_failed' && { serverMessage: `${body?.['message']}` }),
-      ...(isUnreplicated(body) && { isUnreplicated: true }),
-      version: typeof body?.['version'] === 'string' ? body['version'] : null,
+      ...(committed?.isUnreplicated && { isUnreplicated: true }),
+      version: typeof body?.['version'] === 'string' ? body['version'] : (committed?.version ?? null),
       acks: typeof body?.['follower_acks'] === 'number' ? body['follower_acks'] : null,
       storeMs: durationIn(this.#serverTiming, 'store'),
       quorumMs: durationIn(this.#serverTiming, 'quorum'),
@@ -162,10 +164,6 @@ export function unanswered(startMs: number, error: string): LoadResponse {
 function parseBody(text: string): Record<string, unknown> | null {
   const body = parseJson(text) ?? null;
   return typeof body === 'object' ? (body as Record<string, unknown> | null) : null;
-}
-
-function isUnreplicated(body: { readonly detail?: { readonly unreplicated?: unknown } } | null): boolean {
-  return body?.detail?.unreplicated === true;
 }
 
 /** Returns the error code, or null for a success. A read of a key without a value is a success. */

@@ -27,7 +27,10 @@ export const sampleSchema = z.object({
     .describe('what the server responded, if the code is `storage_failed`, or `overloaded` of a database'),
   isUnreplicated: z.literal(true).optional().describe('present if a database committed this failed write without its copies'),
   wasSuspended: z.literal(true).optional().describe('present if the request timed out, and kvctl was suspended while it waited'),
-  version: z.string().nullable().describe('the version that was written or read'),
+  version: z
+    .string()
+    .nullable()
+    .describe('the version that was written or read; a failed write has one if a database reported it as successful'),
   acks: z.number().nullable().describe('how many followers had confirmed the write at its response'),
   storeMs: z.number().nullable().describe('how long the leader took to store the write'),
   quorumMs: z.number().nullable().describe('how long the write took to reach its quorum'),

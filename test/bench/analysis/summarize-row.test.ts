@@ -58,12 +58,10 @@ test('a row of four writes, two of them failed, worked out by hand', () => {
     ],
     trace: [traced('1.1', 95, 400), traced('1.2', 197, null)],
     leaders: ['n1', 'n3'],
-    losses: { lost: 1 },
   });
   expect(row).toEqual({
     row: 'quorum=1',
     leaders: ['n1', 'n3'],
-    lost: 1,
     waited_for: 'n2',
     may_be_away: 2,
     errors: { quorum_not_met: 1, unreachable: 1 },

@@ -29,9 +29,12 @@ const rowOf = (row: Row): Lookup => lookupOf(ROW_METRICS, { row, latencies: [], 
 const LEADER = { lag_records: 3, lag_ms: 4.5, up: 2, streaming: 1, waiting_writes: 0, leader: 'open' };
 const SILENT = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
+const NONE = { lost: 0, is_exact: true };
+const LOST = { lost: 2, lost_writes: { own: { lost: 2, is_exact: true }, later: NONE, of_earlier_rows: NONE } };
+
 /** A test calls this itself, or `npm run test:mutants` would not count what it runs. */
 const subjects = (): Readonly<Record<string, readonly [Vocabulary, Lookup]>> => ({
-  row: [ROW_METRICS, lookupOf(ROW_METRICS, { ...EVIDENCE, row: { ...ROW, lost: 2, gap: { ms: 400, at_ms: 5, is_over: true } } })],
+  row: [ROW_METRICS, lookupOf(ROW_METRICS, { ...EVIDENCE, row: { ...ROW, ...LOST, gap: { ms: 400, at_ms: 5, is_over: true } } })],
   'row-down': [ROW_METRICS, lookupOf(ROW_METRICS, { ...EVIDENCE, row: { ...ROW, gap: { ms: 1483.7, at_ms: 500, is_over: false } } })],
   'row-without-success': [ROW_METRICS, rowOf(FAILED)],
   'row-without-requests': [

@@ -1,15 +1,11 @@
 /** Random scenarios that lose writes, on each database. With KVCTL_TEST_ALL_SEEDS=1, each has 30 promotions under load instead of 5. */
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { ExperimentCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
-import { databasePortOf } from '../../../src/cluster/spec/node-plan.ts';
-import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { requireEngine } from '../../support/require.ts';
 import { FIRST_SEED, fewOrAll, selectedSeeds } from '../../support/seeds.ts';
 import { checkLosses } from '../processes/random-scenarios/check-losses.ts';
 import { runWatched } from '../processes/random-scenarios/run-watched.ts';
 import { drawPromotions } from './random-promotions.ts';
-import { type Server, WRITE_HISTORIES } from './write-history.ts';
+import { primaryOf, WRITE_HISTORIES } from './write-history.ts';
 
 const ENGINES = ['postgres', 'mariadb', 'redis', 'etcd'] as const;
 const CASES = ENGINES.flatMap((engine) => selectedSeeds([2, 1]).map((seed) => ({ engine, seed })));
@@ -58,8 +54,3 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     await context.annotate(`lost ${lostByLoad.join(', ')} of ${result.lost_writes?.acknowledged}; ${overwrittenLosses} were overwritten`);
   },
 );
-
-function primaryOf({ name, nodes, leader, access }: ExperimentCluster): Server {
-  const port = databasePortOf(Number(new URL(leader.url).port), nodes.length);
-  return { port, password: access.token ?? '', directory: join(clusterPaths(name).dataRoot, leader.id) };
-}

@@ -6,6 +6,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createClient } from '@redis/client';
 import { expect } from 'vitest';
+import type { ExperimentCluster } from '../../../src/bench/testbeds/cluster/open-cluster.ts';
+import { databasePortOf } from '../../../src/cluster/spec/node-plan.ts';
+import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { Connection } from '../../../src/databases/mariadb/connection.ts';
 import { managedClient } from '../../../src/databases/postgres/client.ts';
 
@@ -13,6 +16,11 @@ export interface Server {
   readonly port: number;
   readonly password: string;
   readonly directory: string;
+}
+
+export function primaryOf({ name, nodes, leader, access }: ExperimentCluster): Server {
+  const port = databasePortOf(Number(new URL(leader.url).port), nodes.length);
+  return { port, password: access.token ?? '', directory: join(clusterPaths(name).dataRoot, leader.id) };
 }
 
 export interface WriteHistory {
@@ -65,7 +73,7 @@ async function queryPostgres({ port, password }: Server, text: string): Promise<
   return (await client.query(text).finally(() => client.end())).rows;
 }
 
-async function queryMariadb({ port, password }: Server, text: string): Promise<HistoryRow[]> {
+export async function queryMariadb({ port, password }: Server, text: string): Promise<HistoryRow[]> {
   const place = { host: '127.0.0.1', port };
   const client = await Connection.open({ place, user: 'root', password, database: 'kvctl', timeoutMs: TIMEOUT_MS });
   return client.query<HistoryRow>(text).finally(() => client.close());

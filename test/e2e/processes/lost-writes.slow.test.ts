@@ -32,15 +32,14 @@ const LOST_LATER = `${LOAD.replace('steps:', 'steps:\n  - partition: n1').replac
   - kill: n1
   - promote: { node: n2, force: true }`;
 
-test('a loss that `lost==0` does not cover is in the headline, the table, the charts, CSV, `report` and `compare`', async () => {
+test('a loss in a later step is in the headline, the table, the charts, CSV, `report` and `compare`', async () => {
   const safe = await run('1', LOAD);
-  const { folder, screen, result, read } = await run('2', `${LOST_LATER}\nexpect: { all: [lost==0] }`);
+  const { folder, screen, result, read } = await run('2', `${LOST_LATER}\nexpect: { all: [lost==8] }`);
   for (const text of [screen, await kvctl(['report', folder])]) {
     expect(text).toContain('8 of 8 acknowledged writes were lost');
     expect(text).toContain('lost later');
-    expect(text).not.toContain('whether a later step');
   }
-  expect(result.sweeps[0]?.results[0]).toMatchObject({ lost: 0, lost_writes: { own: { lost: 0 }, later: { lost: 8, is_exact: true } } });
+  expect(result.sweeps[0]?.results[0]).toMatchObject({ lost: 8, lost_writes: { own: { lost: 0 }, later: { lost: 8, is_exact: true } } });
   for (const chart of ['timeline', 'time'])
     expect(read(`charts/${chart}.svg`)).toContain('All 8 writes succeeded; acknowledged but lost: 8');
   const [names = '', cells = ''] = read('summary.csv').trim().split('\n');

@@ -105,7 +105,7 @@ steps:
 expect: { l: [lost==0], compared: [mismatch==0, parity!=mismatch, parity==unreachable, match==0] }`,
   );
   const missed = result.expectations.filter((each) => !each.is_met).map(({ threshold }) => threshold);
-  expect(missed).toEqual(['lost==0', 'mismatch==0', 'parity!=mismatch']);
+  expect(missed).toEqual(['mismatch==0', 'parity!=mismatch']);
 });
 
 test('the writes that are sent while the quorum changes do not fail the row that this change begins', async () => {

@@ -2,10 +2,10 @@
  * A measured value is exact, unknown, or only a bound of the true value. For example, an outage that had lasted 900 ms when its load ended
  * is shown as `≥900`. The entry of each metric says when its value is a bound (metric.ts).
  */
-import type { Doubt } from '../verdict/finding.ts';
 
-/** The fields of `Doubt` say which question the run leaves open, such as whether more writes were lost. */
-export interface Bound extends Doubt {
+export interface Bound {
+  /** The question that the run leaves open, such as whether more writes were lost. The report lists it under "Not checked". */
+  readonly doubt: string;
   /** With `lower`, the true value may be greater. */
   readonly side: 'lower' | 'upper';
   /** How far the true value can be from a lower bound; absent if there is no limit. */

@@ -72,8 +72,8 @@ export function boundSideOfMetric<Data>(
 }
 
 /**
- * Returns the bounds whose true value might miss a threshold that their measured value meets. For example, `lost<5` is met by 3 lost
- * writes, but is in doubt if more may be lost.
+ * Returns the bounds whose true value might miss a threshold that their measured value meets. For example, `reads_stale<5` is met by 3
+ * stale reads, but is in doubt if further reads could not be judged.
  */
 export function doubtsAbout<Data>(threshold: Threshold, metrics: readonly Metric<Data>[], data: Data): Bound[] {
   const measured = lookupOf(metrics, data);

@@ -10,12 +10,13 @@
  */
 import { greatestLag, lagBound } from '../followers/lag.ts';
 import { staleBound } from '../followers/staleness.ts';
-import { totalOf } from '../loads.ts';
+import { allLostOf, reportedSuccesses } from '../loads.ts';
 import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { Bound } from './bound.ts';
 import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
 import { isHigherFraction, isHigherLag } from './noise.ts';
 import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
+import { LOST_COUNT_NEEDS, lostBound, lostValue } from './step-metrics.ts';
 
 type ReadValue = Omit<MetricValue, 'measurement'> | null;
 
@@ -42,11 +43,6 @@ export interface ReportedMetric extends RowMetric {
   readonly isBeyondNoise?: (high: MetricValue, low: MetricValue, z: number) => boolean;
 }
 
-const LOST_LOWER_BOUND: Bound = {
-  side: 'lower',
-  code: 'overwritten_loss',
-  doubt: 'whether more writes are lost: a later write of its key can hide a loss',
-};
 const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
 
 const FAILURE_FRACTION = { unit: 'share', isClientFailure: true, isBeyondNoise: isHigherFraction } as const;
@@ -60,15 +56,13 @@ const ENTRIES = {
   lost: {
     names: ['lost'],
     headings: ['lost'],
-    meaning: 'number of acknowledged writes of the whole load that are [known to be lost](exit-codes.md#lost-writes) at its end',
+    meaning: 'number of acknowledged writes of the whole load that [were lost](exit-codes.md#lost-writes), during the load or later',
     column: 'lost',
     covers: 'lost_writes',
-    needs:
-      "a leader at the end of the load, no fault in a later step, and after a fault kvctl's own store. `all: [lost_total==0]` covers all steps on every store",
-    value: ({ row }) => row.lost ?? null,
-    // `row.lost` is only a number. Any loss in it is a lower bound, because a later write of a key may have hidden further losses.
-    bound: ({ row }) => (row.lost ? LOST_LOWER_BOUND : null),
-    whyPartial: ({ rowsOfLoad }) => (totalOf(rowsOfLoad, 'successes') === 0 ? 'says nothing, because no write was acknowledged' : null),
+    needs: LOST_COUNT_NEEDS,
+    value: ({ row }) => lostValue(allLostOf(row)),
+    bound: ({ row }) => lostBound(allLostOf(row)),
+    whyPartial: ({ rowsOfLoad }) => (reportedSuccesses(rowsOfLoad) === 0 ? 'says nothing, because no write was acknowledged' : null),
     unit: 'count',
     noun: 'lost writes',
     subject: 'lost writes',
@@ -76,8 +70,7 @@ const ENTRIES = {
     axis: 'lost writes',
     observedAs: 'lost',
     isClientFailure: true,
-    // A report uses the ledger's own count where the run has one, and that count says whether it is exact.
-    read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lost.is_exact ? null : LOST_LOWER_BOUND }),
+    read: ({ lost }) => (lost === undefined ? null : { value: lost.lost, bound: lostBound(lost) }),
   },
   failed: {
     names: ['failed_share'],

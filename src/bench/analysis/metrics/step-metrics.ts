@@ -12,7 +12,7 @@ import type { ParityRow, ParityTotals } from '../../../cluster/model/parity-sche
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
 import { list } from '../../../lib/text.ts';
 import { isCompared } from '../rows/row-values.ts';
-import type { LossTotal, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
+import type { LossCount, LossTotal, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 import type { Metric, Scope } from './metric.ts';
 import type { TermValue } from './threshold.ts';
@@ -169,16 +169,28 @@ export const WAIT_METRICS: readonly Metric<WaitMetrics>[] = [
   { names: ['leader'], meaning: 'the phase of the leader', words: LEADER_PHASES, value: (reported) => reported.leader },
 ];
 
-const LOST_TOTAL_LOWER_BOUND: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
+const LOST_LOWER_BOUND: Bound = { side: 'lower', doubt: 'whether more writes were lost' };
+
+export const LOST_COUNT_NEEDS =
+  'a leader at the end. It may be only a lower bound if a load writes a key again after the leader has changed, unless that was a promotion of PostgreSQL, MariaDB or Redis';
+
+/** The value of `lost` and `lost_total`. A lower bound meets only the thresholds that hold for every greater count. */
+export function lostValue(count: LossCount | undefined): TermValue {
+  if (count === undefined) return null;
+  return count.is_exact ? count.lost : { atLeast: count.lost };
+}
+
+export function lostBound(count: LossCount | undefined): Bound | null {
+  return count?.is_exact === false ? LOST_LOWER_BOUND : null;
+}
 
 export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
   {
     names: ['lost_total'],
     meaning: 'number of acknowledged writes of all steps that [were lost](exit-codes.md#lost-writes)',
     covers: 'lost_writes',
-    needs:
-      'a leader at the end. It may be only a lower bound if a load writes a key again after the leader has changed, unless that was a promotion of PostgreSQL, MariaDB or Redis',
-    value: ({ lost, is_exact: isExact }) => (isExact ? lost : { atLeast: lost }),
-    bound: ({ is_exact: isExact }) => (isExact ? null : LOST_TOTAL_LOWER_BOUND),
+    needs: LOST_COUNT_NEEDS,
+    value: lostValue,
+    bound: lostBound,
   },
 ];

@@ -80,8 +80,6 @@ interface RowInput {
   /** The leaders during the load, in order; absent if it had neither actions nor a new leader. */
   readonly leaders?: readonly string[] | undefined;
   readonly hasNewLeader?: boolean;
-  /** The acknowledged writes that were lost; absent or empty if they were not counted. */
-  readonly losses?: Pick<RowValues, 'lost' | 'lost_unprotected'>;
   /** Number of requests of an open loop that were due but never sent, because too many waited for their answers. */
   readonly dropped: number;
 }
@@ -134,7 +132,7 @@ export function summarizeRow(input: RowInput): RowValues {
     max_latency_ms: latency?.max ?? null,
     writes_per_s: writesPerSecond(input, acknowledged),
     gap: longestOutage(input, writes),
-    ...leadershipFields(input),
+    ...(input.leaders !== undefined && { leaders: [...input.leaders] }),
     floor_ms: floors.length === 0 ? null : mean(floors.map(({ floorMs }) => floorMs)),
     replication_ms: replicationField(replicationSummary),
     ...traceFields(input, measuredTrace),
@@ -190,10 +188,6 @@ function rampDownField({ isSteady, offeredMs, samples }: RowInput, failures: rea
 function longestOutage({ beganMs, actionsMs }: RowInput, writes: readonly Sample[]): NonNullable<RowValues['gap']> | null {
   const gap = longestGap(writes, actionsMs);
   return gap === null ? null : { ...gap, at_ms: beganMs + gap.at_ms };
-}
-
-function leadershipFields({ leaders, losses = {} }: RowInput): Pick<RowValues, 'leaders' | 'lost' | 'lost_unprotected'> {
-  return leaders === undefined ? losses : { leaders, ...losses };
 }
 
 function replicationField(summary: LatencySummary | null): RowValues['replication_ms'] {

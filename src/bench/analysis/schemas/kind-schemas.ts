@@ -135,6 +135,8 @@ export const chaosSchema = z.object({
       lost: count,
       /** False if more writes may be lost. */
       is_exact: z.boolean(),
+      /** How many of the lost writes a database had reported as successful without their copies; absent if none. */
+      unreplicated: count.optional(),
       /** How many of the lost writes kvctl's own nodes have rolled back. The others had been overwritten by such a write. */
       rolled_back: count.optional(),
     })

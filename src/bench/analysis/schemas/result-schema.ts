@@ -97,6 +97,8 @@ export const runSchema = z.object({
       lost: z.int().min(0),
       /** False if more writes may be lost. */
       is_exact: z.boolean(),
+      /** How many of the lost writes a database had reported as successful without their copies; absent if none. */
+      unreplicated: z.int().min(0).optional(),
       /** The faults that preceded the losses, as in `marks`. */
       after: z.array(z.string()),
       /** Present unless the leader was killed, restarted or replaced after a write. */

@@ -104,9 +104,9 @@ const row = requests.extend({
   fails_before_change: count.optional(),
   /** The leaders during the load, in order. Absent if it had neither actions nor a new leader. */
   leaders: z.array(z.string()).optional(),
-  /** Acknowledged writes that were missing at the end. Absent if they were not counted. */
+  /** The acknowledged writes of the load that were lost, in any step or row. Absent if their number is unknown. */
   lost: count.optional(),
-  /** How many of them had quorum 0, or came before a forced promotion; absent if none. */
+  /** How many of them had quorum 0, were unreplicated, or came before a forced promotion; absent if none. */
   lost_unprotected: count.optional(),
   /**
    * The lost writes that concern this load, on every store. Only the last row of a load has this field.

@@ -7,6 +7,7 @@ import type { Judgement } from '../../../history/judgement.ts';
 import { count } from '../../../lib/text.ts';
 import { formatMs } from '../../../lib/units.ts';
 import type { ChaosResult } from '../schemas/result-schema.ts';
+import { describeUnreplicated } from '../writes/loss-total.ts';
 import { type Finding, runFinding } from './finding.ts';
 
 export function chaosFindings(chaos: ChaosResult): Finding[] {
@@ -21,7 +22,9 @@ export function describeChaosLosses({ lost_writes: losses }: ChaosResult): strin
   const all = count(acknowledged, 'acknowledged write');
   if (lost === 0) return isExact ? `none of ${all} was lost` : null;
   const overwritten = rolledBack < lost ? ` (${rolledBack} rolled back, and ${lost - rolledBack} overwritten before that)` : '';
-  return `${isExact ? '' : 'at least '}${lost} of ${all} ${lost === 1 ? 'was' : 'were'} lost${overwritten}`;
+  const unreplicated = describeUnreplicated(losses);
+  const cause = unreplicated === null ? '' : ` (${unreplicated})`;
+  return `${isExact ? '' : 'at least '}${lost} of ${all} ${lost === 1 ? 'was' : 'were'} lost${overwritten}${cause}`;
 }
 
 /** Chaos accepts no loss, not even after an unsafe promotion, so no write counts as `unprotected`. */

@@ -28,12 +28,6 @@ export const FINDING_KINDS = [
   'unchecked',
 ] as const;
 
-/**
- * Why a load's count of lost writes may be incomplete: its keys were written again, its leader could not be read, or a later step may lose
- * more. The count for the whole run can answer these questions, and writes/loss-total.ts then removes the finding by its code.
- */
-const LOSS_DOUBT_CODES = ['overwritten_loss', 'leader_not_read', 'later_loss'] as const;
-
 export const findingSchema = z.object({
   kind: z.enum(FINDING_KINDS),
   /** The step, and the row within it. They are equal for a finding about the whole step, and empty for one about the whole run. */
@@ -50,7 +44,6 @@ export const findingSchema = z.object({
   /** For an unreliable mean, what was not as the row says: its `settings`, which are the quorum and the network, or only its `nodes`. */
   changed: z.enum(['settings', 'nodes']).optional(),
   text: z.string(),
-  code: z.enum(LOSS_DOUBT_CODES).optional(),
   /**
    * The rule by which the finding does not fail the run; absent if there is none.
    * - `threshold`: a met threshold allows it, as `failed<5` allows 3 failed writes
@@ -82,19 +75,6 @@ export function wholeStep(step: string): FindingPlace {
 
 export function findingAt(place: FindingPlace, kind: FindingKind, text: string): Finding {
   return { kind, ...place, count: 1, text };
-}
-
-/** A question that the data of a run cannot answer, such as whether more writes were lost. */
-export interface Doubt {
-  /** The text that the report lists under "Not checked". */
-  readonly doubt: string;
-  /** Present if a later decision needs to recognise it. */
-  readonly code?: Finding['code'];
-}
-
-export function uncheckedFinding(place: FindingPlace, { doubt, code }: Doubt): Finding {
-  const finding = findingAt(place, 'unchecked', doubt);
-  return code === undefined ? finding : { ...finding, code };
 }
 
 export function runFinding(kind: FindingKind, text: string): Finding {

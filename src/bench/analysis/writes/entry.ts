@@ -16,8 +16,11 @@ export interface LedgerWrite {
    * the cluster (`full`). A safe promotion guarantees to keep only the last kind.
    */
   readonly quorum: 'none' | 'lower' | 'full';
+  /** True if a database reported success, although it had stopped waiting for the copies. The quorum of such a write is `none`. */
+  readonly isUnreplicated?: boolean | undefined;
   /**
-   * `warmup` is a write of a load's own warm-up. `fill` is one that fills the keys or warms up the cluster. Neither is in the run's total.
+   * `warmup` is a write of a load's own warm-up, which counts only if it is lost. `fill` is one that fills the keys or warms up the
+   * cluster, and never counts.
    */
   readonly kind: 'put' | 'delete' | 'warmup' | 'fill';
 }
@@ -44,6 +47,11 @@ export class StepTally {
   /** Shared by the rows of one sweep. */
   readonly sweep: string;
   acknowledged = 0;
+  /**
+   * The writes of this step that were lost, or became unknown, in any step or row. Among the lost ones, `unprotected` counts those that the
+   * store had not promised to keep (`LeaderHistory.isProtected`), and `unreplicated` those of `LedgerWrite.isUnreplicated`.
+   */
+  readonly all = { lost: 0, unknown: 0, unprotected: 0, unreplicated: 0 };
   /** The writes of this step that were lost, or became unknown, during this step (`own`), and in a step after its sweep (`later`). */
   readonly own: Fates = { lost: 0, unknown: 0 };
   readonly later: Fates = { lost: 0, unknown: 0 };

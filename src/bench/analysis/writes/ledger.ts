@@ -42,12 +42,6 @@ export interface LossPeriod {
   readonly toMs: Ms;
 }
 
-/** `unprotected` counts the lost writes that the store had not promised to keep (`LeaderHistory.isProtected`). */
-export interface LossCounts {
-  readonly lost: number;
-  readonly unprotected: number;
-}
-
 /** A reading by which the ledger has settled the fates. */
 interface FinalReading extends Omit<LeaderSnapshot, 'isFinal'> {
   /** How many of `LeaderHistory.changes` came before it. */
@@ -81,9 +75,6 @@ export class WriteLedger {
   /** The steps that may have lost some of these writes since the last final reading. */
   readonly #pendingSteps = new Set<StepTally>();
 
-  /** The lost writes of the run's count that the metric `lost` of no load includes, each with whether the store had promised to keep it. */
-  readonly #otherLosses = new Map<LedgerEntry, { readonly isProtected: boolean }>();
-
   constructor(traits: Traits, leader: string) {
     this.#traits = traits;
     this.history = new LeaderHistory(leader);
@@ -100,12 +91,6 @@ export class WriteLedger {
     return this.#pendingSteps.size > 0;
   }
 
-  /** The lost writes that `countLost` has not returned, and how many of them were unprotected. */
-  get otherLosses(): LossCounts {
-    const losses = [...this.#otherLosses.values()];
-    return { lost: losses.length, unprotected: losses.filter(({ isProtected }) => !isProtected).length };
-  }
-
   /** The newest acknowledged write of each key. */
   get newest(): ReadonlyMap<string, LedgerEntry> {
     return this.#newest;
@@ -116,8 +101,8 @@ export class WriteLedger {
    * @param writes in the order of their acknowledgements
    */
   add(writes: readonly LedgerWrite[], step: StepTally): LedgerEntry[] {
-    return writes.map(({ key, version, sentMs, acknowledgedMs, node, quorum, kind }) => {
-      const entry: LedgerEntry = { key, version, sentMs, acknowledgedMs, node, quorum, kind, step, fate: 'open' };
+    return writes.map(({ key, version, sentMs, acknowledgedMs, node, quorum, isUnreplicated, kind }) => {
+      const entry: LedgerEntry = { key, version, sentMs, acknowledgedMs, node, quorum, isUnreplicated, kind, step, fate: 'open' };
       this.#recent.push(entry);
       if (supersedes(entry, this.#newest.get(key))) this.#newest.set(key, entry);
       if (kind === 'delete') this.addDeleteAttempt(key, acknowledgedMs);
@@ -189,25 +174,6 @@ export class WriteLedger {
     }
     this.#setFinalFate(lost, 'lost');
     return lost;
-  }
-
-  /**
-   * Returns the metrics `lost` and `lost_unprotected` of one load. It accepts the proof of a reading that was not final.
-   *
-   * These metrics include the warm-up of the load, which the count of the run leaves out. So that the run does not report fewer lost writes
-   * than its load, the lost writes of the warm-up are added to the step here.
-   */
-  countLost(ofLoad: readonly LedgerEntry[], proof: LossProof): LossCounts {
-    const proven = ofLoad.filter((entry) => entry.fate === 'open' && proof.isLost(entry));
-    this.#setFinalFate(proven, 'lost');
-    const lost = ofLoad.filter(({ fate }) => fate === 'lost');
-    for (const { step } of lost.filter((entry) => !isCounted(entry))) {
-      step.acknowledged += 1;
-      step.own.lost += 1;
-    }
-    for (const entry of lost) this.#otherLosses.delete(entry);
-    const unprotected = lost.filter((entry) => !this.history.isProtected(entry, entry.sentMs, entry.acknowledgedMs));
-    return { lost: lost.length, unprotected: unprotected.length };
   }
 
   /**
@@ -349,14 +315,28 @@ export class WriteLedger {
     let fromMs = Number.POSITIVE_INFINITY;
     for (const entry of entries) {
       if (entry.kind !== 'fill') fromMs = Math.min(fromMs, this.#lastSeenMs(entry));
-      if (isCounted(entry)) {
-        this.#tallyFor(entry)[fate] += 1;
-        this.#losableWrites -= 1;
-        if (fate === 'lost') this.#otherLosses.set(entry, { isProtected: this.history.isProtected(entry, this.#lastSeenMs(entry)) });
-      }
+      if (isCounted(entry)) this.#losableWrites -= 1;
+      const isLostWarmUp = entry.kind === 'warmup' && fate === 'lost';
+      if (isLostWarmUp) entry.step.acknowledged += 1;
+      if (isCounted(entry) || isLostWarmUp) this.#count(entry, fate);
       entry.fate = fate;
     }
     if (fate === 'lost' && Number.isFinite(fromMs)) this.lossPeriods.push({ fromMs, toMs: Math.max(fromMs, this.history.changedMs) });
+  }
+
+  #count(entry: LedgerEntry, fate: 'lost' | 'unknown'): void {
+    const { own, all } = entry.step;
+    const part = this.#tallyFor(entry);
+    part[fate] += 1;
+    all[fate] += 1;
+    if (fate === 'unknown') return;
+    // Within a load, a change to quorum 0 excuses only the writes that were still waiting.
+    const isProtected =
+      part === own
+        ? this.history.isProtected(entry, entry.sentMs, entry.acknowledgedMs)
+        : this.history.isProtected(entry, this.#lastSeenMs(entry));
+    if (!isProtected) all.unprotected += 1;
+    if (entry.isUnreplicated) all.unreplicated += 1;
   }
 
   #keep(entry: LedgerEntry): void {
@@ -372,7 +352,7 @@ export class WriteLedger {
   }
 }
 
-/** Returns true if the count of the run includes the write. */
+/** Returns true if the count of the run includes the write, whatever its fate. */
 function isCounted({ kind }: LedgerWrite): boolean {
   return kind === 'put' || kind === 'delete';
 }

@@ -5,8 +5,9 @@
  * `later` steps lost, and the writes `of_earlier_rows` that it destroyed. A count that is not exact is a lower bound.
  */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
+import { hasLost, lostIn, reportedSuccesses } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
+import { describeUnreplicated } from '../../analysis/writes/loss-total.ts';
 import { lostText } from '../format.ts';
 import { inStep, type LabelledLoad, whereClause } from './labels.ts';
 
@@ -24,12 +25,14 @@ export function describeLosses({ lost_writes: losses }: RunResult): string | nul
   return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
 }
 
-/** Returns a sentence about the lost writes, and one about rows that destroyed writes of earlier rows. */
+/** Returns a sentence about the lost writes, one about the unreplicated ones among them, and one about rows that destroyed writes of earlier rows. */
 export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
   const total = describeLosses(result);
   const named = namedLoads(result, loads);
   const sentences = named.length > 0 ? [describeByLoad(result, named, loads)] : [];
   if (named.length === 0 && total !== null) sentences.push(`${capitalised(total)}.`);
+  const unreplicated = result.lost_writes && describeUnreplicated(result.lost_writes);
+  if (unreplicated) sentences.push(`${capitalised(unreplicated)}.`);
   const destroyed = loads.flatMap((load) => {
     const losses = load.lastRow.lost_writes?.of_earlier_rows;
     return losses?.lost ? lostText(losses) + whereClause(load) : [];
@@ -58,7 +61,7 @@ function describeByLoad({ lost_writes: total }: RunResult, named: readonly Label
     const losses = lostInAllSteps(load.lastRow);
     if (!losses?.lost) return `${losses?.is_exact ? 'none' : 'an unknown number'}${place}`;
     // The lost writes can include those of the load's `warmup`, which its rows do not count.
-    const acknowledged = Math.max(losses.lost, totalOf(load.rows, 'successes'));
+    const acknowledged = Math.max(losses.lost, reportedSuccesses(load.rows));
     return `${lostText(losses)} of ${load === firstWithLoss ? count(acknowledged, 'write') : acknowledged}${place}`;
   });
   // The other writes are those of steps such as `put`. Writes that a later row destroyed have their own sentence.

@@ -15,6 +15,7 @@ import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { Prng } from '../../../lib/prng.ts';
 import type { WriteResponse } from '../../../store/api/api.ts';
+import { plainSuccessIn } from '../../../store/api/plain-success.ts';
 import { KvClient, type ReadOptions } from '../../../store/client/kv-client.ts';
 import { isRefusedConnection } from '../../../store/client/response.ts';
 
@@ -37,11 +38,11 @@ export interface RequestOutcome {
   readonly latencyMs: number;
   readonly outcome: RequestCompletion['type'];
   readonly error: string | null;
-  /** Present for a write or a delete that was acknowledged. */
+  /** Present for a write or a delete that the store has reported as successful, even if it was unreplicated, and so has failed. */
   readonly written?: Written | undefined;
 }
 
-type Written = Pick<WriteResponse, 'version' | 'node' | 'required'>;
+type Written = Pick<WriteResponse, 'version' | 'node' | 'required'> & { readonly isUnreplicated?: boolean };
 
 interface ClientsOptions extends ClientLoad {
   readonly leader: () => NodeAddress;
@@ -152,7 +153,11 @@ export class Clients {
     const atMs = nowMs();
     let written: Written | undefined;
     const write = async (response: Promise<WriteResponse>): Promise<RequestCompletion> => {
-      const { version, node, required } = await response;
+      const { version, node, required } = await response.catch((error: unknown) => {
+        const committed = error instanceof KvctlError ? plainSuccessIn(error.detail) : null;
+        if (committed !== null) written = { ...committed, node: leader.id, required: 0 };
+        throw error;
+      });
       written = { version, node, required };
       return { type: 'ok', version, node };
     };

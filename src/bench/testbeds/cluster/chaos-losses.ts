@@ -59,10 +59,12 @@ export class ChaosAudit {
     const isKnown = entries.every(
       (entry) => lost.has(entry) || (areRollbacksComplete ? !rolledBack.mayHideLoss(entry) : entry.fate === 'kept'),
     );
+    const unreplicated = [...lost].filter(({ isUnreplicated }) => isUnreplicated).length;
     return {
       acknowledged: entries.length,
       lost: lost.size,
       is_exact: isKnown,
+      ...(unreplicated > 0 && { unreplicated }),
       ...(rolledBack !== null && { rolled_back: [...lost].filter((entry) => rolledBack.has(entry)).length }),
     };
   }
@@ -73,9 +75,8 @@ function acknowledgedWrites(outcomes: readonly RequestOutcome[], originMs: Ms): 
     if (written === undefined) return [];
     const times = { sentMs: originMs + atMs, acknowledgedMs: originMs + atMs + latencyMs };
     const kind = operation === 'delete' ? 'delete' : 'put';
-    return [
-      { key, kind, version: versionOf(written.version), node: written.node, quorum: written.required === 0 ? 'none' : 'full', ...times },
-    ];
+    const { version, node, required, isUnreplicated } = written;
+    return [{ key, kind, version: versionOf(version), node, quorum: required === 0 ? 'none' : 'full', isUnreplicated, ...times }];
   });
 }
 

@@ -12,6 +12,7 @@ import { pollFor, sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
 import { isStreaming, knownLagMs } from '../../../store/api/lag.ts';
+import { type PlainSuccess, plainSuccessIn } from '../../../store/api/plain-success.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { lookupOf } from '../../analysis/metrics/metric.ts';
 import { WAIT_METRICS, type WaitMetrics } from '../../analysis/metrics/step-metrics.ts';
@@ -50,6 +51,7 @@ function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, s
   const { key } = step;
   const kind = step.kind === 'del' ? 'delete' : 'put';
   if (answer.ok) audit.addWrite(context, { ...sent, key, kind, version: answer.version, quorum: step.quorum ?? control.settings.quorum });
+  else if (answer.committed !== null) audit.addWrite(context, { ...sent, ...answer.committed, key, kind, quorum: 0 });
   // A delete that failed may still have removed the key. The audit records it, so that it does not take that for a lost write.
   else if (kind === 'delete') audit.addFailedDelete(context, key);
 }
@@ -61,7 +63,8 @@ export function describeExpectation(expect: DataExpectation): string {
 }
 
 type DataResponse =
-  { readonly ok: true; readonly valueText: string | null; readonly version: string } | { readonly ok: false; readonly code: string };
+  | { readonly ok: true; readonly valueText: string | null; readonly version: string }
+  | { readonly ok: false; readonly code: string; readonly committed: PlainSuccess | null };
 
 async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddress): Promise<DataResponse> {
   const options = { quorum: step.quorum ?? undefined, timeoutMs: step.timeoutMs ?? undefined };
@@ -77,7 +80,7 @@ async function sendRequest(client: KvClient, step: DataStep, { url }: NodeAddres
     const answer = await client.get(url, step.key, { read: step.read ?? undefined, timeoutMs: step.timeoutMs ?? undefined });
     return { ok: true, valueText: JSON.stringify(answer.value), version: answer.version };
   } catch (error) {
-    if (error instanceof KvctlError) return { ok: false, code: error.code };
+    if (error instanceof KvctlError) return { ok: false, code: error.code, committed: plainSuccessIn(error.detail) };
     throw error;
   }
 }

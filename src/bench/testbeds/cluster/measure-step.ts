@@ -93,7 +93,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
       throw error;
     });
     const wasCutShort = isCutShort(context, step, observed);
-    const { samples, lag, losses } = await judgeLoad(context, step, sent, { trace: observed.trace, wasCutShort });
+    const { samples, lag } = await judgeLoad(context, step, sent, { trace: observed.trace, wasCutShort });
     if (!load.isInterrupted) context.recorder.recordFindings(lateActionFindings(step, load.elapsedMs));
 
     const leaders = leadersSoFar();
@@ -101,7 +101,7 @@ export async function measureRow(context: StepContext, step: MeasureStep, past: 
     const hasNewLeader = step.during.length > 0 ? leaders.length > 1 : hasLeaderChangedDuringLoad(sent);
     // The report notes if the warm-up has filled fewer keys than the load reads (`limitedTo`), or if keys have values of another size.
     const keys = { filledKeys: past.limitedTo, olderValues: warmUp.olderValues };
-    const judged = { samples: [...warmUp.samples, ...samples], lag, losses };
+    const judged = { samples: [...warmUp.samples, ...samples], lag };
     // Other users cause the faults of a running cluster, so only the nodes can show why a follower has not caught up.
     const { found } = context.cluster;
     const away = found === undefined || observed.parity.settled.every(hasCaughtUp) ? {} : await observeAwayNodes(found);
@@ -159,24 +159,22 @@ async function observeAfter(
 }
 
 /**
- * Enters the writes of the load in the ledger. Returns its requests with their quorums and their staleness, the lag of the followers,
- * and the lost writes. These depend on the times of the actions.
+ * Enters the writes of the load in the ledger. Returns its requests with their quorums and their staleness, and the lag of the
+ * followers. These depend on the times of the actions.
  */
 async function judgeLoad(
   context: StepContext,
   step: MeasureStep,
   sent: SentLoad,
   { trace, wasCutShort }: Pick<LoadObservations, 'trace' | 'wasCutShort'>,
-): Promise<Pick<LoadObservations, 'samples' | 'lag' | 'losses'>> {
+): Promise<Pick<LoadObservations, 'samples' | 'lag'>> {
   const { audit, recorder, nowMs } = context;
   const { load, observer } = sent;
   const samples = withQuorumsInForce(load.samples, load.beganMs, recorder.marks.list(nowMs()));
-  // The audit finds the planned actions in the step, and so already allows for a change of the leader that they cause later.
-  const hasNewLeader = hasLeaderChangedDuringLoad(sent);
-  const { losses, writes } = await audit.addLoad(context, step, { samples, beganMs: load.beganMs, hasNewLeader });
+  const writes = await audit.addLoad(context, step, { samples, beganMs: load.beganMs });
   // A follower that is still catching up can reach a greater lag later, by up to its delay.
   const unobservedMs = wasCutShort ? longestDelayMs(sent.settings.delays) : null;
-  return { ...measureFollowers(context, { load: { ...load, samples }, writes, observer, trace, unobservedMs }), losses };
+  return measureFollowers(context, { load: { ...load, samples }, writes, observer, trace, unobservedMs });
 }
 
 /** Returns true if kvctl has stopped observing while writes were still on their way to a follower without a fault. */

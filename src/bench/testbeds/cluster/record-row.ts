@@ -25,7 +25,6 @@ import { type RowSettings, settingsFor } from './row-settings.ts';
 import type { StateAfter } from './row-state.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
 import type { ChangedSettings, TimedLoad } from './timed-load.ts';
-import type { AuditedLoad } from './write-audit.ts';
 
 /** Everything that was observed for a load. */
 export interface LoadObservations {
@@ -44,7 +43,6 @@ export interface LoadObservations {
   readonly lag: readonly LagSample[];
   readonly after: StateAfter;
   readonly parity: RowParity;
-  readonly losses: AuditedLoad['losses'];
   readonly away: Pick<RowValues, 'away' | 'cut_off_leader'>;
 }
 
@@ -77,7 +75,6 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     offeredMs: load.offeredMs,
     dropped: load.dropped,
     outsideCaveats: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
-    losses: observed.losses,
   });
   const row = { ...summary, ...observed.away };
   const { atLastAck, settled, comparedAtMs } = parity;
@@ -139,11 +136,11 @@ function cutAtChanges(step: MeasureStep, { settings: initial, load, samples, tra
 }
 
 /**
- * Returns the input of `summarizeRow` for one segment. Dropped and lost writes are counted for the whole load, and are reported with its
+ * Returns the input of `summarizeRow` for one segment. Dropped requests are counted for the whole load, and are reported with its
  * last segment. `after.changes` is not read here, because it is empty: only a scenario's load with planned actions has segments, and kvctl
  * looks for no other changes after such a load.
  */
-function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservations, segment: LoadSegment, isLast: boolean) {
+function segmentInput(step: MeasureStep, { load, after }: LoadObservations, segment: LoadSegment, isLast: boolean) {
   const { row, settings, fromMs, toMs, trace, lag } = segment;
   return {
     ...settingsFor(settings),
@@ -159,7 +156,6 @@ function segmentInput(step: MeasureStep, { load, after, losses }: LoadObservatio
     elapsedMs: toMs - fromMs,
     offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
     dropped: isLast ? load.dropped : 0,
-    losses: isLast ? losses : {},
   };
 }
 

@@ -139,11 +139,20 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
       const sentMs = context.nowMs();
       const written = await leader.put(key, `${index}`, quorum);
       const follower = followers[index % followers.length];
-      if (!written.ok) return null;
-      const { version, endMs } = written;
-      if (version === null) return [];
-      context.audit.addWrite(context, { key, version, quorum, sentMs, node: cluster.leader.id, kind: 'put' });
-      if (follower === undefined) return [];
+      const { ok, version, isUnreplicated, endMs } = written;
+      // A write that failed has a version only if a database has reported it as successful.
+      if (version !== null)
+        context.audit.addWrite(context, {
+          key,
+          version,
+          quorum: ok ? quorum : 0,
+          isUnreplicated,
+          sentMs,
+          node: cluster.leader.id,
+          kind: 'put',
+        });
+      if (!ok) return null;
+      if (version === null || follower === undefined) return [];
       const judge = new ReadJudge([{ key, version: versionOf(version), acknowledgedMs: endMs }]);
       const reads = step.afterMs.map(async (afterMs, timeIndex): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);

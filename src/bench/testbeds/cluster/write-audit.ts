@@ -8,7 +8,7 @@
  * - when a `get` misses a write;
  * - at the end of the run.
  *
- * While the leader stays the same, the audit reads it only for the metric `lost` of a load.
+ * While the leader stays the same, the audit reads it only for a threshold on `lost`.
  *
  * A load can overwrite a lost write before it ends. So the gateway of a database takes a snapshot at each promotion, and each reading of
  * the leader collects these.
@@ -21,17 +21,14 @@ import { until } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { AcknowledgedWrite } from '../../analysis/followers/staleness.ts';
-import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
-import { termsIn } from '../../analysis/metrics/threshold.ts';
-import type { Contradiction, Mark, RowValues } from '../../analysis/schemas/result-schema.ts';
+import type { Contradiction, Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
-import { type Doubt, uncheckedFinding, wholeStep } from '../../analysis/verdict/finding.ts';
-import { type LedgerEntry, type LedgerWrite, StepTally } from '../../analysis/writes/entry.ts';
+import { type LedgerWrite, StepTally } from '../../analysis/writes/entry.ts';
 import { type LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
-import type { LossProof } from '../../analysis/writes/loss-proof.ts';
-import { type Audit, LOAD_DOUBTS } from '../../analysis/writes/loss-total.ts';
+import type { Audit } from '../../analysis/writes/loss-total.ts';
 import { earlierWrites, readableWrites } from '../../analysis/writes/readable-writes.ts';
-import { type DataStep, type ExperimentPlan, isScenario, type MeasureStep, type Step } from '../../plan/plan.ts';
+import { hasThresholdOnLost, isAboutLost } from '../../execute/judge-threshold.ts';
+import { type DataStep, isScenario, type MeasureStep, type Step } from '../../plan/plan.ts';
 import { type AuditedRun, electsLeader, findLeader, hasFinalLeader, leaderTimeoutMs, readLeader } from './read-leader.ts';
 import { collectSnapshots, turnSnapshotsOn } from './read-snapshots.ts';
 
@@ -39,9 +36,10 @@ import { collectSnapshots, turnSnapshotsOn } from './read-snapshots.ts';
 const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
 const POLL_MS: Ms = 50;
 
-/** A write that a step has sent itself, and that has just been acknowledged. */
-export interface StepWrite extends Pick<LedgerWrite, 'key' | 'sentMs' | 'node' | 'kind'> {
+/** A write that a step has sent itself, and that the store has just reported as successful. */
+export interface StepWrite extends Pick<LedgerWrite, 'key' | 'sentMs' | 'node' | 'kind' | 'isUnreplicated'> {
   readonly version: string;
+  /** The number of followers that are known to have confirmed it. */
   readonly quorum: number;
 }
 
@@ -49,14 +47,6 @@ interface LoadToAudit {
   /** The requests of the load, each with the quorum that was in force. */
   readonly samples: readonly Sample[];
   readonly beganMs: Ms;
-  readonly hasNewLeader: boolean;
-}
-
-export interface AuditedLoad {
-  /** The lost writes of the load; empty if they were not counted. */
-  readonly losses: Pick<RowValues, 'lost' | 'lost_unprotected'>;
-  /** The writes that the reads of the load should see, on the clock of the load. */
-  readonly writes: readonly AcknowledgedWrite[];
 }
 
 export class WriteAudit {
@@ -64,8 +54,9 @@ export class WriteAudit {
   readonly #ledgers: WriteLedger[] = [];
   /** One tally for each step so far. The last one belongs to the present step. */
   readonly #steps: StepTally[] = [];
-  /** The entries of the present load's `warmup`. */
-  #warmUp: readonly LedgerEntry[] = [];
+  /** The index of the first step on the present cluster. */
+  #firstStepOfCluster = 0;
+  readonly #settledSteps = new Set<StepTally>();
   /** The ledger has all marks up to this time of the run. */
   #marksEnteredUntilMs: Ms = 0;
   /** The failovers between two steps. They are not among the marks of the run. */
@@ -92,7 +83,9 @@ export class WriteAudit {
     this.#ledgers.push(new WriteLedger(traitsOf(cluster.store), cluster.leader.id));
     // If this cluster replaces that of an earlier step, the marks so far belong to the old cluster, and the new ledger skips them.
     if (this.#steps.length > 0) this.#marksEnteredUntilMs = nowMs();
-    this.#hasSnapshots = needsLossTotal(context) && (await turnSnapshotsOn(context));
+    this.#firstStepOfCluster = this.#steps.length;
+    // A benchmark may only have borrowed its cluster, so it leaves the gateway as it is.
+    this.#hasSnapshots = isScenario(context.plan) && keepsAllWrites(context) && (await turnSnapshotsOn(context));
   }
 
   /** Returns true if a write of this key was acknowledged on the present cluster. */
@@ -112,7 +105,6 @@ export class WriteAudit {
     if (step.kind === 'undo') return;
     const sweep = step.kind === 'measure' && step.sweep !== null ? context.plan.sweeps[step.sweep] : undefined;
     this.#steps.push(new StepTally(step.step, sweep?.scenarioStep ?? sweep?.name));
-    this.#warmUp = [];
   }
 
   /** Call it right before a load, whose reads depend on what the leader has now. */
@@ -131,41 +123,32 @@ export class WriteAudit {
   addUnmeasured({ cluster, nowMs }: AuditedRun, samples: readonly Sample[], kind: 'warmup' | 'fill'): void {
     const atMs = this.#steps.length === 0 ? 0 : nowMs();
     const writes = toLedgerWrites(samples, cluster.leader.id, 0).map((write) => ({ ...write, kind, sentMs: atMs, acknowledgedMs: atMs }));
-    const entries = this.#ledger.add(writes, this.#step);
-    if (kind === 'warmup') this.#warmUp = entries;
+    this.#ledger.add(writes, this.#step);
   }
 
-  /** Call it after the last action of a load. */
-  async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs, hasNewLeader }: LoadToAudit): Promise<AuditedLoad> {
+  /** Call it after the last action of a load. Returns the writes that the reads of the load should see, on the clock of the load. */
+  async addLoad(context: AuditedRun, step: MeasureStep, { samples, beganMs }: LoadToAudit): Promise<AcknowledgedWrite[]> {
     const ledger = this.#ledger;
     const earlier = earlierWrites(ledger, beganMs);
     const own = ledger.add(toLedgerWrites(samples, ledger.history.leader, beganMs), this.#step);
     this.#enterNewMarks(context);
-    const isLostMeasured = hasLostMetric(context, step, hasNewLeader);
     const hasSuccession = ledger.history.successions.some(({ mark }) => beginningOf(mark) >= beganMs);
-    // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale.
+    // True if a read of this load may have missed a write because it was lost. Such a read must not count as stale. The reads cannot wait
+    // for a later reading, so they use one that is not final if there is no other.
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
-    let proof: LossProof | null = null;
-    // The results of this load cannot wait for a later reading, so they use one that is not final if there is no other.
-    if (isLostMeasured || mayMissLoss) proof = ledger.judge(await this.#readNow(context));
-    else if (ledger.needsReading) proof = ledger.judge(await this.#readIfFinal(context));
-    const writes = readableWrites(ledger, { beganMs, earlier, own, proof: mayMissLoss ? proof : null });
-    const losses = proof !== null && isLostMeasured ? this.#countLost(context, step, [...this.#warmUp, ...own], proof) : {};
-    if (!needsLossTotal(context)) ledger.forgetOverwritten();
-    return { losses, writes };
+    const proof = mayMissLoss ? ledger.judge(await this.#readNow(context)) : null;
+    const hasThreshold = context.plan.expectations.some((each) => each.subject === step.step && isAboutLost(each));
+    if (proof === null) await (hasThreshold ? this.#verify(context) : this.#settle(context));
+    const writes = readableWrites(ledger, { beganMs, earlier, own, proof });
+    if (!keepsAllWrites(context)) ledger.forgetOverwritten();
+    return writes;
   }
 
-  #countLost({ plan, recorder }: AuditedRun, step: MeasureStep, entries: readonly LedgerEntry[], proof: LossProof): AuditedLoad['losses'] {
-    const recordDoubt = (doubt: Doubt): void => recorder.recordFindings([uncheckedFinding(wholeStep(step.step), doubt)]);
-    // A threshold on `lost` covers only this load, so it says nothing about writes that a later step loses.
-    if (hasThresholdOnLost(plan, step) && mayLoseLater(plan, step)) recordDoubt(LOAD_DOUBTS.later);
-    const wasLeaderRead = proof.rows !== null;
-    if (!wasLeaderRead) recordDoubt(LOAD_DOUBTS.unread);
-    // `unprotected` counts the lost writes that no quorum had promised to keep, as at quorum 0 or before a forced promotion.
-    const { lost, unprotected } = this.#ledger.countLost(entries, proof);
-    // Without the leader's data, versions and snapshots can prove a loss, but not that there was none. So a count of 0 is left out.
-    if (!wasLeaderRead && lost === 0) return {};
-    return unprotected === 0 ? { lost } : { lost, lost_unprotected: unprotected };
+  /** Settles the ledger even if no change of the leader is known, because another user may have restarted the nodes. */
+  async #verify(context: AuditedRun): Promise<void> {
+    const reading = (await hasFinalLeader(context, this.#ledger)) ? await this.#read(context, { isFinal: true }) : null;
+    if (reading === null) this.#ledger.addThreat(this.#step);
+    else this.#ledger.judge(reading);
   }
 
   addWrite({ cluster, control, nowMs }: AuditedRun, { version, quorum, ...write }: StepWrite): void {
@@ -193,7 +176,12 @@ export class WriteAudit {
 
   /** Waits for a leader, and judges the remaining writes by its data. Call it after the last step on a cluster. */
   async close(context: AuditedRun): Promise<void> {
-    if (!needsLossTotal(context)) return;
+    if (keepsAllWrites(context) || this.#ledger.isCountPending) await this.#settleFinally(context);
+    if (this.#ledger.isCountPending) return;
+    for (const step of this.#steps.slice(this.#firstStepOfCluster)) this.#settledSteps.add(step);
+  }
+
+  async #settleFinally(context: AuditedRun): Promise<void> {
     const { signal } = context;
     await findLeader(context);
     this.#enterNewMarks(context);
@@ -224,7 +212,7 @@ export class WriteAudit {
       isDisturbed: this.#isDisturbed,
       hasEndedWithoutLeader: this.#hasEndedWithoutLeader,
       lossPeriods: this.#ledgers.flatMap(({ lossPeriods }) => lossPeriods),
-      otherLosses: this.#ledgers.map(({ otherLosses }) => otherLosses),
+      settledSteps: this.#settledSteps,
       takeovers: this.#takeovers,
       contradictions: this.#contradictions,
     };
@@ -264,8 +252,8 @@ export class WriteAudit {
 
   /** Reads the leader's data even if the reading is not final, for a caller that needs a proof now. Returns null if that fails. */
   async #readNow(context: AuditedRun): Promise<LeaderSnapshot | null> {
-    // A run with a total settles the ledger with each reading that it can, so that later readings need not judge the same writes again.
-    const shouldSettle = this.#ledger.needsReading || needsLossTotal(context);
+    // A ledger with all writes is settled with each reading that can do so, so that later readings need not judge the same writes again.
+    const shouldSettle = this.#ledger.needsReading || keepsAllWrites(context);
     const isFinal = shouldSettle && (await hasFinalLeader(context, this.#ledger));
     return this.#read(context, { isFinal });
   }
@@ -284,48 +272,29 @@ export class WriteAudit {
   }
 }
 
-/** Returns the successful writes in the order of their acknowledgements. `originMs` is the beginning of their clock. */
+/**
+ * Returns the writes that the store has reported as successful, in the order of the responses. Only these have a version. If kvctl counts
+ * such a write as failed, no follower is known to have it. `originMs` is the beginning of their clock.
+ */
 function toLedgerWrites(samples: readonly Sample[], leader: string, originMs: Ms): LedgerWrite[] {
   const writes: LedgerWrite[] = [];
-  for (const { op, ok, key, version, node = leader, quorum, startMs, endMs } of samples) {
-    if (op !== 'put' || !ok || version === null) continue;
+  for (const { op, ok, key, version, node = leader, quorum, isUnreplicated, startMs, endMs } of samples) {
+    if (op !== 'put' || version === null) continue;
     const sentMs = originMs + startMs;
     const acknowledgedMs = originMs + endMs;
-    writes.push({ key, version: versionOf(version), sentMs, acknowledgedMs, node, quorum: quorum === 0 ? 'none' : 'full', kind: 'put' });
+    const strength = ok && quorum > 0 ? 'full' : 'none';
+    writes.push({ key, version: versionOf(version), sentMs, acknowledgedMs, node, quorum: strength, isUnreplicated, kind: 'put' });
   }
   return writes.sort((a, b) => a.acknowledgedMs - b.acknowledgedMs);
 }
 
 /**
- * Returns true if the ledger keeps all writes, for the total of lost writes. Only a scenario has that total. If nothing can happen to its
+ * Returns true if the ledger keeps all writes, for the total of a scenario or for a threshold on `lost`. If nothing can happen to the
  * leader, the writes of a long run would only fill the memory.
  */
-function needsLossTotal({ plan, cluster }: AuditedRun): boolean {
+function keepsAllWrites({ plan, cluster }: AuditedRun): boolean {
   const mayChangeLeader = cluster.mayChangeLeader || electsLeader(cluster) || plan.steps.some(mayLoseWrites);
-  return isScenario(plan) && mayChangeLeader;
-}
-
-/** Returns true if the load gets the metric `lost`, which can fail the run. */
-function hasLostMetric({ cluster, plan }: AuditedRun, step: MeasureStep, hasNewLeader: boolean): boolean {
-  const mayHaveLostWrites = step.during.length > 0 || hasNewLeader;
-  // A load may overwrite the key of a lost write. The versions of kvctl's own nodes still show that loss. On a database, only the snapshot
-  // of a promotion shows it, and a restart has none. So such a load on a database does not get `lost`. Its losses are still counted in
-  // `lost_writes` and in the total, which can be lower bounds.
-  if (mayHaveLostWrites) return !traitsOf(cluster.store).hasGateway;
-  // An undisturbed load gets the metric only for a threshold, such as `lost==0`. It does not get the metric if a later step can lose
-  // writes: the threshold would seem to cover that step, but the count covers only this load.
-  return hasThresholdOnLost(plan, step) && !mayLoseLater(plan, step);
-}
-
-function hasThresholdOnLost({ expectations }: ExperimentPlan, { step: name }: MeasureStep): boolean {
-  const ofStep = expectations.filter(({ subject }) => subject === name);
-  return ofStep.flatMap(({ threshold }) => termsIn(threshold.text, ROW_METRICS)).some(({ covers }) => covers === 'lost_writes');
-}
-
-/** Returns true if a later step can lose writes. Other rows of the same sweep only repeat the experiment, and do not count. */
-function mayLoseLater({ steps }: ExperimentPlan, own: MeasureStep): boolean {
-  const later = steps.slice(steps.findIndex(({ step }) => step === own.step) + 1);
-  return later.some((step) => (step.kind !== 'measure' || step.sweep !== own.sweep) && mayLoseWrites(step));
+  return mayChangeLeader && (isScenario(plan) || hasThresholdOnLost(plan));
 }
 
 function mayLoseWrites(step: Step): boolean {

@@ -1,6 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { lossesByStep, totalLosses, withDoubts } from '../../../../src/bench/analysis/writes/loss-total.ts';
+import type { LossCount } from '../../../../src/bench/analysis/schemas/result-schema.ts';
+import { lossDoubts, lossesByStep, totalLosses } from '../../../../src/bench/analysis/writes/loss-total.ts';
 import { versionOf } from '../../../../src/cluster/model/key-verdict.ts';
 import type { StoreName } from '../../../../src/store/api/store.ts';
 import { Story } from './story.ts';
@@ -14,7 +15,7 @@ function totalsOf({ audit }: Story): number[] {
 test.each<[string, StoreName, string, [acknowledged: number, lost: number, unknown: number]]>([
   ['an older or a missing row is a loss', 'postgres', 'put a 1.1, put a 1.2, put b 1.3, force, read 2 a=1.1', [3, 2, 0]],
   ['a loss is counted once', 'sqlite', 'put a 1.1, force, read 2, put a 2.1, force, read 3 a=2.1', [2, 1, 0]],
-  ['a warm-up is not counted', 'sqlite', 'warm a 1.1, put b 1.2, force, read 2', [1, 1, 0]],
+  ['a write of a warm-up counts only if it is lost', 'sqlite', 'warm a 1.1, warm c 1.2, put b 1.3, force, read 2 a=1.1', [2, 2, 0]],
   ['a delete is lost if the value is back', 'redis', 'put a 1.1, del a 1.2, force, read 2 a=1.1', [2, 1, 0]],
   ['a delete is lost with its tombstone', 'sqlite', 'put a 1.1, del a 1.2, force, read 2', [2, 2, 0]],
   ['a deleted key has no row in etcd', 'etcd', 'put a 1.1, del a 1.2, put b 1.3, failed-del b, promote, read 2', [3, 0, 0]],
@@ -156,16 +157,15 @@ describe('`lost` of a load', () => {
     ['the actions of an earlier step excuse nothing', 'force, quorum 0, step l, safe a 2.1, promote, read 3', [1, 0]],
     ['the warm-up counts', 'warm a 1.1, put b 1.2, promote, read 2 b=1.2', [1, 1]],
     ['the writes of earlier steps do not', 'put a 1.1, step l, put b 1.2, promote, read 2', [1, 1]],
-    ['a leader that is not final is believed', 'safe a 1.1, restart, peek 1', [1, 0]],
-    ['without a leader, the versions prove a loss', 'safe a 1.1, safe b 1.2, restart, safe c 1.1, kill, unread', [1, 0]],
+    ['a leader that may still collect writes proves no loss', 'safe a 1.1, restart, peek 1', [0, 0]],
+    ['without a leader, the versions prove a loss', 'safe a 1.1, safe b 1.2, restart, safe c 1.1, kill, end', [1, 0]],
   ])('%s', (_, story, expected) => {
-    const { lost, unprotected } = new Story('memory', story).countLost();
+    const { lost, unprotected } = new Story('memory', story).fates;
     expect([lost, unprotected]).toEqual(expected);
   });
 
   test('the account includes what it has counted, also of the warm-up', () => {
-    const story = new Story('sqlite', 'warm a 1.1, put b 1.2, restart, peek 1');
-    story.countLost();
+    const story = new Story('sqlite', 'warm a 1.1, put b 1.2, restart, read 1');
     expect(totalsOf(story)).toEqual([2, 2, 0]);
   });
 });
@@ -176,8 +176,8 @@ describe('the rows of a sweep', () => {
   /** Returns the own, the later and the destroyed writes of each row, with `+` after a lower bound. */
   function partsOf(story: string): string[] {
     const [, ...parts] = lossesByStep(new Story('redis', story).audit).values();
-    return parts.map((part) =>
-      Object.values(part)
+    return parts.map(({ lost_writes: part = {} }) =>
+      Object.values<LossCount>(part)
         .map(({ lost, is_exact: isExact }) => `${lost}${isExact ? '' : '+'}`)
         .join(' '),
     );
@@ -198,7 +198,17 @@ describe('the rows of a sweep', () => {
   });
 
   test('a row that has destroyed writes of another may have overwritten more of them', () => {
-    expect(partsOf('row x, put a 1.1, put b 1.2, row y, force, put a 2.3, read 2 a=2.3')).toEqual(['0 0 0', '0 0 1+']);
+    expect(partsOf('row x, put a 1.1, put b 1.2, row y, force, put a 2.3, read 2 a=2.3')).toEqual(['0 0+ 0', '0 0 1+']);
+  });
+
+  test.each([
+    ['its own load', 'row x, put a 1.1, force, read 2', 1],
+    ['a later step', 'row x, put a 1.1, step z, force, read 2', 1],
+    ['a later row', 'row x, put a 1.1, row y, force, read 2', 1],
+    ['a later step, even of its warm-up', 'row x, warm a 1.1, put b 1.2, step z, force, read 2', 2],
+    ['nothing, and is unknown if the run ends without a leader', 'row x, put a 1.1, step z, kill', undefined],
+  ])('`lost` of a row counts what is lost by %s', (_, story, lost) => {
+    expect(lossesByStep(new Story('redis', story).audit).get('x')?.lost).toBe(lost);
   });
 });
 
@@ -207,14 +217,14 @@ test.each([
   ['put a 1.1, step l, promote, put a 2.2, read 2 a=2.2', false],
 ])('after "%s", more keys are advised: %s', (story, isAdvised) => {
   const { audit } = new Story('redis', story);
-  const [doubt] = withDoubts([], audit);
+  const [doubt] = lossDoubts(audit);
   expect(doubt?.text.endsWith('use more `keys`')).toBe(isAdvised);
 });
 
 test('a proven loss in one row keeps the doubt about another row, and its remedy', () => {
   const { audit } = new Story('redis', 'row x, put a 1.1, force, put a 2.2, read 2 a=2.2, row y, put b 2.3, force, read 3 a=2.2');
   expect(totalLosses(audit, [])).toMatchObject({ lost: 1, is_exact: false });
-  expect(withDoubts([], audit).map(({ text }) => text)).toEqual([expect.stringMatching(/any of 1 write .*: use more `keys`$/)]);
+  expect(lossDoubts(audit).map(({ text }) => text)).toEqual([expect.stringMatching(/any of 1 write .*: use more `keys`$/)]);
 });
 
 describe('a read of the key a', () => {

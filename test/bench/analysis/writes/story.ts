@@ -27,6 +27,7 @@ const WRITES: Readonly<Record<string, Partial<LedgerWrite>>> = {
  * - `promote`, `force`, `kill`, `restart`, `quorum 0`, `partition 99` (until 99 ms). `restart 25` is done at 25 ms.
  * - `read 2 a=1.1 b=2.2`: the leader of epoch 2 has these rows. After `peek`, it is not final, and after `unread`, there is none.
  * - `snapshot 2 a=1.1`: the leader of epoch 2 began with these rows. After `head 2 1.1`, it began with all writes up to 1.1.
+ * - `end`: the run ends without a leader.
  * - `step x` begins a step, and `row x` a row of a sweep.
  */
 export class Story {
@@ -43,14 +44,21 @@ export class Story {
   }
 
   get audit(): Audit {
-    const { isCountPending, lossPeriods, otherLosses } = this.ledger;
+    const { isCountPending, lossPeriods } = this.ledger;
     const ending = { isComplete: true, isDisturbed: true, hasEndedWithoutLeader: isCountPending };
-    return { ...ending, steps: this.#steps, lossPeriods, otherLosses: [otherLosses], takeovers: [], contradictions: new Map() };
+    return {
+      ...ending,
+      steps: this.#steps,
+      lossPeriods,
+      settledSteps: new Set(isCountPending ? [] : this.#steps),
+      takeovers: [],
+      contradictions: new Map(),
+    };
   }
 
-  /** Counts `lost` of the last step, by the last reading. */
-  countLost(): ReturnType<WriteLedger['countLost']> {
-    return this.ledger.countLost(this.#load.own, this.#proof as LossProof);
+  /** Returns what has become of the writes of the last step. */
+  get fates(): StepTally['all'] {
+    return (this.#steps.at(-1) as StepTally).all;
   }
 
   /** Returns what the reads of the last step should see, on the clock of that step. */
@@ -71,6 +79,7 @@ export class Story {
       this.#load = { beganMs: atMs, earlier: earlierWrites(ledger, atMs), own: [] };
       this.#proof = null;
     } else if (verb === 'unread') this.#proof = ledger.judge(null);
+    else if (verb === 'end') ledger.closeLost(ledger.judge(null));
     else if (verb === 'head') ledger.addSnapshot({ epoch: Number(first), head: others[0] });
     else if (verb === 'snapshot') {
       const rows = others.map((each) => each.split('=')).map(([key = '', version = '']) => ({ key, version }));
