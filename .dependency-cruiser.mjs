@@ -168,7 +168,7 @@ const INTERFACES = {
     'simulation/',
     'admin/application.ts',
     'admin/application-usage.ts',
-    'admin/make-flags.ts',
+    'admin/make-variables.ts',
     'admin/other-addresses.ts',
     'admin/at-leader.ts',
     'admin/backup-store.ts',

@@ -19,11 +19,25 @@ export interface Endpoint extends Account {
   readonly port: number;
 }
 
+/** Programs that take the place of the database's clients. */
+export interface ClientWrappers {
+  /** It has to be first in PATH. */
+  readonly directory: string;
+  /** A program that prints a space and the assignment that adds the directory to PATH, unless the wrappers are in effect already. */
+  readonly pathProgram: string;
+}
+
 /** How applications reach one kind of database. */
 export interface ApplicationAccess {
   readonly scheme: string;
   /** Further names that frameworks give this database in a URL. */
   readonly frameworkSchemes?: readonly string[];
+  /** The words with which projects name this database in a variable, as in POSTGRES_HOST. */
+  readonly usualNames: readonly string[];
+  /** True if projects also call it just DB or DATABASE. */
+  readonly isSql: boolean;
+  /** The name or the number of the database that the URLs lead to. */
+  readonly database: string;
   /** The part of the URL after the port. */
   readonly path: string;
   /** The user whose password is the cluster's token. */
@@ -37,8 +51,10 @@ export interface ApplicationAccess {
    * @param command the user's command; empty if it is not known
    */
   warnings(command: readonly string[]): Promise<readonly string[]>;
-  /** Fills a directory with programs that take the place of the database's clients if it is first in PATH. */
-  wrapClients?(directory: string): Promise<void>;
+  /** Returns the variables that keep the database's own programs from reading a file that leads them to another server. */
+  hideClientFiles?(): Promise<Readonly<Record<string, string>>>;
+  /** Writes the wrappers into the directory. */
+  wrapClients?(directory: string): Promise<ClientWrappers>;
   /** What the administrator can do by accident. */
   readonly administratorRisk?: string;
   /** The command that opens a session with these variables. */

@@ -82,6 +82,7 @@ export interface ServerProgram {
 export interface UrlForm {
   /** The schemes with their colons, and whether each asks for an encrypted connection. */
   readonly schemes: Readonly<Record<string, boolean>>;
+  readonly defaultPort: number;
   readonly example: string;
   /** The parameters that may follow the question mark. Any other text could be part of a password. */
   readonly options: readonly string[];

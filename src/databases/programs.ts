@@ -136,7 +136,7 @@ function versionsOf(pattern: string): string[] {
   }
 }
 
-export function isExecutable(path: string): boolean {
+function isExecutable(path: string): boolean {
   try {
     accessSync(path, constants.X_OK);
     return true;

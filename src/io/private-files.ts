@@ -18,10 +18,10 @@ export function removePath(path: string): void {
   attempt(`expected to remove ${path}`, () => whenReleased(() => rmSync(path, { recursive: true, force: true })), ANOTHER_HOME);
 }
 
-/** Replaces a file atomically by a rename, with mode 0600. On a full disk the old file stays as it was. Throws `io`. */
-export function replaceFile(path: string, text: string): void {
+/** Replaces a file atomically by a rename, for this user only. On a full disk the old file stays as it was. Throws `io`. */
+export function replaceFile(path: string, text: string, mode: 0o600 | 0o700 = 0o600): void {
   makePrivateDirectory(dirname(path));
-  attempt(`expected to write ${path}`, () => replaceWhole(path, text, 0o600), ANOTHER_HOME);
+  attempt(`expected to write ${path}`, () => replaceWhole(path, text, mode), ANOTHER_HOME);
 }
 
 /** Opens a log, and creates it and its directory if there is none. Throws `io`. */

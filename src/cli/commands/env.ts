@@ -1,12 +1,19 @@
 /** `kvctl env`: prints the variables with which an application connects to a running cluster. */
 
 import type { Command } from 'commander';
-import { accessOf, type ConnectionVariables, connectionVariables, prepareApplication } from '../../cluster/admin/application.ts';
+import {
+  accessOf,
+  type ClientGuards,
+  type ConnectionVariables,
+  connectionVariables,
+  guardClients,
+  prepareApplication,
+} from '../../cluster/admin/application.ts';
 import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { list } from '../../lib/text.ts';
+import { list, shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
@@ -39,19 +46,19 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   if (isAdmin && access === null)
     throw usage(`--admin: expected a cluster of PostgreSQL, MariaDB or Redis; ${suggest('token')} prints the token of others`);
   const { node: leader } = await targetNodeOf(context, { cluster: state });
-  const variables = connectionVariables(state, leader, { isAdmin });
-  const { otherVariables } = surveyAddresses(state, { stores: [state.spec.store], variables, command: [] });
-  if (otherVariables.length > 0) throw envRefusal(otherVariables, state.spec.store, isAdmin);
+  const guards = await guardClients(state.spec.store);
+  const variables = { ...connectionVariables(state, leader, { isAdmin }), ...guards.variables };
+  const survey = surveyAddresses(state, { stores: [state.spec.store], variables, command: [] });
+  if (survey.otherVariables.length > 0) throw envRefusal(survey, state.spec.store, isAdmin);
   await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);
   });
-  const overriding = access?.overriding ?? [];
   if (isAdmin) out.warn(`the URLs contain the cluster's token, which is the password of ${access?.administrator}`);
   for (const warning of await connectionWarnings(state, { command: [], isAdmin, isStoreChosen: false })) out.warn(warning);
-  for (const warning of overridingWarnings(overriding)) out.warn(warning);
+  for (const warning of overridingWarnings(guards.removed)) out.warn(warning);
   out.result({
-    table: () => shellLines(variables, overriding, state.name).join('\n'),
+    table: () => shellLines(variables, guards, state.name).join('\n'),
     json: { variables },
     rows: Object.entries(variables).map(([name, value]) => ({ name, value })),
     content: 'data',
@@ -63,13 +70,16 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
  * empty variables, so `;true` takes the rest as its arguments. A comment would also swallow a command that the user appends, as in a recipe
  * of make. There is no space, because `export $(kvctl env | xargs)` accepts only names and assignments.
  */
-function shellLines(variables: ConnectionVariables, overriding: readonly string[], clusterName: string): string[] {
+function shellLines(variables: ConnectionVariables, { removed, wrappers }: ClientGuards, clusterName: string): string[] {
   const lines = Object.entries(variables).map(([name, value]) => host.exportLine(name, value));
-  if (overriding.length === 0) return lines;
+  if (removed.length === 0 && wrappers === null) return lines;
   const nameLine = host.exportLine('KVCTL_NAME', clusterName);
+  // `export PATH=…:$PATH` would destroy PATH in a loader that expands nothing, such as `export $(kvctl env | xargs)`. To such a loader, this
+  // line only assigns KVCTL_NAME. A shell runs the program, and exports the assignment that it prints.
+  if (wrappers !== null) lines.push(`${nameLine};eval ${nameLine}"$(${shellWord(wrappers.pathProgram)})"`);
   // The last line corrects the value for loaders that take `;true` as a part of it. It also gives `eval` the status 0 in fish, which has
   // no `unset`.
-  return [...lines, `${nameLine};true`, `unset ${overriding.join(' ')}`, nameLine];
+  return [...lines, `${nameLine};true`, `unset ${removed.join(' ')}`, nameLine];
 }
 
 /** kvctl cannot see how its output is loaded, and only some ways run the `unset` line. */

@@ -1,7 +1,8 @@
+import { delimiter } from 'node:path';
 import type { Command } from 'commander';
-import { accessOf, connectionVariables, guardVariables, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
-import { connectionsSince, countConnections, haveCatchUpsOverlapped, needsReplicaUrl } from '../../cluster/admin/application-usage.ts';
-import { makeFlagsKeeping } from '../../cluster/admin/make-flags.ts';
+import { accessOf, connectionVariables, guardClients, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
+import { countConnections, haveCatchUpsOverlapped, unusedAddress } from '../../cluster/admin/application-usage.ts';
+import { keepInMake } from '../../cluster/admin/make-variables.ts';
 import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
 import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
@@ -9,7 +10,7 @@ import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
 import type { ClusterState, NodeAddress } from '../../cluster/state/cluster-state.ts';
-import { stateHome } from '../../cluster/state/paths.ts';
+import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { ENGINES } from '../../store/api/store.ts';
@@ -18,7 +19,7 @@ import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, spec
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
 import { connectionWarnings } from '../views/connection-warnings.ts';
-import { execRefusal, PRIMARY_UNUSED, unusedClusterError } from '../views/other-server-errors.ts';
+import { execRefusal, PRIMARY_UNUSED, unusedAddressError } from '../views/other-server-errors.ts';
 
 /** As for env(1), timeout(1) and `docker run`. */
 const EXIT_OWN_FAILURE = 125;
@@ -75,26 +76,31 @@ async function runApplication(context: Context, state: ClusterState, options: Ex
   const { out } = context;
   const isAdmin = options.admin ?? false;
   const isStoreChosen = options.engine !== undefined || options.store !== undefined;
-  const variables = { ...connectionVariables(state, leaderOf(state), { isAdmin }), KVCTL_HOME: stateHome() };
+  const guards = await guardClients(state.spec.store);
+  const variables = { ...connectionVariables(state, leaderOf(state), { isAdmin }), ...guards.variables, KVCTL_HOME: stateHome() };
   const survey = surveyAddresses(state, { stores: isStoreChosen ? [state.spec.store] : ENGINES, variables, command });
   if (survey.otherArguments.length > 0 || survey.otherVariables.length > 0)
-    throw execRefusal(survey, isStoreChosen ? state.spec.store : null);
+    throw execRefusal(survey, isStoreChosen ? state.spec.store : null, isAdmin);
   for (const warning of await connectionWarnings(state, { command, isAdmin, isStoreChosen })) out.warn(warning);
 
-  const MAKEFLAGS = makeFlagsKeeping([...Object.keys(variables), ...survey.overriddenByUser], process.env['MAKEFLAGS']);
-  const environment = { ...(await guardVariables(state)), ...variables, MAKEFLAGS };
+  const environment = {
+    ...Object.fromEntries(guards.removed.map((name) => [name, undefined])),
+    ...(guards.wrappers && { PATH: [guards.wrappers.directory, process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter) }),
+    ...variables,
+    ...keepInMake([...Object.keys(variables), ...survey.overriddenByUser], clusterPaths(state.name).directory, process.env),
+  };
   const connectionsBefore = await countConnections(state);
   context.signal.throwIfAborted();
   const { exitCode, hasStarted } = await runUserCommand(context, command, environment);
   if (!hasStarted) return exitCode;
 
-  const connections = await connectionsSince(state, connectionsBefore);
-  const isClusterUnused = connections?.leader === 0 && connections.replica === 0;
-  if (isClusterUnused && exitCode === 0 && survey.databaseUrlFiles.length > 0) throw unusedClusterError(survey.databaseUrlFiles);
-  if (connections?.leader === 0) out.warn(PRIMARY_UNUSED);
+  const unused = await unusedAddress(state, connectionsBefore);
+  // Without a hold, a command that only writes, such as a migration, is an ordinary use.
+  const wasNeeded = unused === 'DATABASE_URL' || (unused !== null && options.hold);
+  if (wasNeeded && exitCode === 0 && survey.databaseUrlFiles.length > 0) throw unusedAddressError(unused, survey.databaseUrlFiles);
+  if (unused === 'DATABASE_URL') out.warn(PRIMARY_UNUSED);
   // Tests that fail may end before their first read.
-  else if (connections?.replica === 0 && exitCode === 0 && (await needsReplicaUrl(state)))
-    out.warn('nothing connected to REPLICA_DATABASE_URL');
+  else if (unused !== null && exitCode === 0) out.warn(`nothing connected to ${unused}`);
   if (await haveCatchUpsOverlapped(state, leaderOf(state))) out.warn(overlapWarning(options));
   for (const warning of tablespaceWarnings(state)) out.warn(warning);
   return exitCode;

@@ -1,13 +1,26 @@
-/** The messages of `exec` and `env` about another server than the cluster. A URL may have a password, so none contains a URL. */
-import type { AddressSurvey, VariablePlace } from '../../cluster/admin/other-addresses.ts';
+/** The messages of `exec` and `env` about another server than the cluster. A value may have a password, so they name only variables. */
+import { PART_VARIABLES } from '../../cluster/admin/application.ts';
+import type { AddressSurvey, IgnoredReason, VariablePlace } from '../../cluster/admin/other-addresses.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 
-const REFERENCE = 'See docs/applications.md#checks-for-other-servers';
+const REFERENCE = 'To keep another server instead, see docs/applications.md#before-the-command';
 const GUARD_ADVICE = 'Guard tests that delete data: docs/applications.md#guard-your-other-databases';
+
+const REASONS: Readonly<Record<IgnoredReason, string>> = {
+  after_program: 'another command runs before it',
+  after_cd: 'a later command runs without it if cd fails: write `cd DIRECTORY || exit;`',
+  for_one_program: 'it holds only for one of several commands',
+  not_exported: 'it has no export',
+  expanded_before: 'the shell inserts the earlier value into the same command',
+  other_syntax: 'kvctl reads a script only up to the first command with |, &, a parenthesis, a backquote or a backslash',
+  only_argument: 'kvctl reads only the arguments of a shell with -c, of env and of make',
+  without_port: 'the port is not assigned, too',
+  empty_host: 'a client without a host uses the default server of this machine',
+};
 
 export const PRIMARY_UNUSED = [
   'nothing connected to DATABASE_URL',
@@ -16,22 +29,26 @@ export const PRIMARY_UNUSED = [
 ].join('\n');
 
 /** @param files those that have another `DATABASE_URL` */
-export function unusedClusterError(files: readonly string[]): KvctlError {
+export function unusedAddressError(variable: string, files: readonly string[]): KvctlError {
   return otherServerError(
-    `nothing connected to DATABASE_URL or REPLICA_DATABASE_URL, so the command may have used the DATABASE_URL in ${list(files)}`,
+    `nothing connected to ${variable}, so the command may have used the DATABASE_URL in ${list(files)}`,
     'Check the data of that server, and load the file so that it does not override the environment.',
+    ...(variable === 'DATABASE_URL' ? [] : ['If the command needs no replica, omit --hold.']),
     GUARD_ADVICE,
   );
 }
 
-/** @param store null if the user has chosen none */
-export function execRefusal({ otherArguments, otherVariables }: AddressSurvey, store: StoreName | null): KvctlError {
+/** @param store null if the user has chosen none. The variables may then belong to several databases, so no assignment is advised */
+export function execRefusal(survey: AddressSurvey, store: StoreName | null, isAdmin: boolean): KvctlError {
+  const { otherArguments, otherVariables, assignments } = survey;
   const places = [...otherArguments.map((position) => `argument ${position} of the command`), ...otherVariables.map(placeOf)];
+  const summary = `${finding(places, store)}, so the command was not run`;
+  if (store === null) return otherServerError(summary, 'Name the database of your application with --engine postgres, mariadb or redis.');
+  const exec = commandLine(assignments.needsAdmin && !isAdmin ? 'exec … --admin' : 'exec …');
   return otherServerError(
-    `${finding(places, store)}, so the command was not run`,
-    ...(store === null ? ['Name the database of your application with --engine postgres, mariadb or redis.'] : []),
+    summary,
     ...(otherArguments.length === 0 ? [] : argumentAdvice()),
-    ...(otherVariables.length === 0 ? [] : execAdvice(otherVariables)),
+    ...(otherVariables.length === 0 ? [] : variableAdvice(survey, `${exec} -- sh -c '${exportCommand(survey)}; COMMAND'`)),
     REFERENCE,
   );
 }
@@ -43,33 +60,38 @@ function argumentAdvice(): string[] {
   ];
 }
 
-/** Assigning comes first, because some clients use their default server if a URL is empty. */
-function execAdvice(variables: readonly VariablePlace[]): string[] {
-  const { name, subject } = exampleOf(variables);
-  const exec = commandLine('exec …');
-  return [
-    `Assign ${subject} the cluster's $DATABASE_URL or $REPLICA_DATABASE_URL:`,
-    `    ${exec} -- sh -c 'export ${name}="$DATABASE_URL"; COMMAND'`,
-    'If the command does not use the variable, empty it:',
-    `    ${name}= ${exec}`,
-    'To keep the other server, export the variable in your shell, and pass it on:',
-    `    ${exec} -- sh -c 'export ${name}="$${name}"; COMMAND'`,
-  ];
-}
-
-/** The advice exports the variable, so that it also holds for the later commands of the shell. */
-export function envRefusal(variables: readonly VariablePlace[], store: StoreName, isAdmin: boolean): KvctlError {
-  const { name, subject } = exampleOf(variables);
-  const load = `eval "$(${commandLine(isAdmin ? 'env --admin' : 'env')})"`;
-  const empty = `export ${[...new Set(variables.map((each) => `${each.name}=`))].join(' ')}`;
+/** The line hides the refused variables from kvctl alone, with a value that is no address. So the shell stays as it was if `env` fails. */
+export function envRefusal(survey: AddressSurvey, store: StoreName, isAdmin: boolean): KvctlError {
+  const hidden = new Set(survey.otherVariables.map(({ name }) => `${name}=-`));
+  const env = commandLine(isAdmin || survey.assignments.needsAdmin ? 'env --admin' : 'env');
   return otherServerError(
-    finding(variables.map(placeOf), store),
-    `Assign ${subject} the cluster's $DATABASE_URL or $REPLICA_DATABASE_URL:`,
-    `    ${empty}`,
-    `    ${load} && export ${name}="$DATABASE_URL"`,
-    'If your tests do not use a variable, leave it empty.',
+    finding(survey.otherVariables.map(placeOf), store),
+    ...variableAdvice(survey, `eval "$(${[...hidden, env].join(' ')})" && ${exportCommand(survey)}`),
     REFERENCE,
   );
+}
+
+function exportCommand({ assignments }: AddressSurvey): string {
+  return ['export', ...Array.from(assignments.values, ([name, value]) => `${name}="${value}"`)].join(' ');
+}
+
+function variableAdvice({ ignored, assignments }: AddressSurvey, line: string): string[] {
+  const { newPorts, lacking, needsAdmin } = assignments;
+  const reasons = Array.from(
+    Map.groupBy(ignored, ({ reason }) => reason),
+    ([reason, items]) => `The assignment of ${list(items.map(({ name }) => name))} does not count, because ${REASONS[reason]}.`,
+  );
+  const login = list(lacking.map((part) => PART_VARIABLES[part]));
+  return [
+    ...reasons,
+    'This line points the variables to the cluster:',
+    `    ${line}`,
+    ...(newPorts.length === 0
+      ? []
+      : [`First check that your application reads ${list(newPorts)}. Otherwise, it reaches another server of this machine.`]),
+    ...(lacking.length === 0 ? [] : [`kvctl found no variable for the ${list(lacking)}, so your application must also read ${login}.`]),
+    ...(needsAdmin ? ['The line needs --admin, because kvctl found a variable for the password, but none for the user.'] : []),
+  ];
 }
 
 function finding(places: readonly string[], store: StoreName | null): string {
@@ -79,12 +101,6 @@ function finding(places: readonly string[], store: StoreName | null): string {
 
 function placeOf({ name, file }: VariablePlace): string {
   return `${name} in ${file ?? 'the environment'}`;
-}
-
-/** Only the user knows what each variable is for, so the advice shows its commands for the first one. */
-function exampleOf(variables: readonly VariablePlace[]): { readonly name: string; readonly subject: string } {
-  const { name } = variables[0] as VariablePlace;
-  return { name, subject: variables.every((each) => each.name === name) ? 'the variable' : 'each variable' };
 }
 
 function otherServerError(...lines: readonly string[]): KvctlError {

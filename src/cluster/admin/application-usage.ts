@@ -31,16 +31,21 @@ export function countConnections(state: ClusterState): Promise<ConnectionCounts 
 }
 
 /**
- * Returns the connections that a command has made, or null if they are not known.
+ * Returns the first of the two URLs that a command should have used, and did not. Returns null if there is none, or if the counts are not
+ * known.
  *
  * @param state the state from before the command, in which a process that was replaced counts as stopped
  * @param before the counts from before the command, which include the connections of kvctl
  */
-export async function connectionsSince(state: ClusterState, before: ConnectionCounts | null): Promise<ConnectionCounts | null> {
+export async function unusedAddress(
+  state: ClusterState,
+  before: ConnectionCounts | null,
+): Promise<'DATABASE_URL' | 'REPLICA_DATABASE_URL' | null> {
   // If the command has restarted the gateway, the counts have begun again.
   if (before === null || lacksGateway(state)) return null;
   const after = await countConnections(state);
-  return after && { leader: after.leader - before.leader, replica: after.replica - before.replica };
+  if (after?.leader === before.leader) return 'DATABASE_URL';
+  return after?.replica === before.replica && (await needsReplicaUrl(state)) ? 'REPLICA_DATABASE_URL' : null;
 }
 
 /**
@@ -48,7 +53,7 @@ export async function connectionsSince(state: ClusterState, before: ConnectionCo
  * stopped. A test with several replicas or with an outage uses the addresses of the nodes instead, and a test of a promotion may use no
  * replica.
  */
-export async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
+async function needsReplicaUrl(state: ClusterState): Promise<boolean> {
   const [leader, ...replicas] = state.nodes;
   if (leader === undefined || replicas.length !== 1) return false;
   const health = await clientFor(state)

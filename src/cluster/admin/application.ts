@@ -2,8 +2,14 @@
  * Connects an application to a running cluster, for `kvctl exec` and `kvctl env`: the variables with its URLs, its user and database, and
  * the hold, during which the followers apply writes only on request.
  */
-import { delimiter, join } from 'node:path';
-import { APPLICATION, type ApplicationAccess, applicationPassword, type Endpoint } from '../../databases/application.ts';
+import { join } from 'node:path';
+import {
+  APPLICATION,
+  type ApplicationAccess,
+  applicationPassword,
+  type ClientWrappers,
+  type Endpoint,
+} from '../../databases/application.ts';
 import { DATABASES } from '../../databases/databases.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -17,9 +23,19 @@ import { accessTo } from '../inspect/cluster-ref.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
 import { portCount } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress, NodeState } from '../state/cluster-state.ts';
-import { clusterPaths } from '../state/paths.ts';
+import { stateHome } from '../state/paths.ts';
 
 export type ConnectionVariables = Readonly<Record<string, string>>;
+
+/** The variables with the parts of the two URLs. No client reads them by itself. */
+export const PART_VARIABLES = {
+  host: 'KVCTL_DB_HOST',
+  port: 'KVCTL_DB_PORT',
+  replicaPort: 'KVCTL_DB_REPLICA_PORT',
+  user: 'KVCTL_DB_USER',
+  password: 'KVCTL_DB_PASSWORD',
+  database: 'KVCTL_DB_NAME',
+} as const;
 
 const RESPONSE_MS: Ms = 2_000;
 
@@ -48,6 +64,12 @@ export function connectionVariables(state: ClusterState, leader: NodeAddress, { 
     DATABASE_URL: urlOf(ports.leader),
     REPLICA_DATABASE_URL: urlOf(ports.replica),
     ...common,
+    [PART_VARIABLES.host]: HOST,
+    [PART_VARIABLES.port]: `${ports.leader}`,
+    [PART_VARIABLES.replicaPort]: `${ports.replica}`,
+    [PART_VARIABLES.user]: credentials.user,
+    [PART_VARIABLES.password]: credentials.password,
+    [PART_VARIABLES.database]: access.database,
     ...access.variablesOf(endpointOf(ports.leader)),
     // The server's own port refuses connections while its node is down, which a port of the gateway could not.
     ...nodeVariables(({ port }) => urlOf(databasePortOf(port, nodes.length))),
@@ -72,18 +94,22 @@ export function isNodeVariable(name: string): boolean {
   return /^N\d+_DATABASE_URL$/.test(name);
 }
 
-/**
- * Returns the changes to the environment of a command that keep clients such as `psql` from connecting to another server than the cluster.
- * The value undefined removes a variable.
- */
-export async function guardVariables({ name, spec }: ClusterState): Promise<Readonly<Record<string, string | undefined>>> {
-  const access = accessOf(spec.store);
-  // `overriding` lists the variables of the user's shell that would lead a client to another server, or keep it from connecting.
-  const removed = Object.fromEntries((access?.overriding ?? []).map((variable) => [variable, undefined]));
-  if (access?.wrapClients === undefined) return removed;
-  const directory = join(clusterPaths(name).directory, 'clients');
-  await access.wrapClients(directory);
-  return { ...removed, PATH: [directory, process.env['PATH'] ?? '/usr/bin:/bin'].join(delimiter) };
+/** The changes to an environment that keep clients such as `psql` from connecting to another server than the cluster. */
+export interface ClientGuards {
+  readonly variables: ConnectionVariables;
+  /** The variables of the user's shell that would lead a client to another server, or keep it from connecting. */
+  readonly removed: readonly string[];
+  readonly wrappers: ClientWrappers | null;
+}
+
+/** Writes the wrappers. All clusters share them, so that a shell needs them only once, and keeps them after `down --purge`. Throws `io`. */
+export async function guardClients(store: StoreName): Promise<ClientGuards> {
+  const access = accessOf(store);
+  return {
+    variables: (await access?.hideClientFiles?.()) ?? {},
+    removed: access?.overriding ?? [],
+    wrappers: (await access?.wrapClients?.(join(stateHome(), 'clients'))) ?? null,
+  };
 }
 
 /** Call it after these nodes were stopped. Returns a sentence if the address of the replica now leads to the primary; otherwise null. */

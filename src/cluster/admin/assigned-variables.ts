@@ -1,61 +1,129 @@
 /**
  * Finds the variables that a command certainly sets for all of its programs. It accepts only a few plain forms, because `exec` does not
- * refuse a variable that it returns.
+ * refuse a variable that counts as assigned.
  */
 import { basename } from 'node:path';
 
-const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
-const SHELLS = ['sh', 'bash', 'dash', 'zsh', 'ksh'];
+/** Why an assignment may not hold for every program of the command. */
+export type AssignmentFlaw =
+  'after_program' | 'after_cd' | 'for_one_program' | 'not_exported' | 'expanded_before' | 'other_syntax' | 'only_argument';
 
-/** A word of a shell that may have quotes and variables, but runs no command. Any other character is a token of its own. */
-const TOKEN = /(?:'[^']*'|"[^"`(\\]*"|[^\s'"`\\;&|()])+|&&|[^ \t]/g;
-const SEPARATORS = [';', '&&', '\n'];
-/** The tokens that may begin another command in a way that this file does not follow. */
-const OTHER_SYNTAX = /^['"`\\&|()]$/;
+/** The names that the text of a command assigns. The value is null if the assignment counts. */
+export type Assignments = ReadonlyMap<string, AssignmentFlaw | null>;
 
-export function assignedVariables([program = '', ...args]: readonly string[]): string[] {
-  const name = basename(program);
-  if (name === 'make') return args.flatMap(assignedName);
-  if (name === 'env') {
-    const names = leadingAssignments(args);
-    return [...names, ...assignedVariables(args.slice(names.length))];
-  }
-  const [flags = '', script = ''] = args;
-  return SHELLS.includes(name) && /^-[eux]*c$/.test(flags) ? assignedInScript(script) : [];
+type Assignment = readonly [name: string, flaw: AssignmentFlaw | null];
+
+interface ShellCommand {
+  readonly words: readonly string[];
+  /** True if `&&` precedes the command, so that it runs only after the success of the previous one. */
+  readonly isChained: boolean;
 }
 
-/** Accepts the `export` commands with which a script begins, also after `set -e`, and the assignments before its only other command. */
-function assignedInScript(script: string): string[] {
-  const commands = splitCommands(script);
-  const names: string[] = [];
-  for (const [index, words] of commands.entries()) {
-    if (words.some((word) => OTHER_SYNTAX.test(word))) break;
-    if (words[0] === 'set') continue;
-    if (words[0] === 'export') {
-      names.push(...words.flatMap(assignedName));
-      continue;
-    }
-    if (index === commands.length - 1) names.push(...assignedForCommand(words));
-    break;
+const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
+const SHELLS = ['sh', 'bash', 'dash', 'zsh', 'ksh'];
+/** The options of a shell that take the next argument as their value, as in `-euo pipefail`. */
+const OPTION_WITH_VALUE = /^(?:[-+](?=[a-zA-Z]{0,20}[oO])[a-zA-Z]+|--rcfile|--init-file)$/;
+
+/** A comment, or a word that may have quotes, variables and `2>&1`, but runs no command. Any other character is a token of its own. */
+const TOKEN = /#.*|(?:'[^']*'|"[^"`(\\]*"|[<>]&|[^\s'"`\\;&|()])+|&&|\|\||[^ \t]/g;
+const SEPARATORS = [';', '&&', '\n'];
+/** The tokens that may begin another command in a way that this file does not follow. */
+const OTHER_SYNTAX = /^(?:['"`\\&|()]|\|\|)$/;
+/** The tokens after which a command may run although a chain of `&&` has failed. A lone quote may hide such a token. */
+const LEAVES_CHAIN = /^(?:['"`\\&]|\|\|)$/;
+
+export function assignmentsOf(command: readonly string[]): Assignments {
+  const assignments = inCommand(command);
+  // An assignment that counts wins over a further one that does not.
+  return new Map([...assignments, ...assignments.filter(([, flaw]) => flaw === null)]);
+}
+
+function inCommand([program = '', ...args]: readonly string[]): Assignment[] {
+  const name = basename(program);
+  if (name === 'make') return counting(args.flatMap(assignedName));
+  if (name === 'env') {
+    const names = leadingAssignments(args);
+    return [...counting(names), ...inCommand(args.slice(names.length))];
   }
-  return names;
+  const script = SHELLS.includes(name) ? scriptOf(args) : undefined;
+  return script === undefined ? mentioned(args, 'only_argument') : inScript(splitCommands(script));
+}
+
+/** Returns the first argument after the options of a shell, if `-c` is among them. */
+function scriptOf(args: readonly string[]): string | undefined {
+  let hasScript = false;
+  for (const [index, word] of args.entries()) {
+    if (OPTION_WITH_VALUE.test(args[index - 1] ?? '')) continue;
+    if (!/^[-+]/.test(word)) return hasScript ? word : undefined;
+    hasScript ||= /^-[a-zA-Z]{0,20}c/.test(word);
+  }
+  return undefined;
+}
+
+/**
+ * Accepts the `export` commands with which a script begins, also after `set` and `cd`, and the assignments before its only other command.
+ *
+ * In `cd app && export URL=…; npm test`, the tests run without the export if `cd` fails, even under `set -e`. So an export in the chain of
+ * a `cd` counts only if the rest of the script is in that chain, too.
+ */
+function inScript(commands: readonly ShellCommand[]): Assignment[] {
+  const assignments: Assignment[] = [];
+  let dependsOnCd = false;
+  for (const [index, { words, isChained }] of commands.entries()) {
+    const later = commands.slice(index + 1);
+    const laterWords = later.flatMap((each) => each.words);
+    dependsOnCd &&= isChained;
+    if (words.some((word) => OTHER_SYNTAX.test(word)) && !isCdOrExit(words))
+      return [...assignments, ...mentioned([...words, ...laterWords], 'other_syntax')];
+    if (words[0] === 'cd') dependsOnCd = true;
+    else if (words[0] === 'export') {
+      const canBeSkipped = dependsOnCd && (later.some((each) => !each.isChained) || laterWords.some((word) => LEAVES_CHAIN.test(word)));
+      assignments.push(...words.flatMap(assignedName).map((name): Assignment => [name, canBeSkipped ? 'after_cd' : null]));
+    } else if (words.every((word) => ASSIGNMENT.test(word))) assignments.push(...mentioned(words, 'not_exported'));
+    else if (words[0] !== 'set') {
+      const own = later.length === 0 ? forCommand(words) : mentioned(words, 'for_one_program');
+      return [...assignments, ...own, ...mentioned(laterWords, 'after_program')];
+    }
+  }
+  return assignments;
+}
+
+/** Returns true for `cd app || exit 1`. */
+function isCdOrExit(words: readonly string[]): boolean {
+  const syntax = words.filter((word) => OTHER_SYNTAX.test(word));
+  return words[0] === 'cd' && syntax.join() === '||' && words[words.indexOf('||') + 1] === 'exit';
 }
 
 /** In `URL="$DATABASE_URL" psql "$URL"`, the shell inserts the earlier value of `URL`. */
-function assignedForCommand(words: readonly string[]): string[] {
+function forCommand(words: readonly string[]): Assignment[] {
   const names = leadingAssignments(words);
   const command = words.slice(names.length);
   const inserted = Array.from(command.join(' ').matchAll(/\$\{?(\w+)/g), ([, name]) => name);
-  return [...names, ...assignedVariables(command)].filter((name) => !inserted.includes(name));
+  return [...counting(names), ...inCommand(command)].map(([name, flaw]) => [name, inserted.includes(name) ? 'expanded_before' : flaw]);
 }
 
-function splitCommands(script: string): string[][] {
-  const commands: string[][] = [[]];
-  for (const [token] of script.replaceAll('\\\n', '').matchAll(TOKEN)) {
-    if (SEPARATORS.includes(token)) commands.push([]);
-    else commands.at(-1)?.push(token);
+function splitCommands(script: string): ShellCommand[] {
+  const commands: ShellCommand[] = [];
+  let words: string[] = [];
+  let isChained = false;
+  for (const [token] of `${script.replaceAll('\\\n', '')}\n`.matchAll(TOKEN)) {
+    if (token.startsWith('#')) continue;
+    if (!SEPARATORS.includes(token)) words.push(token);
+    else if (words.length > 0) {
+      commands.push({ words, isChained });
+      [words, isChained] = [[], token === '&&'];
+    }
   }
-  return commands.filter((words) => words.length > 0);
+  return commands;
+}
+
+function counting(names: readonly string[]): Assignment[] {
+  return names.map((name) => [name, null]);
+}
+
+/** Returns everything in the words that looks like an assignment. */
+function mentioned(words: readonly string[], flaw: AssignmentFlaw): Assignment[] {
+  return words.flatMap((word) => word.split(/[\s;&|('"]/).flatMap(assignedName)).map((name) => [name, flaw]);
 }
 
 function leadingAssignments(words: readonly string[]): string[] {

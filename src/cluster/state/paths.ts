@@ -8,6 +8,7 @@
  *   <home>/clusters/<name>/state.json what was started, and state.json.copy; mode 0600, because they hold the token
  *   <home>/clusters/<name>/data/<node>, <home>/clusters/<name>/logs/<node>.log
  *   <home>/clusters/<name>/docker-compose.yml   only for containers, whose data is in Docker volumes
+ *   <home>/clients/                   the wrappers of database clients that `exec` and `env` put into PATH
  *   <home>/checks/<hash>.json         results of `kvctl check`, one file for each submission
  *   <home>/check-secret               identifies the containers that `kvctl check` started from this home
  */

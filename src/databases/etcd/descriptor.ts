@@ -37,6 +37,7 @@ export const etcd: DatabaseDescriptor = {
   },
   url: {
     schemes: { 'http:': false, 'https:': true },
+    defaultPort: 2379,
     example: 'http://etcd1.internal:2379',
     options: [],
     ignored: [],

@@ -22,12 +22,12 @@ import {
   WRITE_MS,
 } from '../existing.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
+import { etcd } from './descriptor.ts';
 import { Leases } from './leases.ts';
 import { hasSpaceAlarm, isSpaceError } from './space.ts';
 
 /** Leases are requested this many writes of each client ahead. A grant takes about as long as one write. */
 const WRITES_AHEAD = 3;
-const DEFAULT_PORT = 2379;
 /** The quota of an etcd that does not report it. Source: the documentation of etcd 3.6, "System limits". */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 
@@ -290,7 +290,7 @@ function createClient({ host, port, isEncrypted, user, password }: Address): Etc
     return file === undefined ? undefined : readNamed(variable, file);
   });
   const secrets = { ...(ca === undefined ? {} : { ca }), ...(cert === undefined ? {} : { cert }), ...(key === undefined ? {} : { key }) };
-  return new EtcdClient(`${isEncrypted ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port ?? DEFAULT_PORT}`, {
+  return new EtcdClient(`${isEncrypted ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port ?? etcd.url.defaultPort}`, {
     user: user ?? (name || null),
     password: password ?? process.env['ETCDCTL_PASSWORD'] ?? rest.join(':'),
     timeoutMs: WRITE_MS,

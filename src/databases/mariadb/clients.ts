@@ -3,12 +3,13 @@
  * variables, and only an option on the command line makes a client skip them. Source: MariaDB's manual, "Configuring MariaDB with
  * Option Files".
  */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
-import { makePrivateDirectory } from '../../io/private-files.ts';
+import { join } from 'node:path';
+import { findInPath } from '../../io/find-in-path.ts';
+import { replaceFile } from '../../io/private-files.ts';
 import { list, shellWord } from '../../lib/text.ts';
-import { isExecutable } from '../programs.ts';
+import type { ClientWrappers } from '../application.ts';
 import { optionsIn } from './existing/option-file.ts';
 
 const TOOLS = ['admin', 'check', 'dump', 'import', 'show', 'slap'];
@@ -17,25 +18,40 @@ const CLIENT_GROUPS = new RegExp(`^(?:client.*|mariadb-client|${CLIENTS.filter((
 /** `socket` is not among them: packages set it, and it counts only for the host `localhost`. */
 const OUTRANKING = ['host', 'port', 'protocol', 'password'];
 
-/** Writes a script for each client in PATH, which runs it without option files, unless its caller names some. */
-export function wrapClients(directory: string): void {
-  makePrivateDirectory(directory);
-  const places = (process.env['PATH'] ?? '').split(delimiter);
-  for (const name of CLIENTS) {
-    const program = places.map((place) => resolve(place, name)).find(isExecutable);
-    if (program === undefined) continue;
-    const script = `#!/bin/sh
+/** It also marks a directory of wrappers, of which PATH has several if the user has several state directories. */
+const PATH_PROGRAM = 'kvctl-path';
+
+/** Runs the next program of its name in PATH without option files, unless its caller names some. */
+const WRAPPER = `#!/bin/sh
+name=\${0##*/} program= rest=$PATH:
+while [ -n "$rest" ] && [ -z "$program" ]; do
+  place=\${rest%%:*} rest=\${rest#*:}
+  file=\${place:-.}/$name
+  if [ -f "$file" ] && [ -x "$file" ] && [ ! -e "$place/${PATH_PROGRAM}" ] && [ ! "$file" -ef "$0" ]; then program=$file; fi
+done
+[ -n "$program" ] || { echo "$name: command not found" >&2; exit 127; }
 case $1 in
-  --defaults-* | --login-path*) exec ${shellWord(program)} "$@" ;;
+  --defaults-* | --login-path*) exec "$program" "$@" ;;
   --no-defaults) shift ;;
 esac
 # MySQL reads ~/.mylogin.cnf even with --no-defaults.
 export MYSQL_TEST_LOGIN_FILE=/dev/null
 # Most tools ignore MYSQL_HOST, and would use the socket of this machine's server.
-exec ${shellWord(program)} --no-defaults --host="\${MYSQL_HOST:-localhost}" "$@"
+exec "$program" --no-defaults --host="\${MYSQL_HOST:-localhost}" "$@"
 `;
-    writeFileSync(join(directory, name), script, { mode: 0o700 });
-  }
+
+/** Writes a wrapper for each client in PATH. Each file is replaced atomically, because another shell may be running it. Throws `io`. */
+export function wrapClients(directory: string): ClientWrappers {
+  const names = CLIENTS.filter((name) => findInPath(name) !== null);
+  const pathProgram = join(directory, PATH_PROGRAM);
+  const script = `#!/bin/sh
+for name in ${names.join(' ')}; do
+  [ "$(command -v "$name")" = ${shellWord(directory)}/"$name" ] || { printf ' %s' ${shellWord(`PATH=${shellWord(directory)}:"$PATH"`)}; exit; }
+done
+`;
+  replaceFile(pathProgram, script, 0o700);
+  for (const name of names) replaceFile(join(directory, name), WRAPPER, 0o700);
+  return { directory, pathProgram };
 }
 
 export function optionFileWarnings(): readonly string[] {
@@ -48,7 +64,9 @@ export function optionFileWarnings(): readonly string[] {
   });
   const loginFile = join(homedir(), '.mylogin.cnf');
   if (existsSync(loginFile)) findings.push(`${loginFile} may set a host`);
-  return findings.map((finding) => `${finding}, so a client that reads this file may reach another server; --no-defaults skips it`);
+  return findings.map(
+    (finding) => `${finding}, so a client that reads this file may reach another server; mariadb, mysql and their tools skip it`,
+  );
 }
 
 function outrankingOptionsIn(file: string): readonly string[] {

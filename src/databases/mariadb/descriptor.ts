@@ -40,6 +40,7 @@ export const mariadb: DatabaseDescriptor = {
   },
   url: {
     schemes: { 'mysql:': false, 'mariadb:': false },
+    defaultPort: 3306,
     example: 'mysql://db1.internal/test',
     options: ['replicas', 'socket', 'ssl-mode', 'ssl-ca', 'ssl-cert', 'ssl-key', 'get-server-public-key'],
     ignored: ['charset'],

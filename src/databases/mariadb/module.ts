@@ -8,6 +8,9 @@ export const mariadb: DatabaseModule = {
   application: {
     scheme: 'mysql',
     frameworkSchemes: ['mysqlgis', 'trilogy'],
+    usualNames: ['MYSQL', 'MARIADB', 'MARIA'],
+    isSql: true,
+    database: APPLICATION,
     path: `/${APPLICATION}`,
     administrator: USERS.admin,
     variablesOf: ({ host, port, password }) => ({ MYSQL_HOST: host, MYSQL_TCP_PORT: `${port}`, MYSQL_PWD: password }),

@@ -20,6 +20,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import { type Address, ONE_HOST } from '../address.ts';
 import { CONNECT_MS } from '../existing.ts';
+import { postgres } from './descriptor.ts';
 import { passwordIn } from './password-file.ts';
 
 /** The name by which the server's administrator recognises the connections. */
@@ -105,7 +106,7 @@ function resolveParameters({ host, port, user, password, database, options }: Ad
     names.flatMap(([name, variable]) => (process.env[variable] ? [[name, process.env[variable]]] : [])),
   );
   const merged: Parameters = { ...environment, ...(service === undefined ? {} : serviceParameters(service)), ...given };
-  const { port: portText = '5432', user: name = userInfo().username, hostaddr, sslrootcert, sslmode } = merged;
+  const { port: portText = `${postgres.url.defaultPort}`, user: name = userInfo().username, hostaddr, sslrootcert, sslmode } = merged;
   if (`${merged.host} ${hostaddr}`.includes(',')) throw new KvctlError('usage', ONE_HOST);
   const directory = SOCKET_DIRECTORIES.find((path) => existsSync(join(path, `.s.PGSQL.${portText}`)));
   const defaultMode = options.get('ssl') === 'true' ? 'require' : 'prefer';

@@ -38,6 +38,7 @@ export const postgres: DatabaseDescriptor = {
   },
   url: {
     schemes: { 'postgres:': false, 'postgresql:': false },
+    defaultPort: 5432,
     example: 'postgres://db1.internal/test',
     options: [
       ...['host', 'hostaddr', 'port', 'user', 'password', 'dbname', 'service', 'passfile', 'connect_timeout', 'options'],

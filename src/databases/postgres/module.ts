@@ -7,6 +7,9 @@ export const postgres: DatabaseModule = {
   application: {
     scheme: 'postgres',
     frameworkSchemes: ['postgis', 'pgsql', 'psql'],
+    usualNames: ['POSTGRES', 'POSTGRESQL', 'POSTGIS', 'PG', 'PGSQL', 'PSQL'],
+    isSql: true,
+    database: APPLICATION,
     path: `/${APPLICATION}`,
     administrator: 'postgres',
     variablesOf: ({ host, port, user, password }) => ({
@@ -21,7 +24,8 @@ export const postgres: DatabaseModule = {
       // The servers have no encryption.
       ...['PGSSLMODE', 'PGSSLNEGOTIATION', 'PGSSLROOTCERT', 'PGSSLCERTMODE', 'PGREQUIRESSL', 'PGCHANNELBINDING', 'PGGSSENCMODE'],
     ],
-    warnings: async () => (await import('./psqlrc.ts')).psqlrcWarnings(),
+    hideClientFiles: async () => (await import('./psqlrc.ts')).hideConnectingFile(),
+    warnings: async () => (await import('./psqlrc.ts')).systemFileWarnings(),
     client: 'psql',
     create: async (port, token) => (await import('./application.ts')).createApplication(port, token),
   },

@@ -37,6 +37,7 @@ export const redis: DatabaseDescriptor = {
   },
   url: {
     schemes: { 'redis:': false, 'valkey:': false, 'rediss:': true, 'valkeys:': true },
+    defaultPort: 6379,
     example: 'redis://cache1.internal',
     options: ['ssl_ca_certs', 'ssl_certfile', 'ssl_keyfile'],
     ignored: [],

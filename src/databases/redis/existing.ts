@@ -30,10 +30,10 @@ import {
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { ReconnectingClient } from '../reconnecting-client.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
+import { redis } from './descriptor.ts';
 import { requirePrimary } from './role.ts';
 import { countSentinels, describeOmittedChecks, fetchWriteGuard, outageOf, redisTopology, restartRisk } from './topology.ts';
 
-const DEFAULT_PORT = 6379;
 /** How long a response may take. `WAIT` may use all of `WRITE_MS`. */
 const RESPONSE_TIMEOUT_MS = WRITE_MS + 1_000;
 /** In a cluster with many shards, finding a key of this node takes many round trips. */
@@ -231,7 +231,7 @@ async function connect(address: Address): Promise<Client> {
   const number = Number(database ?? 0);
   if (!Number.isInteger(number))
     throw new KvctlError('usage', `--database: expected the number of a database after the host, got ${JSON.stringify(database)}`);
-  const socket = { host: host || '127.0.0.1', port: port ?? DEFAULT_PORT, connectTimeout: CONNECT_MS };
+  const socket = { host: host || '127.0.0.1', port: port ?? redis.url.defaultPort, connectTimeout: CONNECT_MS };
   const client = clientOf(isEncrypted ? { ...socket, tls: true, ...readCertificates(address) } : socket, {
     ...(user === null ? {} : { username: user }),
     ...(password === undefined ? {} : { password }),

@@ -10,6 +10,9 @@ export const redis: DatabaseModule = {
   server: redisServer,
   application: {
     scheme: 'redis',
+    usualNames: ['REDIS', 'VALKEY'],
+    isSql: false,
+    database: '0',
     path: '',
     administrator: 'default',
     variablesOf: () => ({}),

@@ -14,6 +14,10 @@ const VARIABLES = {
   PGHOST: '127.0.0.1',
   PGPORT: '8006',
   PGUSER: 'app',
+  MYSQL_HOST: '127.0.0.1',
+  KVCTL_DB_HOST: '127.0.0.1',
+  KVCTL_DB_PORT: '8006',
+  KVCTL_DB_REPLICA_PORT: '8007',
 };
 let directory: string;
 
@@ -111,34 +115,180 @@ test("a URL that a shell builds from kvctl's variable is an address of the clust
 });
 
 test.for([
-  ['export URL="$DATABASE_URL"; migrate && test', true],
-  ['\n  export A="a b" URL=mysql2:$DATABASE_URL\n  migrate | tee log', true],
-  ['set -e; export A=1 && export URL="$URL" && test', true],
-  ['A=1 URL="$DATABASE_URL" \\\n test "a; b" >log', true],
-  ['env URL="$DATABASE_URL" test', true],
-  ['URL="$DATABASE_URL" migrate && test', false],
-  ['URL="$DATABASE_URL" migrate | test', false],
-  ['URL="$DATABASE_URL" test "$(migrate)"', false],
-  ['URL="$DATABASE_URL" psql "$URL"', false],
-  ['URL="$DATABASE_URL"; test', false],
-  ['migrate; export URL="$DATABASE_URL"; test', false],
-  ['(export URL="$DATABASE_URL"; migrate); test', false],
-  ['export URL="$DATABASE_URL" & test', false],
-  ['export NOTE="a URL=b"; test', false],
-  ['echo URL=1', false],
-] as const)('the script %j assigns URL for all its programs: %s', ([script, isAssigned]) => {
+  ['export URL="$DATABASE_URL"; migrate && test', null],
+  ['\n  export A="a b" URL=mysql2:$DATABASE_URL\n  migrate | tee log', null],
+  ['set -e; export A=1 && export URL="$URL" && test', null],
+  ['A=1 URL="$DATABASE_URL" \\\n test "a; b" >log 2>&1', null],
+  ['env URL="$DATABASE_URL" test', null],
+  ['# it\'s a comment\nexport URL="$DATABASE_URL"; test', null],
+  ['cd app; export URL="$DATABASE_URL"; migrate; test', null],
+  ['cd app || exit 1; export URL="$DATABASE_URL"; migrate; test', null],
+  ['cd app && export URL="$DATABASE_URL" &&\n migrate && test 2>&1 | tee log;', null],
+  ['cd app && URL="$DATABASE_URL" test', null],
+  ['export URL="$DATABASE_URL"; cd app && migrate; test', null],
+  ['cd app && export URL="$DATABASE_URL"; test', 'after_cd'],
+  ['set -e; cd app && export A=1 && export URL="$DATABASE_URL" && migrate\ntest', 'after_cd'],
+  ['cd app && export URL="$DATABASE_URL" && migrate || test', 'after_cd'],
+  ['cd app && export URL="$DATABASE_URL" && migrate & test', 'after_cd'],
+  ['cd app && export URL="$DATABASE_URL" && migrate "$(date)"; test "a"', 'after_cd'],
+  ['cd app || export URL="$DATABASE_URL"; test', 'other_syntax'],
+  ['cd "$(migrate)"; export URL="$DATABASE_URL"; test', 'other_syntax'],
+  ['URL="$DATABASE_URL" migrate && test', 'for_one_program'],
+  ['URL="$DATABASE_URL" migrate | test', 'other_syntax'],
+  ['URL="$DATABASE_URL" test "$(migrate)"', 'other_syntax'],
+  ['URL="$DATABASE_URL" psql "$URL"', 'expanded_before'],
+  ['URL="$DATABASE_URL"; test', 'not_exported'],
+  ['migrate; export URL="$DATABASE_URL"; test', 'after_program'],
+  ['(export URL="$DATABASE_URL"; migrate); test', 'other_syntax'],
+  ['export URL="$DATABASE_URL" & test', 'other_syntax'],
+  ['echo URL=1', 'only_argument'],
+] as const)('the script %j assigns URL for all its programs, or has the flaw %s', ([script, reason]) => {
   vi.stubEnv('URL', 'redis://a');
-  expect(find('redis', '/bin/sh', '-c', script).variables).toHaveLength(isAssigned ? 0 : 1);
+  expect(survey(['redis'], '/bin/sh', '-c', script)).toMatchObject(
+    reason === null ? { otherVariables: [], ignored: [] } : { otherVariables: [{ name: 'URL' }], ignored: [{ name: 'URL', reason }] },
+  );
 });
 
 test.for([
-  ['make test URL=', true],
-  ['env A=1 URL= npm test', true],
-  ['env npm test URL=', false],
-  ['npm test URL=', false],
+  ['make|test|URL=', true],
+  ['env|A=1|URL=|npm|test', true],
+  ['env|npm|test|URL=', false],
+  ['npm|test|URL=', false],
+  ['sh|-c|export NOTE="a URL=b"; test', false],
+  ['bash|-euo|pipefail|-c|export URL=; test', true],
+  ['bash|--norc|--rcfile|rc|-e|-O|extglob|+o|history|-lc|export URL=; test', true],
+  ['bash|-c|-e|--|export URL=; test', true],
+  ['bash|-ceo|pipefail|export URL=; test', true],
+  ['bash|--norc|export URL=; test', false],
+  ['bash|-e|test.sh|-c|export URL=; test', false],
+  ['bash|-c|test|export URL=', false],
 ] as const)('the command %j assigns URL: %s', ([line, isAssigned]) => {
   vi.stubEnv('URL', 'redis://a');
-  expect(find('redis', ...line.split(' ')).variables).toHaveLength(isAssigned ? 0 : 1);
+  expect(find('redis', ...line.split('|')).variables).toHaveLength(isAssigned ? 0 : 1);
+});
+
+const writeDotenv = (words: string, file = '.env'): void => writeFileSync(join(directory, file), words.replaceAll(' ', '\n'));
+const refusedBy = (store: StoreName, ...command: string[]): string[] => find(store, ...command).variables.map(({ name }) => name);
+
+test.for([
+  ['DB_HOST=localhost', 'postgres mariadb'],
+  ['TEST_DATABASE_HOST=db.example TEST_DATABASE_PORT=6432', 'postgres mariadb'],
+  ['DB_HOST=::1 DB_PORT=5432', 'postgres'],
+  ['DB_HOST=127.0.0.1 DB_PORT=3306', 'mariadb'],
+  ['DB_HOST=localhost:3306', 'mariadb'],
+  ['DB_HOST=localhost DB_PORT=27017', ''],
+  ['DB_HOST=/var/run/postgresql', 'postgres mariadb'],
+  ['MONGO_DB_HOST=localhost', ''],
+  ['POSTGRES_HOST=db POSTGRES_PORT=15432', 'postgres'],
+  ['PG_HOST=db', 'postgres'],
+  ['PGADMIN_HOST=localhost', ''],
+  ['MYSQL_HOST=db MYSQL_PORT=3306', 'mariadb'],
+  ['MYSQL_HOST=db', 'mariadb'],
+  ['MYSQL_HOST=db MYSQL_TCP_PORT=3306', ''],
+  ['REDIS_HOST=127.0.0.1', 'redis'],
+  ['CACHE_HOST=cache CACHE_PORT=6379', 'redis'],
+  ['SMTP_HOST=localhost SMTP_PORT=25', ''],
+  ['FORWARD_DB_PORT=3306 DB_PORT=5432 REDIS_PORT=6379', ''],
+  ['MYSQL_ROOT_HOST=% MARIADB_ROOT_HOST=172.%', ''],
+  ['DB_HOST= DB_PORT=5432', ''],
+  ['DB_HOST=https://db.example', ''],
+  ['DB_HOST=localhost DB_PORT=8006', ''],
+  ['DB_HOST=db.example DB_PORT=8006', 'postgres mariadb'],
+  [`DB_HOST=\${KVCTL_DB_HOST} DB_PORT=$KVCTL_DB_PORT`, ''],
+  ['KVCTL_DB_HOST=127.0.0.1 KVCTL_DB_PORT=9006', ''],
+] as const)('%s is an address of: %s', ([words, engines]) => {
+  writeDotenv(words);
+  expect((['postgres', 'mariadb', 'redis', 'etcd'] as const).filter((engine) => refusedBy(engine).length > 0).join(' ')).toBe(engines);
+});
+
+test("Laravel's .env is refused only for the database of the cluster", () => {
+  writeDotenv(`APP_URL=http://localhost DB_CONNECTION=mysql DB_HOST=127.0.0.1 DB_PORT=3306 DB_DATABASE=laravel DB_USERNAME=root DB_PASSWORD=
+    SESSION_DRIVER=database QUEUE_CONNECTION=redis CACHE_STORE=redis MEMCACHED_HOST=127.0.0.1 REDIS_CLIENT=phpredis REDIS_HOST=127.0.0.1
+    REDIS_PASSWORD=null REDIS_PORT=6379 MAIL_MAILER=smtp MAIL_HOST=mailpit MAIL_PORT=1025 MAIL_USERNAME=null MAIL_PASSWORD=null PUSHER_HOST=
+    PUSHER_PORT=443 VITE_PUSHER_HOST="\${PUSHER_HOST}" REVERB_HOST=localhost REVERB_PORT=8080 FORWARD_DB_PORT=3307`);
+  expect([refusedBy('mariadb'), refusedBy('redis'), refusedBy('postgres')]).toEqual([['DB_HOST'], ['REDIS_HOST'], []]);
+  const manual = readFileSync(new URL('../../../docs/applications.md', import.meta.url), 'utf8');
+  const [, recipe = ''] = /sh -c '([^']*phpunit)'/.exec(manual) ?? [];
+  expect(refusedBy('mariadb', 'sh', '-c', recipe)).toEqual([]);
+  for (const [name, value] of survey(['mariadb']).assignments.values) expect(recipe).toContain(`${name}="${value}"`);
+});
+
+test('a host and its port may be in different places', () => {
+  writeDotenv('CACHE_HOST=localhost');
+  writeDotenv('CACHE_PORT=6379', '.env.test');
+  expect(find('redis').variables).toEqual([{ name: 'CACHE_HOST', file: '.env' }]);
+  vi.stubEnv('CACHE_PORT', '8006');
+  expect(find('redis')).toEqual(NONE);
+});
+
+test.for([
+  ['export DB_HOST="$KVCTL_DB_HOST" DB_PORT="$KVCTL_DB_PORT"; test', 'db', []],
+  ['export DB_PORT="$KVCTL_DB_PORT"; test', 'localhost', []],
+  ['export DB_PORT="$KVCTL_DB_PORT"; test', 'db', ['DB_HOST']],
+  ['export DB_HOST="$KVCTL_DB_HOST"; test', 'localhost', ['DB_HOST', 'without_port']],
+] as const)('with %j and the host %s, these are refused: %j', ([script, host, expected]) => {
+  writeDotenv(`DB_HOST=${host} DB_PORT=5432`);
+  const { otherVariables, ignored } = survey(['postgres'], 'sh', '-c', script);
+  expect([...otherVariables.map(({ name }) => name), ...ignored.map(({ reason }) => reason)]).toEqual(expected);
+});
+
+test('an emptied host is still refused, because a client would use the local server', () => {
+  writeDotenv('DB_HOST=localhost');
+  vi.stubEnv('DB_HOST', '');
+  expect(survey(['postgres'])).toMatchObject({ otherVariables: [{ file: '.env' }], ignored: [{ name: 'DB_HOST', reason: 'empty_host' }] });
+});
+
+test("the shell's MYSQL_HOST, which kvctl replaces, counts only with MYSQL_PORT", () => {
+  vi.stubEnv('MYSQL_HOST', '127.0.0.1');
+  writeDotenv('MYSQL_PORT=3306');
+  expect(refusedBy('mariadb')).toEqual([]);
+  vi.stubEnv('MYSQL_PORT', '3306');
+  expect(refusedBy('mariadb')).toEqual(['MYSQL_HOST']);
+});
+
+test.for([
+  ['postgres', 'DIRECT_URL=postgres://a', '$DATABASE_URL'],
+  ['postgres', 'READ_REPLICA_URL=postgres://a', '$REPLICA_DATABASE_URL'],
+  ['postgres', 'THREAD_URL=postgres://a', '$DATABASE_URL'],
+  ['postgres', 'READ_WRITE_URL=postgres://a', '$DATABASE_URL'],
+  ['postgres', 'READER_URL=postgresql+asyncpg://a', `postgresql+asyncpg:\${REPLICA_DATABASE_URL#*:}`],
+  ['mariadb', 'URL=mysql2://a', `mysql2:\${DATABASE_URL#*:}`],
+  [
+    'mariadb',
+    'URL=jdbc:mariadb://a',
+    'jdbc:mariadb://$KVCTL_DB_HOST:$KVCTL_DB_PORT/$KVCTL_DB_NAME?user=$KVCTL_DB_USER&password=$KVCTL_DB_PASSWORD',
+  ],
+  ['redis', 'URL=rediss://a', '$DATABASE_URL'],
+  ['mariadb', 'DB_HOST=localhost:3306', '$KVCTL_DB_HOST:$KVCTL_DB_PORT'],
+] as const)('beside %s, %s gets %s, which is then accepted', ([store, line, value]) => {
+  writeDotenv(line);
+  const name = line.replace(/=.*/, '');
+  expect([...survey([store]).assignments.values]).toEqual([[name, value]]);
+  expect(find(store, 'sh', '-c', `export ${name}="${value}"; test`)).toEqual(NONE);
+});
+
+test('a host gets its port, and the variables that the project has for the login and the database', () => {
+  writeDotenv('DB_HOST=a DB_PORT=5432 DB_USER=a DB_NAME=a DB_POOL=5 DB_READ_HOST=a');
+  expect(survey(['postgres']).assignments).toEqual({
+    values: new Map([
+      ['DB_HOST', '$KVCTL_DB_HOST'],
+      ['DB_PORT', '$KVCTL_DB_PORT'],
+      ['DB_USER', '$KVCTL_DB_USER'],
+      ['DB_NAME', '$KVCTL_DB_NAME'],
+      ['DB_READ_HOST', '$KVCTL_DB_HOST'],
+      ['DB_READ_PORT', '$KVCTL_DB_REPLICA_PORT'],
+    ]),
+    newPorts: ['DB_READ_PORT'],
+    lacking: ['password'],
+    needsAdmin: false,
+  });
+});
+
+test('a Makefile may not replace the parts of an address that the shell has pointed to the cluster', () => {
+  writeDotenv('DB_HOST=db DB_PORT=5432 DB_USER=me DB_POOL=5');
+  for (const [name, value] of Object.entries({ DB_HOST: 'localhost', DB_PORT: '8006', DB_USER: 'app', DB_POOL: '5' }))
+    vi.stubEnv(name, value);
+  expect(survey(['postgres'])).toMatchObject({ otherVariables: [], overriddenByUser: ['DB_HOST', 'DB_PORT', 'DB_USER'] });
 });
 
 test('the assignments that the manual shows are not refused', () => {

@@ -27,14 +27,14 @@ test('PostgreSQL: the settings of another server break neither kvctl nor psql, a
     PSQLRC: psqlrc,
   };
   const script = `
-psql -XAt "$REPLICA_DATABASE_URL" -c 'select current_user, current_database(), pg_is_in_recovery()'
+psql -At "$REPLICA_DATABASE_URL" -c 'select current_user, current_database(), pg_is_in_recovery()'
 unset PGOPTIONS
 psql -XAtq -c 'set session_replication_role = replica' -c 'set role app' -c 'select state from pg_stat_replication' -c 'create database fresh template template0'
 psql -XAt fresh -c "select lower('Ä')"`;
   expect(await exec('postgres', ['--admin'], script, env)).toMatchObject({
     exitCode: 0,
     stdout: 'postgres|app|t\nstreaming\nä\n',
-    stderr: expect.stringContaining(`${psqlrc} has \\connect`),
+    stderr: expect.not.stringContaining('warning'),
   });
 });
 

@@ -53,6 +53,13 @@ const FILES = {
     process.env.DATABASE_URL = process.argv[2] || DIRECT_URL || TEST_DATABASE_URL || DATABASE_URL;
     const { fill, empty } = await import('./app.mjs');
     await fill(); await empty(); console.log('emptied'); process.exit();`,
+  // The same suite with a host and a port.
+  'parts.mjs': `process.loadEnvFile('.env');
+    const [scheme, prefix] = process.argv.slice(2);
+    const [host, port, user = '', password, database = ''] = ['HOST', 'PORT', 'USERNAME', 'PASSWORD', 'DATABASE'].map((part) => process.env[prefix + '_' + part]);
+    process.env.DATABASE_URL = scheme + '//' + user + ':' + password + '@' + host + ':' + port + '/' + database;
+    const { fill, empty } = await import('./app.mjs');
+    await fill(); await empty(); console.log('emptied'); process.exit();`,
   Makefile: 'include .env\nexport\ntest:\n\t@"$$NODE" unguarded.mjs\n',
   // A suite with the set-up of the example, and a cleanup.
   'vitest.config.js': read('examples', 'node', 'vitest.config.js'),
@@ -65,8 +72,8 @@ const UNGUARDED = '"$NODE" unguarded.mjs';
 const GUARDED = '"$NODE" node_modules/vitest/vitest.mjs run --no-cache --configLoader native';
 const SOURCE = 'set -a; . ./.env';
 
-test('the guide shows the guard and the set-up of the example before its first command', () => {
-  const [beginning] = read('docs', 'applications.md').split('```sh');
+test('the guide shows the guard and the set-up of the example directly after its first command', () => {
+  const [, beginning] = read('docs', 'applications.md').split('```sh');
   expect(beginning).toContain(read('examples', 'node', 'guard.js'));
   const setUp = read('examples', 'node', 'setup.js');
   expect(beginning).toContain(setUp.replace(/^\/\/.*\n/, '').replace(/^if .*?\) /m, ''));
@@ -140,10 +147,50 @@ describe.each(['postgres', 'mariadb', 'redis'] as const)('%s', (engine) => {
     expect(stderr).not.toContain(new URL(developer.DATABASE_URL).password);
   });
 
+  const PROJECTS = {
+    postgres: [{ prefix: 'DB', parts: 'HOST PORT USERNAME PASSWORD DATABASE' }],
+    mariadb: ['DB', 'MYSQL'].map((prefix) => ({ prefix, parts: 'HOST PORT USERNAME PASSWORD DATABASE' })),
+    redis: ['HOST PORT USERNAME PASSWORD DATABASE', 'HOST PORT PASSWORD'].map((parts) => ({ prefix: 'REDIS', parts })),
+  };
+
+  test.for(PROJECTS[engine].flatMap((project) => ['exec', 'env'].map((command) => ({ ...project, command }))))(
+    '$command refuses $prefix with $parts, and its line leads the suite to the cluster',
+    async ({ prefix, parts, command }) => {
+      // Redis takes a password without a user for that of its administrator.
+      const options = parts.includes('USERNAME') ? [] : ['--admin'];
+      const url = new URL(JSON.parse(await succeed(developerHome, 'env', ...options, '-o', 'json')).variables.DATABASE_URL);
+      const { hostname: HOST, port: PORT, username: USERNAME, password: PASSWORD } = url;
+      const values = Object.entries({ HOST, PORT, USERNAME, PASSWORD, DATABASE: url.pathname.slice(1) });
+      const lines = values.filter(([part]) => parts.includes(part)).map(([part, value]) => `${prefix}_${part}=${value}`);
+      writeFileSync(join(cwd, '.env'), [...lines, 'MAIL_HOST=127.0.0.1', 'MAIL_PORT=2525'].join('\n'));
+      const suite = `"$NODE" parts.mjs ${url.protocol} ${prefix}`;
+
+      const refused = await run(command === 'exec' ? `${EXEC} -- ${suite}` : `eval "$(kvctl env)" && ${suite}`);
+      expect(await rowsOf(developer)).toBe('1');
+      const finding = expect.stringContaining(`kvctl: ${prefix}_HOST in .env leads to another`);
+      expect(refused).toMatchObject({ exitCode: command === 'exec' ? 125 : 1, stdout: '', stderr: finding });
+      for (const value of [HOST, PORT, PASSWORD]) expect(refused.stderr).not.toContain(value);
+
+      const [line = '', ...further] = refused.stderr.match(/(?<=^ {4}).*/gm) ?? [];
+      expect(further).toEqual([]);
+      // The variables are loaded again, which the shell must allow after the line.
+      const pasted =
+        command === 'exec' ? line.replace('kvctl exec …', EXEC).replace('COMMAND', suite) : `${line} && kvctl env >&2 && ${suite}`;
+      await run('"$NODE" migrate.mjs', cluster);
+      const ran = await run(pasted);
+      expect(ran, ran.stderr).toMatchObject({ exitCode: 0, stdout: 'emptied' });
+      expect(ran.stderr).not.toContain('nothing connected to DATABASE_URL');
+      expect([await rowsOf(developer), await rowsOf(cluster)]).toEqual(['1', command === 'env' ? '0' : '1']);
+
+      await run(suite);
+      expect(await rowsOf(developer), 'without kvctl, the suite empties the table').toBe('0');
+    },
+  );
+
   test('a Makefile that includes .env runs a suite without a guard on the cluster', async (ctx) => {
     if (findInPath('make') === null) ctx.skip('needs make');
     writeDotenv('DATABASE_URL', 'DIRECT_URL', 'TEST_DATABASE_URL');
-    const ran = await run(`DIRECT_URL= ${EXEC} -- sh -c 'export TEST_DATABASE_URL="$DATABASE_URL"; make -s test'`);
+    const ran = await run(`DIRECT_URL= ${EXEC.replace('--hold', '')} -- sh -c 'export TEST_DATABASE_URL="$DATABASE_URL"; make -s test'`);
     expect(await rowsOf(developer)).toBe('1');
     expect(ran).toMatchObject({ exitCode: 0, stdout: 'emptied' });
   });

@@ -108,8 +108,8 @@ describe('exec', () => {
       way: 'a script sources .env, and connects to the replica',
       line: `${EXEC} -- sh -c 'set -a; . ./.env; sh test.sh'`,
       files: { ...DOTENV, ...TEST },
-      code: 0,
-      message: PRIMARY_UNUSED,
+      code: 125,
+      message: `nothing connected to DATABASE_URL, ${CLUSTER_UNUSED}`,
     },
     {
       way: '.zshenv sets the variable',
@@ -141,16 +141,40 @@ describe('exec', () => {
     expect(result.stderr).not.toContain('nothing connected to REPLICA_DATABASE_URL');
   });
 
+  test.for([
+    { option: '--hold', exitCode: 125, message: `kvctl: nothing connected to REPLICA_DATABASE_URL, ${CLUSTER_UNUSED}` },
+    { option: '--delay 0', exitCode: 0, message: 'warning: nothing connected to REPLICA_DATABASE_URL' },
+  ])('with $option, exits with $exitCode if only a migration has used the cluster', async ({ option, exitCode, message }, ctx) => {
+    const line = `${EXEC} ${option} -- sh -c 'sh ask.sh >/dev/null && . ./.env && sh ask.sh'`;
+    const result = await attempt(ctx, 'sh', line, { files: { ...DOTENV, ...ASK } });
+    expect(result).toEqual({ reached: "the developer's server", exitCode, stderr: expect.stringContaining(message) });
+  });
+
+  test.for(['kvctl kill n2 && kvctl restart n2', 'kvctl promote n2'])(
+    'with --hold, a test of `%s` needs no replica',
+    async (fault, ctx) => {
+      const line = `${EXEC} --hold -- sh -c '{ ${fault}; } >/dev/null 2>&1 && sh ask.sh'`;
+      expect(await attempt(ctx, 'sh', line, { files: { ...DOTENV, ...ASK } })).toEqual(WITHOUT_WARNING);
+    },
+  );
+
+  test('says why an assignment does not count', async (ctx) => {
+    const line = `${EXEC} -- bash -euo pipefail -c 'cd . && export DIRECT_URL="$DATABASE_URL"; ${ask('DIRECT_URL').replaceAll("'", '"')}'`;
+    const reason = 'The assignment of DIRECT_URL does not count, because a later command runs without it if cd fails';
+    const result = await attempt(ctx, 'sh', line, { env: { DIRECT_URL: 'OTHER' } });
+    expect(result).toEqual({ reached: 'nothing', exitCode: 125, stderr: expect.stringContaining(reason) });
+  });
+
   test('keeps the exit code 0 if the count of connections is unknown', async (ctx) => {
     const result = await attempt(ctx, 'sh', `${EXEC} -- kvctl down`, { files: DOTENV });
     expect(result).toMatchObject({ exitCode: 0, stderr: expect.not.stringContaining('nothing connected') });
   });
 
-  test('refuses a second variable, and its advice assigns, empties and keeps the variable, also in a Makefile', async (ctx) => {
+  test('refuses a second variable, which the user can assign as advised, empty or keep, also in a Makefile', async (ctx) => {
     const files = {
       '.env': 'DATABASE_URL=OTHER\nDIRECT_URL=OTHER\n',
       Makefile: 'include .env\nexport\ntest:\n\tsh test.sh\n',
-      'test.sh': `{ [ -z "$DIRECT_URL" ] || ${ask('DIRECT_URL')}; } && ${READ_REPLICA}`,
+      'test.sh': `{ [ -z "$DIRECT_URL" ] || ${ask('DIRECT_URL')}; } && ${ask('DATABASE_URL')} >/dev/null && ${READ_REPLICA}`,
     };
     const project = { files, env: { DIRECT_URL: 'OTHER' }, needs: 'make' };
     const refused = await attempt(ctx, 'sh', `${EXEC} -- make -s`, project);
@@ -158,8 +182,9 @@ describe('exec', () => {
     expect(refused).toEqual({ reached: 'nothing', exitCode: 125, stderr: expect.stringContaining(finding) });
 
     const results = [];
-    for (const advice of advisedIn(refused.stderr)) {
-      const line = advice.replace(/…$/, '… -- COMMAND').replace(/(npx )?kvctl exec …/, EXEC);
+    const others = ['DIRECT_URL= kvctl exec … -- COMMAND', `kvctl exec … -- sh -c 'export DIRECT_URL="$DIRECT_URL"; COMMAND'`];
+    for (const advice of [...advisedIn(refused.stderr), ...others]) {
+      const line = advice.replace(/(npx )?kvctl exec …/, EXEC);
       const { reached, exitCode } = await attempt(ctx, 'sh', line.replace('COMMAND', 'make -s'), project);
       results.push([reached, exitCode]);
     }
@@ -271,9 +296,23 @@ describe('env', () => {
     expect(await attempt(ctx, 'sh', line, project)).toMatchObject({ reached: 'the cluster', exitCode: 0 });
   });
 
-  test('keeps a variable that is emptied only for kvctl, and does not set MAKEFLAGS', async (ctx) => {
-    const line = `eval "$(QUEUE_URL= kvctl env)" && test -z "$MAKEFLAGS" && ${ask('QUEUE_URL')}`;
-    const { reached } = await attempt(ctx, 'sh', line, { env: { QUEUE_URL: 'OTHER', MAKEFLAGS: '' } });
+  test.for(['.psqlrc', 'VERSIONED'])('psql does not follow the \\connect of %s, as under exec', async (file, ctx) => {
+    const version = /\d+/.exec((await execa('psql', ['--version'])).stdout)?.[0];
+    const files = { [file.replace('VERSIONED', `.psqlrc-${version}`)]: '\\connect OTHER\n', 'test.sh': "psql -qAt -c 'show port'" };
+    const reached = async (command: string): Promise<string> =>
+      (await attempt(ctx, 'sh', `export PSQLRC="$PWD/.psqlrc"; ${command} sh test.sh`, { files })).reached;
+    const ways = [`${RECOMMENDED} && PSQLRC=.psqlrc`, `${RECOMMENDED} && ${RECOMMENDED} &&`, `${EXEC} --followers 0 --`];
+    expect(await Promise.all(ways.map(reached))).toEqual(["the developer's server", 'the cluster', 'the cluster']);
+  });
+
+  test('psql still reads a start-up file without \\connect', async (ctx) => {
+    const line = `export PSQLRC="$PWD/rc"; ${RECOMMENDED} && psql -q -c 'show port'`;
+    expect((await attempt(ctx, 'sh', line, { files: { rc: '\\a\n\\t\n' } })).reached).toBe('the cluster');
+  });
+
+  test('keeps a variable that is emptied only for kvctl, and does not set MAKEFILES', async (ctx) => {
+    const line = `eval "$(QUEUE_URL= kvctl env)" && test -z "$MAKEFILES" && ${ask('QUEUE_URL')}`;
+    const { reached } = await attempt(ctx, 'sh', line, { env: { QUEUE_URL: 'OTHER' } });
     expect(reached).toBe("the developer's server");
   });
 });

@@ -11,6 +11,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { Address } from '../../address.ts';
 import { CONNECT_MS, readNamed } from '../../existing.ts';
 import { Connection, hasErrno, type Target } from '../connection.ts';
+import { mariadb } from '../descriptor.ts';
 import { readOptionFile } from './option-file.ts';
 
 export interface Place {
@@ -18,7 +19,7 @@ export interface Place {
   readonly port: number;
 }
 
-export const DEFAULT_PORT = 3306;
+export const DEFAULT_PORT = mariadb.url.defaultPort;
 export const ACCESS_DENIED = 1045;
 const MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'];
 
