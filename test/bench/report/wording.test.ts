@@ -71,7 +71,7 @@ test.each(Object.entries(MARKS))('the wording of the mark of %s decides nothing'
 
 test('a run of an older version, which has only the sentences, gets the codes on which decisions depend', () => {
   const reasons = [
-    'the load had ended 1.50 s before "kill n4", so it does not show the effect: use a longer load',
+    'the load had ended 1.50 s before "kill n4" was done, so it does not show the effect: use a longer load',
     'the mean is far above the curve that fits, and this machine was busy: close other programs and run again',
     'n2 went away meanwhile',
   ];

@@ -32,7 +32,7 @@ export const caveatSchema = z.discriminatedUnion('code', [
   z.object({ code: z.literal('throttled'), processors: z.number() }),
   /** `command` measures the same cluster without syncs; absent for a database. */
   z.object({ code: z.literal('slow_disk'), command: z.string().optional() }),
-  /** A fault began `late_ms` after the last response. */
+  /** A fault was done `late_ms` after the last response. */
   z.object({ code: z.literal('late_fault'), action: z.string(), late_ms: z.number() }),
   /** A reason of which only the sentence is known. */
   z.object({ code: z.literal('recorded'), text: z.string() }),
@@ -136,7 +136,7 @@ function describeCaveat(caveat: Caveat): string {
     case 'slow_disk':
       return `the disk is slow, and every write waits for its fsync: ${caveat.command === undefined ? 'use longer delays, or set KVCTL_HOME to a faster disk' : `measure without it with \`${caveat.command}\``}`;
     case 'late_fault':
-      return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}", so it does not show the effect: use a longer load`;
+      return `the load had ended ${formatMs(caveat.late_ms)} before "${caveat.action}" was done, so it does not show the effect: use a longer load`;
     case 'short_delays':
       return caveat.is_queued ? QUEUED : OVERLOADS.short_delays.join(': ');
     case 'recorded':

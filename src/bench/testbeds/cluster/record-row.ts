@@ -74,7 +74,7 @@ export function recordRow(context: StepContext, step: MeasureStep, observed: Loa
     elapsedMs: load.elapsedMs,
     offeredMs: load.offeredMs,
     dropped: load.dropped,
-    outsideCaveats: [...after.changes, ...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
+    outsideCaveats: [...after.changes, ...after.throttling, ...lateFaultCaveats(load)],
   });
   const row = { ...summary, ...observed.away };
   const { atLastAck, settled, comparedAtMs } = parity;
@@ -152,7 +152,7 @@ function segmentInput(step: MeasureStep, { load, after }: LoadObservations, segm
     actionsMs: step.during.map(({ atMs }) => atMs - fromMs),
     trace,
     lag,
-    outsideCaveats: [...after.throttling, ...lateFaultCaveats(step.during, load.elapsedMs)],
+    outsideCaveats: [...after.throttling, ...lateFaultCaveats(load)],
     elapsedMs: toMs - fromMs,
     offeredMs: load.offeredMs === null ? null : Math.min(load.offeredMs, toMs) - fromMs,
     dropped: isLast ? load.dropped : 0,
