@@ -17,7 +17,7 @@ import {
 } from './operation-checks.ts';
 
 const ONLY_GATEWAY: readonly ChangeName[] = ['catchUp', 'hold', 'endHold', 'getStamps', 'turnSnapshotsOn', 'collectSnapshot'];
-const PAST_FAST_PATH = { 'If-None-Match': '"9.9"' };
+const CONDITIONAL = { 'If-None-Match': '"9.9"' };
 
 test.each(CHANGES)('the sample of %s has every parameter of the table', (name) => {
   const { query = {}, body }: Operation = OPERATIONS[name];
@@ -26,11 +26,11 @@ test.each(CHANGES)('the sample of %s has every parameter of the table', (name) =
   if (typeof body === 'object') expect(Object.keys(SAMPLES[name].body)).toEqual(Object.keys(schemas[body.schema].shape));
 });
 
-test('a node drops no part of a request, on its fast path or in Koa', async () => {
+test('a node drops no part of a request, with or without a conditional header', async () => {
   await using cluster = await startHere({ followers: 2, quorum: 1, environment: { FAULT_INJECTION: 'on', STORE: 'sqlite' } });
   const send = senderFor(cluster, TOKEN);
   for (const name of CHANGES.filter((each) => !ONLY_GATEWAY.includes(each))) await expectNothingDropped(send, name);
-  await expectNothingDropped(send, 'putKey', PAST_FAST_PATH);
+  await expectNothingDropped(send, 'putKey', CONDITIONAL);
   await expectReadsToReport(send);
 });
 
@@ -67,7 +67,7 @@ test('a response lists a dry run that is turned off, and up to 100 ignored names
   expect(await ignoredOf(['dry_run'], { 'x-dry-run': 'false' })).toEqual(['x-dry-run', 'dry_run']);
   expect(await send('DELETE', '/kv/a', '', { 'x-dry-run': ['false', 'true'] })).toMatchObject({ status: 400 });
   const names = Array.from({ length: 100 }, (_, index) => `${index}`.padEnd(100, 'x'));
-  for (const headers of [{}, PAST_FAST_PATH]) {
+  for (const headers of [{}, CONDITIONAL]) {
     expect(await ignoredOf(names, headers)).toEqual(names);
     expect(await ignoredOf([...names, 'a'], headers)).toEqual([...names, '…']);
     expect(await ignoredOf([`${names[0]}x`], headers)).toEqual([`${names[0]}…`]);

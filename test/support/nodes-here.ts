@@ -2,6 +2,7 @@
  * Starts nodes within this process, with real sockets. That takes milliseconds, and `npm run test:mutants` can tell which mistakes in them a test notices.
  * Use `RealCluster` where a node is killed or paused.
  */
+import type { Middleware } from 'koa';
 import { onTestFinished } from 'vitest';
 import { startNode } from '../../src/store/node/node.ts';
 import { configOf } from './node-config.ts';
@@ -12,9 +13,9 @@ export interface NodeHere {
   stop(): Promise<number>;
 }
 
-export async function startNodeHere({ environment }: RealNode): Promise<NodeHere> {
+export async function startNodeHere({ environment }: RealNode, middleware: readonly Middleware[] = []): Promise<NodeHere> {
   const ended = Promise.withResolvers<number>();
-  const node = await startNode(configOf({ LOG_LEVEL: 'fatal', ...environment }), ended.resolve);
+  const node = await startNode(configOf({ LOG_LEVEL: 'fatal', ...environment }), ended.resolve, middleware);
   return {
     stop: async () => {
       await node.shutDown('the end of the test');
@@ -24,10 +25,10 @@ export async function startNodeHere({ environment }: RealNode): Promise<NodeHere
 }
 
 /** Returns when the leader accepts writes and all followers have caught up. */
-export async function startHere(options: RealClusterOptions): Promise<RealCluster> {
+export async function startHere(options: RealClusterOptions, middleware: readonly Middleware[] = []): Promise<RealCluster> {
   const cluster = await RealCluster.plan(options);
   const nodes: NodeHere[] = [];
-  for (const node of cluster.nodes) nodes.push(await startNodeHere(node));
+  for (const node of cluster.nodes) nodes.push(await startNodeHere(node, middleware));
   const removeFiles = cluster[Symbol.asyncDispose].bind(cluster);
   cluster[Symbol.asyncDispose] = async () => {
     await Promise.all(nodes.map((node) => node.stop()));

@@ -19,6 +19,7 @@ import { authorizer, hostChecker, proofFor } from '../../store/node/auth.ts';
 import { Bodies } from '../../store/node/body.ts';
 import { CommonMetrics, METRICS_TYPE } from '../../store/node/metrics.ts';
 import type { Handlers, Input } from '../../store/node/operation-routes.ts';
+import { keyNotFound } from '../../store/node/response.ts';
 import { requestedWrite, writeHeaders, writeResponse } from '../../store/node/routes/write.ts';
 import { isInPage } from '../../store/node/store/key-order.ts';
 import { formatSeq, seqOf } from '../engine.ts';
@@ -133,12 +134,7 @@ function keyHandlers({ gateway, node, id, metrics, lacksToken }: RouteContext): 
     // The leader is checked again after the read, because a promotion may have closed it while the read was under way.
     if (read === 'committed') await gateway.requireOpenLeader(node, timeoutMs);
     const silentMs = lostContactMs(gateway.leaderSilentMs(node));
-    if (row === null)
-      throw new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${id}`, {
-        key,
-        leader_silent_ms: silentMs,
-        ...(isPending && { pending_version: null }),
-      });
+    if (row === null) throw keyNotFound(key, id, { leader_silent_ms: silentMs, ...(isPending && { pending_version: null }) });
     // A foreign value was written by an application, so kvctl's version does not identify it.
     if (!row.isForeign) context.set('etag', entityTag(formatSeq(row.seq)));
     // The value is JSON text already, so the response is built as text, by adding fields to the item.

@@ -1,12 +1,11 @@
 /** The Koa application of a node and of a database's gateway: errors, the token, unknown routes, and the operations. */
-import type { IncomingMessage } from 'node:http';
-import Router from '@koa/router';
+import Router, { type RouterContext } from '@koa/router';
 import Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';
-import { needsToken } from '../api/operations.ts';
-import { type Authorize, refuseForeignPost } from './auth.ts';
-import { addOperations, type Handlers, type RequestRules } from './operation-routes.ts';
-import { type ErrorFormat, nativeErrorFormat, sendError } from './response.ts';
+import { KEY_PREFIX } from '../api/key.ts';
+import { KEY_PATH, needsToken } from '../api/operations.ts';
+import { type Handlers, operationRoutes, type RequestRules, type Route } from './operation-routes.ts';
+import { type ErrorFormat, replyWithError } from './response.ts';
 
 export const ROUTE_HINT = "kvctl's docs/http.md lists the calls";
 
@@ -24,19 +23,17 @@ const MAIN_ROUTES = {
 interface ApiAppOptions extends RequestRules {
   /** Adds the routes that are not public. */
   readonly addInternalRoutes?: (router: Router) => void;
-  readonly authorize: Authorize;
+  /** Runs before the token is checked, so it may serve routes that need none. What it throws becomes an error response. */
+  readonly beforeRoutes?: readonly Koa.Middleware[];
   /** Turns what a route has thrown into the error for the client. */
   readonly errorFor: (thrown: unknown) => KvctlError;
   /** The format of the errors for an unknown path or method. */
   readonly formatRouteError?: ErrorFormat;
-  /** Returns the methods that are served without the router. */
-  readonly otherMethodsAt?: (request: IncomingMessage, path: string) => readonly string[];
   /** Returns the advice for an unknown path. */
   readonly hintFor?: (path: string) => string;
 }
 
 export function createApiApp(handlers: Handlers, options: ApiAppOptions): Koa {
-  const router = new Router({ strict: true, sensitive: true });
   const aboutApi: Handlers = {
     getIndex: () => ({ service: SERVICE, routes: MAIN_ROUTES, more: options.hintFor?.('/') ?? ROUTE_HINT }),
     getOpenApi: async (_, { host, headers }) => {
@@ -46,37 +43,48 @@ export function createApiApp(handlers: Handlers, options: ApiAppOptions): Koa {
       return JSON.stringify(describeApi(host === '' ? '/' : `${scheme}://${host}`));
     },
   };
-  addOperations(router, { ...aboutApi, ...handlers }, options);
+  const routes = operationRoutes({ ...aboutApi, ...handlers }, options);
+  const router = routerOf(routes);
   options.addInternalRoutes?.(router);
   const app = new Koa();
   app.silent = true;
-  app.use(async (context, next) => {
-    try {
-      await next();
-    } catch (thrown) {
-      context.respond = false;
-      const error = options.errorFor(thrown);
-      const isRouteError = error.code === 'not_found' || error.code === 'method_not_allowed';
-      sendError(context.res, error, isRouteError ? options.formatRouteError : nativeErrorFormat);
-    }
-  });
-  app.use(async (context, next) => {
+  app.use((context, next) => next().catch((thrown) => replyWithError(context, options.errorFor(thrown))));
+  for (const middleware of options.beforeRoutes ?? []) app.use(middleware);
+  app.use(keyShortcut(routes));
+  app.use((context, next) => {
     if (needsToken(context.path)) options.authorize(context.req);
-    const error = unknownRouteError(router, context, options);
-    if (error !== null) throw error;
-    refuseForeignPost(context.req, options.authorize);
-    await next();
+    return next();
   });
   app.use(router.routes());
+  app.use((context) => replyWithError(context, unknownRouteError(context as RouterContext, options), options.formatRouteError));
   return app;
 }
 
-/** Returns the error for a path or method that does not exist, or null if both exist. */
-function unknownRouteError(router: Router, { method, path, req }: Koa.Context, options: ApiAppOptions): KvctlError | null {
-  const routed = router.stack.filter((layer) => layer.match(path)).flatMap((layer) => layer.methods);
-  const allowed = [...routed, ...(options.otherMethodsAt?.(req, path) ?? [])];
-  if (allowed.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${options.hintFor?.(path) ?? ROUTE_HINT}`, { path });
-  if (allowed.includes(method)) return null;
-  const allow = [...new Set(allowed)].join(', ');
+/** A placeholder at the end of a path, as in `/kv/{key}`, also matches slashes. Its handler decodes it. */
+export function routerOf(routes: readonly Route[]): Router {
+  const router = new Router({ strict: true, sensitive: true });
+  for (const { method, path, serve } of routes) {
+    const [prefix = '', placeholder] = path.split('{');
+    const verb = method.toLowerCase() as Lowercase<Route['method']>;
+    router[verb](placeholder === undefined ? path : new RegExp(`^${RegExp.escape(prefix)}`), serve);
+  }
+  return router;
+}
+
+/** Chooses the route of a request for a key, because the router would test all paths first. The router has these routes, too. */
+function keyShortcut(routes: readonly Route[]): Koa.Middleware {
+  const byMethod = new Map<string, Koa.Middleware>(
+    routes.filter(({ path }) => path === KEY_PATH).map(({ method, serve }) => [method, serve]),
+  );
+  return (context, next) => {
+    const serve = context.path.startsWith(KEY_PREFIX) ? byMethod.get(context.method) : undefined;
+    return serve === undefined ? next() : serve(context, next);
+  };
+}
+
+/** Returns the error for a request that no route has served. `matched` has the routes of all routers that have its path. */
+function unknownRouteError({ method, path, matched = [] }: RouterContext, { hintFor }: ApiAppOptions): KvctlError {
+  if (matched.length === 0) return new KvctlError('not_found', `no such path: ${path}; ${hintFor?.(path) ?? ROUTE_HINT}`, { path });
+  const allow = [...new Set(matched.flatMap(({ methods }) => methods))].join(', ');
   return new KvctlError('method_not_allowed', `expected ${allow} for ${path}, got ${method}`, { allow });
 }

@@ -1,15 +1,12 @@
-/**
- * The HTTP server of a node. A request goes to the first of three handlers that has its route: the API of a lab assignment (a "dialect",
- * dialect.ts), the fast path for the two most frequent routes (fast-path.ts), or a Koa application.
- */
+/** The HTTP server of a node. One Koa application serves all of its requests, except the upgrade to a replication stream. */
 
 import type { IncomingMessage, Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type Koa from 'koa';
 import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
-import { INTERNAL_PATHS } from '../api/internal.ts';
 import { DIALECTS } from '../api/labs/all.ts';
+import { conditionHeaders } from '../api/misplaced-conditions.ts';
 import { maxBodyBytes } from '../api/value.ts';
 import { Prover } from '../handshake/proof.ts';
 import { receiverCheck } from './addressed.ts';
@@ -21,15 +18,15 @@ import { BrokenRequests } from './broken-requests.ts';
 import type { NodeConfig } from './config.ts';
 import { errorFor, type NodeContext, type NodeParts } from './context.ts';
 import { DialectRoutes, isNative } from './dialect.ts';
-import { fastPathRoutes, isForStream, isPlainPut, streamReceiver } from './fast-path.ts';
 import type { Handlers } from './operation-routes.ts';
-import { otherProtocolRoutes } from './other-protocol.ts';
+import { refuseOtherProtocols } from './other-protocol.ts';
 import { asKvctlError, nativeErrorFormat } from './response.ts';
 import { adminHandlers, faultHandlers } from './routes/admin.ts';
 import { internalRoutes } from './routes/internal.ts';
 import { kvHandlers } from './routes/kv.ts';
 import { promoteHandlers } from './routes/promote.ts';
 import { statusHandlers } from './routes/status.ts';
+import { isForStream, streamReceiver } from './stream-receiver.ts';
 import { Streams } from './streams.ts';
 
 /**
@@ -38,7 +35,8 @@ import { Streams } from './streams.ts';
  */
 const MIN_BODY_BUDGET_BYTES = 64 * 1024 * 1024;
 
-export function createApp(parts: NodeParts): Server {
+/** @param middleware runs in front of the node's own middleware */
+export function createApp(parts: NodeParts, middleware: readonly Koa.Middleware[]): Server {
   const { config, runtime, log } = parts;
   const { window, batchBytes } = config.limits;
   const bodyBudgetBytes = Math.max(MIN_BODY_BUDGET_BYTES, 4 * maxBodyBytes(config.maxValueBytes), 4 * window * batchBytes);
@@ -55,9 +53,8 @@ export function createApp(parts: NodeParts): Server {
   const formatError = dialect?.formatError ?? nativeErrorFormat;
   const brokenRequests = new BrokenRequests(formatError);
   const checkHost = hostChecker(config, () => runtime.replica.members);
-  const serveWithKoa = koaApp(node, prover, dialect).callback();
-  const serveFastPath = fastPathRoutes(node);
-  const refuseOtherProtocol = otherProtocolRoutes(node);
+  const app = koaApp(node, prover, dialect);
+  app.middleware.unshift(...middleware);
   const server = createApiServer({
     checkHost,
     brokenRequests,
@@ -65,17 +62,13 @@ export function createApp(parts: NodeParts): Server {
     formatErrorOf: (request) => (isNative(request) ? nativeErrorFormat : formatError),
     mayOverlap: arePuts,
     isUpgrade: isForStream,
-    serve: (request, response) => {
-      const isHandled = dialect?.serve(request, response) || serveFastPath(request, response) || refuseOtherProtocol(request, response);
-      if (!isHandled) void serveWithKoa(request, response);
-    },
+    serve: app.callback(),
   });
   // Node 24.0 to 24.8 lacks `shouldUpgradeCallback`, so it accepts no replication stream. The leader then sends ordinary requests.
   if (!/^24\.[0-8]\./.test(process.versions.node)) server.on('upgrade', upgradeHandler(node, checkHost, brokenRequests));
   return server;
 }
 
-/** Returns the Koa application, which serves all routes except those of the fast path and of a lab's API. */
 function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes | null): Koa {
   const handlers = {
     ...proofHandler(prover, node),
@@ -88,19 +81,13 @@ function koaApp(node: NodeContext, prover: Prover | null, dialect: DialectRoutes
   return createApiApp(handlers, {
     bodies: node.bodies,
     maxValueBytes: node.config.maxValueBytes,
+    beforeRoutes: [...(dialect === null ? [] : [dialect.middleware()]), refuseOtherProtocols(node)],
     addInternalRoutes: (router) => internalRoutes(router, node),
     authorize: node.authorize,
     errorFor: (thrown) => errorFor(thrown, node.log),
     formatRouteError: dialect?.formatError ?? nativeErrorFormat,
-    otherMethodsAt: (request, path) => methodsOutsideKoa(request, path, dialect),
     hintFor: (path) => `${dialect === null ? ROUTE_HINT : `this node answers ${dialect.routeList}`}${dialectHint(path, node.config)}`,
   });
-}
-
-/** Returns the methods of the fast path and of a lab's API. */
-function methodsOutsideKoa(request: IncomingMessage, path: string, dialect: DialectRoutes | null): readonly string[] {
-  const labMethods = dialect?.methodsAt(request, path) ?? [];
-  return [...(path === INTERNAL_PATHS.replicate ? ['POST'] : []), ...labMethods, ...(labMethods.includes('GET') ? ['HEAD'] : [])];
 }
 
 /** Returns the handler for HTTP upgrades, which turns a leader's connection into a replication stream. */
@@ -143,5 +130,5 @@ function dialectHint(path: string, { dialect: served, managedCluster, store }: N
 
 /** Plain PUTs may overlap, because each gets its version as soon as its body has arrived, which keeps them in order. */
 function arePuts(earlier: IncomingMessage, request: IncomingMessage): boolean {
-  return isPlainPut(earlier) && isPlainPut(request);
+  return [earlier, request].every(({ method, headers }) => method === 'PUT' && conditionHeaders(headers).length === 0);
 }

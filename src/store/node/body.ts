@@ -26,7 +26,14 @@ export class Bodies {
   /** Resolves to the text. It never settles if the client has disconnected. */
   text(request: IncomingMessage, maxBytes: number): Promise<string> {
     return new Promise((resolve, reject) => {
-      this.read(request, maxBytes, (text, error) => (error === null ? resolve(text) : reject(error)));
+      const wrongType = mediaTypeError(request);
+      if (wrongType !== null) return reject(wrongType);
+      this.#collect(request, maxBytes, (chunks, refusal) => {
+        if (refusal !== null) return reject(refusal);
+        const text = textOf(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
+        if (text === null) reject(notUtf8());
+        else resolve(text);
+      });
     });
   }
 
@@ -39,18 +46,6 @@ export class Bodies {
         if (refusal === null) resolve(decodeLeniently(Buffer.concat(chunks)));
         else reject(refusal);
       });
-    });
-  }
-
-  /** Calls back once, with the text or with an error, but not if the client has disconnected. */
-  read(request: IncomingMessage, maxBytes: number, done: (text: string, error: KvctlError | null) => void): void {
-    const wrongType = mediaTypeError(request);
-    if (wrongType !== null) return done('', wrongType);
-    this.#collect(request, maxBytes, (chunks, refusal) => {
-      if (refusal !== null) return done('', refusal);
-      const text = textOf(chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks));
-      if (text === null) done('', notUtf8());
-      else done(text, null);
     });
   }
 

@@ -1,6 +1,5 @@
 /** What all calls of a node work with, whatever API they belong to. */
 
-import type { ServerResponse } from 'node:http';
 import type { Log } from '../../io/log.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import type { MemberChange } from '../api/members.ts';
@@ -9,7 +8,7 @@ import type { Authorize } from './auth.ts';
 import type { Bodies } from './body.ts';
 import type { NodeConfig } from './config.ts';
 import type { Metrics } from './metrics.ts';
-import { asKvctlError, type ErrorFormat, sendError } from './response.ts';
+import { asKvctlError } from './response.ts';
 import type { Runtime } from './runtime.ts';
 import type { Streams } from './streams.ts';
 
@@ -42,9 +41,4 @@ export function errorFor(thrown: unknown, log: Log): KvctlError {
   const error = asKvctlError(thrown);
   if (error.code === 'internal') log.error({ err: thrown }, 'request failed');
   return error;
-}
-
-/** Answers a request with what was thrown. */
-export function fail(response: ServerResponse, thrown: unknown, log: Log, formatError?: ErrorFormat): void {
-  sendError(response, errorFor(thrown, log), formatError);
 }

@@ -5,25 +5,25 @@
  * The native API remains available at all paths that the lab does not use, and at every path with the header in api/dialect-header.ts.
  * Requests between nodes are always native. Values are always strings, as in the labs.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { pipeline } from 'node:stream';
+import type { IncomingMessage } from 'node:http';
+import type Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { DIALECT_HEADER, NATIVE } from '../api/dialect-header.ts';
 import { checkedKey } from '../api/key.ts';
-import { callText, matchPath, matchRequest, successTemplate } from '../api/labs/call.ts';
+import { callText, matchRequest, successTemplate } from '../api/labs/call.ts';
 import { type Dialect, type DialectCall, type DialectResponse, PLACEHOLDERS } from '../api/labs/dialect.ts';
 import { type Bindings, type Piece, piecesOf, renderPieces, type Texts } from '../api/labs/template.ts';
 import { conditionHeaders, refuseConditions, refuseConditionsInBody } from '../api/misplaced-conditions.ts';
 import { quorumIn } from '../api/parameters.ts';
 import { maxBodyBytes, storedText } from '../api/value.ts';
-import type { WriteSuccess } from '../core/message.ts';
 import type { Version } from '../core/version.ts';
-import { fail, type NodeContext } from './context.ts';
+import { routerOf } from './api-app.ts';
+import { errorFor, type NodeContext } from './context.ts';
 import { dumpText, type FollowerDump, fetchFollowerDumps } from './dialect-dump.ts';
-import type { RouteHandler } from './fast-path.ts';
-import { type ErrorFormat, send } from './response.ts';
+import { type ErrorFormat, keyNotFound, reply, replyWithError } from './response.ts';
+import { commit } from './routes/kv.ts';
 import { healthOf } from './routes/status.ts';
 import { serverTiming, writeError } from './routes/write.ts';
 import type { Runtime } from './runtime.ts';
@@ -37,12 +37,11 @@ interface LabRoute {
   readonly pieces: readonly Piece[];
 }
 
-/** A request that has matched a route, and its response. */
+/** A request that has matched a route. */
 interface Exchange extends LabRoute {
   /** The key, value or quorum that the request contains. */
   readonly values: Bindings;
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
+  readonly context: Koa.Context;
 }
 
 export class DialectRoutes {
@@ -71,60 +70,46 @@ export class DialectRoutes {
   /** Formats errors that belong to none of the lab's routes. */
   readonly formatError: ErrorFormat = (error) => this.#formatError(error, null);
 
-  /** Returns the methods that the lab's API has at this path, or none if the request asks for kvctl's own API. */
-  methodsAt(request: IncomingMessage, path: string): string[] {
-    if (isNative(request)) return [];
-    return this.#routes.filter(({ call }) => matchPath(call.path, path) !== null).map(({ call }) => call.method);
+  /** Returns the middleware that serves the lab's routes. It passes on all other requests, and those that ask for kvctl's own API. */
+  middleware(): Koa.Middleware {
+    const routes = this.#routes.map((route) => ({ ...route.call, serve: (context: Koa.Context) => this.#serve(route, context) }));
+    const serve = routerOf(routes).routes() as Koa.Middleware;
+    return (context, next) => (isNative(context.req) ? next() : serve(context, next));
   }
 
-  /** Returns false if the request matches no route of the lab. */
-  readonly serve: RouteHandler = (request, response) => {
-    if (isNative(request)) return false;
+  async #serve({ kind, call, pieces }: LabRoute, context: Koa.Context): Promise<void> {
+    try {
+      await this.#handlers[kind]({ kind, call, pieces, context, values: await this.#readValues(call, context.req) });
+    } catch (thrown) {
+      replyWithError(context, errorFor(thrown, this.#node.log), (error) => this.#formatError(error, call));
+    }
+  }
+
+  /** This is a function of its own, so that the body is released while the request waits. */
+  async #readValues(call: DialectCall, request: IncomingMessage): Promise<Bindings> {
+    const { bodies, config } = this.#node;
     const [path = '', query = ''] = (request.url ?? '').split(/\?(.*)/s, 2);
-    const method = request.method === 'HEAD' ? 'GET' : request.method;
-    const route = this.#routes.find(({ call }) => call.method === method && matchPath(call.path, path) !== null);
-    if (route === undefined) return false;
-    const { call } = route;
-    const { bodies, config, log } = this.#node;
-    const readValues = async (): Promise<Bindings> => {
-      const maxBytes = maxBodyBytes(config.maxValueBytes);
-      const body = await (call.body === undefined ? bodies.unusedText(request, maxBytes) : bodies.text(request, maxBytes));
-      const values = matchRequest(call, { path, query, body });
-      if (method !== 'GET') {
-        // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.
-        refuseConditions(conditionHeaders(request.headers), 'headers');
-        refuseConditionsInBody(body);
-      }
-      return values;
-    };
-    // The handler runs outside of `readValues`, so that the body is released while the request waits.
-    readValues()
-      .then((values) => this.#handlers[route.kind]({ ...route, values, request, response }))
-      .catch((thrown) => fail(response, thrown, log, (error) => this.#formatError(error, call)));
-    return true;
-  };
+    const maxBytes = maxBodyBytes(config.maxValueBytes);
+    const body = await (call.body === undefined ? bodies.unusedText(request, maxBytes) : bodies.text(request, maxBytes));
+    const values = matchRequest(call, { path, query, body });
+    if (call.method !== 'GET') {
+      // The labs' APIs have no conditions, and their responses have no place for other input that is ignored.
+      refuseConditions(conditionHeaders(request.headers), 'headers');
+      refuseConditionsInBody(body);
+    }
+    return values;
+  }
 
   readonly #handlers: Readonly<Record<LabRoute['kind'], (exchange: Exchange) => Promise<void> | void>> = {
-    write: async (exchange) => {
-      const key = parseKey(exchange.values);
-      const value = this.#parseValue(exchange);
-      const written = await this.#put(exchange, key, value);
-      this.#respond(exchange, { ...written.texts, value }, written.headers);
-    },
-    remove: async (exchange) => {
-      const key = parseKey(exchange.values);
-      const { result, texts, headers } = await this.#put(exchange, key, null);
-      // The delete was replicated anyway, but the client only learns that the key did not exist.
-      if (!result.existed && exchange.call.keyNotFound !== undefined) throw this.#notFound(key);
-      this.#respond(exchange, texts, headers);
-    },
+    write: (exchange) => this.#write(exchange, parseKey(exchange.values), this.#parseValue(exchange)),
+    remove: (exchange) => this.#write(exchange, parseKey(exchange.values), null),
     read: async (exchange) => {
       const { runtime } = this.#node;
       const key = parseKey(exchange.values);
       const isLeading = runtime.replica.role === 'leader';
       if (isLeading) runtime.assertServingLeader();
       const record = isLeading ? await runtime.readCommitted(key) : runtime.store.get(key);
-      if (record === null || record.value === null) throw this.#notFound(key);
+      if (record === null || record.value === null) throw keyNotFound(key, this.#name);
       this.#respond(exchange, { key: JSON.stringify(key), value: record.value, version: `${record.version.seq}` });
     },
     dump: (exchange) => this.#sendDump(exchange),
@@ -147,32 +132,26 @@ export class DialectRoutes {
     return this.#node.nodeName();
   }
 
-  /** Writes the value, and resolves to the placeholder values and headers for the response. Rejects if the write fails. */
-  #put({ response }: Exchange, key: string, value: string | null): Promise<WriteOutcome> {
+  /** @param value JSON text; null for a delete */
+  #write(exchange: Exchange, key: string, value: string | null): Promise<void> {
     const { runtime } = this.#node;
-    return new Promise((resolve, reject) => {
-      runtime.put({ key, value, quorum: null, timeoutMs: null, ifVersion: null }, response, (result) => {
-        if (!result.ok) return reject(writeError(result));
-        const { version, acks, quorum, quorumMs } = result;
-        // The latencies are read now, because more followers may ack the write later than were counted for the response.
-        const latencies = ackLatencies(runtime, version);
-        const mean = latencies.reduce((sum, each) => sum + each, 0) / latencies.length;
-        const texts = {
-          key: JSON.stringify(key),
-          version: `${version.seq}`,
-          acks: `${acks}`,
-          required: `${quorum}`,
-          latency: quorumMs.toFixed(3),
-          latencies: `[${latencies.map((each) => each.toFixed(3)).join(',')}]`,
-          meanLatency: latencies.length === 0 ? 'null' : mean.toFixed(3),
-        };
-        resolve({ result, texts, headers: { 'server-timing': serverTiming(result) } });
-      });
+    return commit(runtime, { key, value, quorum: null, timeoutMs: null, ifVersion: null }, exchange.context.res, (result) => {
+      // The delete was replicated anyway, but the client only learns that the key did not exist.
+      if (value === null && !result.existed && exchange.call.keyNotFound !== undefined) throw keyNotFound(key, this.#name);
+      const latencies = ackLatencies(runtime, result.version);
+      const mean = latencies.reduce((sum, each) => sum + each, 0) / latencies.length;
+      const texts = {
+        key: JSON.stringify(key),
+        value: value ?? 'null',
+        version: `${result.version.seq}`,
+        acks: `${result.acks}`,
+        required: `${result.quorum}`,
+        latency: result.quorumMs.toFixed(3),
+        latencies: `[${latencies.map((each) => each.toFixed(3)).join(',')}]`,
+        meanLatency: latencies.length === 0 ? 'null' : mean.toFixed(3),
+      };
+      this.#respond(exchange, texts, { 'server-timing': serverTiming(result) });
     });
-  }
-
-  #notFound(key: string): KvctlError {
-    return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${this.#name}`, { key });
   }
 
   #parseValue({ call, values: { value } }: Exchange): string {
@@ -184,23 +163,20 @@ export class DialectRoutes {
     );
   }
 
-  #respond({ call, pieces, response }: Exchange, texts: Texts, headers: Record<string, string> = {}): void {
-    send(response, call.ok.status, renderPieces(pieces, { ...this.#commonPlaceholders(), ...texts }), headers);
+  #respond({ call, pieces, context }: Exchange, texts: Texts, headers: Record<string, string> = {}): void {
+    reply(context, call.ok.status, renderPieces(pieces, { ...this.#commonPlaceholders(), ...texts }), headers);
   }
 
-  async #sendDump({ call, pieces, request, response }: Exchange): Promise<void> {
+  async #sendDump({ call, pieces, context }: Exchange): Promise<void> {
     const { runtime, streams } = this.#node;
     const hasReplicas = pieces.some((piece) => typeof piece !== 'string' && piece.name === 'replicas');
     const followers = hasReplicas ? await this.#fetchFollowerDumps() : [];
-    if (response.destroyed) return;
+    if (context.res.destroyed) return;
     const view = runtime.store.dump({ tombstones: false });
     const texts = { ...this.#commonPlaceholders(), count: `${view.content.live}` };
-    const body = streams.body(response, dumpText(pieces, texts, view, followers), () => view.close());
-    response.writeHead(call.ok.status, { 'content-type': 'application/json; charset=utf-8' });
-    if (request.method === 'HEAD') {
-      body.destroy();
-      response.end();
-    } else pipeline(body, response, () => {});
+    context.body = streams.body(context.res, dumpText(pieces, texts, view, followers), () => view.close());
+    context.type = 'application/json';
+    context.status = call.ok.status;
   }
 
   /** Requests the dumps of all followers. Rejects if this node is not the leader. */
@@ -237,7 +213,7 @@ export class DialectRoutes {
 
   /** Returns values for the placeholders that every response may use. What this node does not know is null. */
   #commonPlaceholders(): Texts {
-    const { role, members, leaderId, leading } = this.#node.runtime.replica.status(performance.now());
+    const { role, members, leaderId, leader } = this.#node.runtime.replica;
     return {
       ...NULL_PLACEHOLDERS,
       node: JSON.stringify(this.#name),
@@ -245,15 +221,9 @@ export class DialectRoutes {
       isLeader: `${role === 'leader'}`,
       port: `${this.#node.config.port}`,
       leader: JSON.stringify(members.find((member) => member.id === leaderId)?.url ?? null),
-      quorum: JSON.stringify(leading?.quorum ?? null),
+      quorum: JSON.stringify(leader?.quorum ?? null),
     };
   }
-}
-
-interface WriteOutcome {
-  readonly result: WriteSuccess;
-  readonly texts: Texts;
-  readonly headers: Record<string, string>;
 }
 
 /** The JSON text `null` for every placeholder. */

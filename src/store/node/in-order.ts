@@ -18,25 +18,24 @@ const BEGINS = Symbol('begins');
 
 /**
  * @param canOverlap Whether a request may begin when the one before it has been received, so that both wait for their quorum
- * together. This needs a server that fixes the order of such requests when it receives them.
+ * together. This needs a server that fixes the order of such requests when it receives them, without waiting for I/O or a timer.
  */
 export function inOrder(broken: BrokenRequests, serve: Serve, canOverlap: CanOverlap = never): Serve {
-  const begun = new WeakSet<ServerResponse>();
-  const whenBegun = (earlier: ServerResponse, begin: () => void) => {
-    if (begun.has(earlier)) begin();
-    else earlier.once(BEGINS, begin);
-  };
+  const waiting = new WeakSet<ServerResponse>();
   return (request, response) => {
     const earlier = broken.began(response);
+    if (earlier === null) return serve(request, response);
+    waiting.add(response);
     const begin = () => {
-      begun.add(response);
+      waiting.delete(response);
       response.emit(BEGINS);
       // A request that arrived only in part has got an error already.
       if (!request.socket.destroyed && !response.writableEnded) serve(request, response);
     };
-    if (earlier === null) begin();
-    else if (isRead(request) && isRead(earlier.req)) whenBegun(earlier, begin);
-    else if (canOverlap(earlier.req, request)) whenReceived(earlier, begin);
+    if (isRead(request) && isRead(earlier.req)) {
+      if (waiting.has(earlier)) earlier.once(BEGINS, begin);
+      else begin();
+    } else if (canOverlap(earlier.req, request)) whenReceived(earlier, begin);
     else earlier.once('close', begin);
   };
 }
@@ -53,7 +52,8 @@ function whenReceived(earlier: ServerResponse, begin: () => void): void {
   const beginOnce = () => {
     earlier.req.off('end', beginOnce);
     earlier.off('close', beginOnce);
-    begin();
+    // The earlier body reaches its handler through promises. Node runs all of them before the tick in which it then reads the next body.
+    queueMicrotask(begin);
   };
   earlier.req.once('end', beginOnce);
   // A request that is refused may never be read to its end.

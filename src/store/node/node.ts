@@ -7,6 +7,7 @@ import { randomBytes, randomInt, randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
+import type { Middleware } from 'koa';
 import { Clock } from '../../io/clock.ts';
 import { openLog } from '../../io/log.ts';
 import { NODE_EXIT_PORT_TAKEN } from '../../lib/errors.ts';
@@ -48,8 +49,15 @@ export interface RunningNode {
   shutDown(signal: string): Promise<void>;
 }
 
-/** @param exit is called with the exit code when the node must end */
-export async function startNode(config: NodeConfig, exit: (exitCode: number) => void): Promise<RunningNode> {
+/**
+ * @param exit is called with the exit code when the node must end
+ * @param middleware runs for every request, in front of the node's own Koa middleware
+ */
+export async function startNode(
+  config: NodeConfig,
+  exit: (exitCode: number) => void,
+  middleware: readonly Middleware[] = [],
+): Promise<RunningNode> {
   const failpoints = new Failpoints(config.failpoint);
   const { store, hardState, hardStateFile } =
     config.dataDir === null ? openMemoryStorage() : await openDiskStorage(config, config.dataDir, failpoints);
@@ -116,7 +124,7 @@ export async function startNode(config: NodeConfig, exit: (exitCode: number) => 
   const storedQuorum = hardState === null ? null : store.position().quorum;
   const configuredQuorum = isQuorumSetAtEachStart(config) ? null : await ConfiguredQuorum.open(config, storedQuorum, runtime, log);
   const isQuorumPending = () => configuredQuorum?.isPending ?? false;
-  const server = createApp({ config, nodeName, incarnation, notices, memberChange, isQuorumPending, runtime, metrics, log });
+  const server = createApp({ config, nodeName, incarnation, notices, memberChange, isQuorumPending, runtime, metrics, log }, middleware);
 
   const shutDown = async (signal: string): Promise<void> => {
     if (replica.isDraining) return;

@@ -4,7 +4,6 @@
  * Invariant: a handler runs only after the whole request was read and checked, so a request that is refused here changes nothing.
  */
 import type { Readable } from 'node:stream';
-import type Router from '@koa/router';
 import type Koa from 'koa';
 import type * as z from 'zod/mini';
 import { KvctlError } from '../../lib/errors.ts';
@@ -32,14 +31,13 @@ import {
   withIgnored,
 } from '../api/request.ts';
 import { maxBodyBytes } from '../api/value.ts';
+import { type Authorize, refuseForeignPost } from './auth.ts';
 import { type Bodies, mediaTypeError } from './body.ts';
 
 /** Largest body that koa-bodyparser reads. The requests of administrators are small. */
 const MAX_JSON_BODY = '64kb';
 /** Clients refuse a response with much longer headers. */
 const MAX_HEADER_CHARACTERS = 2_000;
-/** A key may have slashes. */
-const ANY_KEY = /^\/kv\/.*$/s;
 
 type BodyOf<Declared> = Declared extends { readonly body: { readonly schema: infer Name extends SchemaName } }
   ? z.infer<Schemas[Name]>
@@ -55,10 +53,15 @@ export interface Input<Name extends OperationName> {
   readonly query: QueryOf<Operations[Name]>;
   /** For a write: the value as JSON text, or null if it is a delete. */
   readonly body: BodyOf<Operations[Name]>;
+  /** The names of the parts of the request that have no effect. */
+  readonly ignored: readonly string[];
 }
 
-/** The body of the response. A string is sent as it is, so that stored JSON is not parsed again. */
-type Output<Response> = string | (Response extends SchemaName ? z.infer<Schemas[Response]> : Readable);
+/**
+ * The body of the response. A string is sent as it is, so that stored JSON is not parsed again. A handler that has sent its response
+ * itself, with the field `ignored`, returns undefined.
+ */
+type Output<Response> = string | undefined | (Response extends SchemaName ? z.infer<Schemas[Response]> : Readable);
 
 /** A server has only the operations for which it has a handler. */
 export type Handlers = {
@@ -69,25 +72,35 @@ export type Handlers = {
 };
 
 export interface RequestRules {
+  readonly authorize: Authorize;
   readonly bodies: Bodies;
   readonly maxValueBytes: number;
 }
 
-export function addOperations(router: Router, handlers: Handlers, rules: RequestRules): void {
-  for (const [name, operation] of ALL_OPERATIONS) {
+export interface Route extends Pick<Operation, 'method' | 'path'> {
+  readonly serve: Koa.Middleware;
+}
+
+export function operationRoutes(handlers: Handlers, rules: RequestRules): Route[] {
+  return ALL_OPERATIONS.flatMap(([name, operation]) => {
     const handle = handlers[name] as ((input: object, context: Koa.Context) => unknown) | undefined;
-    if (handle === undefined) continue;
-    const hasKey = operation.path === KEY_PATH;
-    const verb = operation.method.toLowerCase() as Lowercase<Operation['method']>;
-    router[verb](hasKey ? ANY_KEY : operation.path, async (context) => {
-      const key = hasKey ? keyInUrl(context.req.url) : '';
-      const query = checkQuery(operation, context.querystring);
-      const headers = checkHeaders(operation, context.headers);
+    if (handle === undefined) return [];
+    const { method, path } = operation;
+    const emptyQuery = checkQuery(operation, '');
+    const serve = async (context: Koa.Context): Promise<void> => {
+      const { req, querystring } = context;
+      refuseForeignPost(req, rules.authorize);
+      const key = path === KEY_PATH ? keyInUrl(req.url) : '';
+      const query = querystring === '' ? emptyQuery : checkQuery(operation, querystring);
+      const headers = checkHeaders(operation, req.headers);
       const body = await readBody(operation, context, rules);
-      const output = await handle({ key, preconditions: headers.value, query: query.value, body: body.value }, context);
-      respond(operation, context, output, limitNames([...new Set([...query.ignored, ...headers.ignored, ...body.ignored])]));
-    });
-  }
+      const names = [...query.ignored, ...headers.ignored, ...body.ignored];
+      const ignored = names.length === 0 ? names : limitNames([...new Set(names)]);
+      const output = await handle({ key, preconditions: headers.value, query: query.value, body: body.value, ignored }, context);
+      if (output !== undefined) respond(operation, context, output, ignored);
+    };
+    return [{ method, path, serve }];
+  });
 }
 
 async function readBody(operation: Operation, context: Koa.Context, rules: RequestRules): Promise<Checked<unknown>> {

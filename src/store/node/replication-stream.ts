@@ -1,6 +1,6 @@
 /**
  * The leader's end of the connection on which it streams records to one follower and gets the acks. It replaces a request for
- * each batch. The follower's end is in fast-path.ts.
+ * each batch. The follower's end is in stream-receiver.ts.
  *
  * It begins with a GET of the path `replicate` with `Upgrade: kvctl-replication`, and is a plain socket after the answer 101. The leader writes
  * lines of JSON, each of which could be the body of a POST to that path. The follower answers each with a line that has the

@@ -1,6 +1,7 @@
-/** Sends responses without Koa, and turns everything that is thrown into an error response. */
+/** Sends JSON responses, and turns everything that is thrown into an error response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { KvctlError } from '../../lib/errors.ts';
+import type { Context } from 'koa';
+import { type ErrorDetail, KvctlError } from '../../lib/errors.ts';
 import { StoreError } from './store/store-error.ts';
 
 const LAST: ReadonlySet<string> = new Set(['too_large', 'unauthorized', 'wrong_host']);
@@ -20,11 +21,31 @@ export function asKvctlError(thrown: unknown): KvctlError {
   );
 }
 
+/** A missing key is an ordinary result of a read, so its error has no stack trace, which would take a tenth of the read's CPU time. */
+export function keyNotFound(key: string, node: string, detail: ErrorDetail = {}): KvctlError {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
+  const error = new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, { key, ...detail });
+  Error.stackTraceLimit = stackTraceLimit;
+  return error;
+}
+
 /** Writes an error as a response: its status, and its body as JSON text. */
 export type ErrorFormat = (error: KvctlError) => { readonly status: number; readonly body: string };
 
 /** Writes errors in the form of kvctl's own API: `{error, message, definite, detail}`. dialect.ts has another form for each lab. */
 export const nativeErrorFormat: ErrorFormat = (error) => ({ status: error.status, body: JSON.stringify(error.toBody()) });
+
+/** Sends JSON text now. Koa would send `context.body` only after all middleware, and its setters take more CPU time. */
+export function reply(context: Context, status: number, body: string, headers?: Record<string, string>): void {
+  context.respond = false;
+  send(context.res, status, body, headers);
+}
+
+export function replyWithError(context: Context, error: KvctlError, formatError?: ErrorFormat): void {
+  context.respond = false;
+  sendError(context.res, error, formatError);
+}
 
 export function sendError(response: ServerResponse, error: KvctlError, formatError: ErrorFormat = nativeErrorFormat): void {
   // After these errors, the rest of the request is not needed.

@@ -1,20 +1,23 @@
-/** The calls between nodes except the replication of writes, which node/fast-path.ts handles. */
-import type { ServerResponse } from 'node:http';
+/** The calls between nodes. A leader sends its writes to one of these routes only if it has no stream (node/stream-receiver.ts). */
 import type Router from '@koa/router';
 import type { Context } from 'koa';
-import { decodeInstall, decodePreVote, decodeRows, decodeVote, FROM_HEADER, INTERNAL_PATHS, MAX_ROWS_BYTES } from '../../api/internal.ts';
+import {
+  decodeInstall,
+  decodePreVote,
+  decodeReplicate,
+  decodeRows,
+  decodeVote,
+  FROM_HEADER,
+  INTERNAL_PATHS,
+  MAX_ROWS_BYTES,
+} from '../../api/internal.ts';
 import { encodeResponse, rejectionError } from '../../api/internal-responses.ts';
 import type { PeerRequest, PeerResponse } from '../../core/message.ts';
 import { withAddress } from '../addressed.ts';
 import type { NodeContext } from '../context.ts';
-import { send, sendError } from '../response.ts';
+import { reply } from '../response.ts';
 
-export function respondToPeer(response: ServerResponse, answer: PeerResponse): void {
-  if (answer.t === 'refused') sendError(response, rejectionError(answer));
-  else send(response, 200, encodeResponse(answer));
-}
-
-/** Largest body of such a request in bytes. It contains little more than the list of members. */
+/** Largest body of a request for a vote, in bytes. It contains little more than the list of members. */
 const MAX_QUESTION_BYTES = 64 * 1024;
 
 export function internalRoutes(router: Router, { runtime, checkReceiver, peerBodies }: NodeContext): void {
@@ -31,14 +34,14 @@ export function internalRoutes(router: Router, { runtime, checkReceiver, peerBod
     const answer = await new Promise<PeerResponse>((resolve) => runtime.request(message, resolve));
     if (runtime.replica.network.dropIfCut('out', from)) return drop();
     if (answer.t === 'refused') throw rejectionError(answer);
-    context.type = 'application/json';
-    context.body = encodeResponse(answer);
+    reply(context, 200, encodeResponse(answer));
   };
   const post = (path: string, decode: (text: string) => PeerRequest, maxBytes: number) =>
     router.post(
       path,
       handle(async (context) => decode(await peerBodies.text(context.req, maxBytes))),
     );
+  post(INTERNAL_PATHS.replicate, decodeReplicate, MAX_ROWS_BYTES);
   post(INTERNAL_PATHS.preVote, decodePreVote, MAX_QUESTION_BYTES);
   post(INTERNAL_PATHS.vote, decodeVote, MAX_QUESTION_BYTES);
   post(INTERNAL_PATHS.install, decodeInstall, MAX_ROWS_BYTES);

@@ -1,4 +1,4 @@
-/** Reads, writes, deletes and lists keys. Most writes take node/fast-path.ts instead. */
+/** Reads, writes, deletes and lists keys. */
 
 import type { ServerResponse } from 'node:http';
 import type Koa from 'koa';
@@ -7,15 +7,16 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { entityTag, type NewestVersion, requirePreconditions } from '../../api/conditions.ts';
 import { MAX_KEY_BYTES } from '../../api/key.ts';
+import { withIgnored } from '../../api/request.ts';
 import { lostContactMs } from '../../core/contact-meter.ts';
-import type { WriteFailure, WriteSuccess } from '../../core/message.ts';
+import type { WriteSuccess } from '../../core/message.ts';
 import { writesBetween } from '../../core/progress.ts';
 import type { KvRecord } from '../../core/record.ts';
 import { formatVersion, isNewer, maxVersion, type Version } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
 import type { Handlers, Input } from '../operation-routes.ts';
-import { asKvctlError } from '../response.ts';
-import type { Runtime } from '../runtime.ts';
+import { asKvctlError, keyNotFound, reply } from '../response.ts';
+import type { PutRequest, Runtime } from '../runtime.ts';
 import { compareKeys, isInPage } from '../store/key-order.ts';
 import { takeRows } from '../store/page.ts';
 import type { ListRange } from '../store/store.ts';
@@ -38,7 +39,7 @@ export function kvHandlers(node: NodeContext): Handlers {
   };
 }
 
-async function readKey(node: NodeContext, { key, query }: Input<'getKey'>, context: Koa.Context): Promise<string> {
+async function readKey(node: NodeContext, { key, query, ignored }: Input<'getKey'>, context: Koa.Context): Promise<undefined> {
   const { runtime, nodeName } = node;
   const isLocal = query.read === null ? !isLeading(runtime) : query.read === 'local';
   if (!isLocal) runtime.assertServingLeader();
@@ -49,9 +50,10 @@ async function readKey(node: NodeContext, { key, query }: Input<'getKey'>, conte
   const hasOwnTimeout = isLinearizable && 'timeout_ms' in context.query;
   const record = hasOwnTimeout ? await confirmedWithin(query.timeout_ms, Promise.resolve(reading)) : await reading;
   const freshness = isLocal ? localFreshness(runtime, record) : committedFreshness(runtime, key, record);
-  if (record === null || record.value === null) throw notFoundError(key, nodeName(), freshness);
-  context.set('etag', entityTag(formatVersion(record.version)));
-  return readResponseJson(record, key, nodeName(), freshness);
+  if (record === null || record.value === null)
+    throw keyNotFound(key, nodeName(), { pending_version: freshness.pendingVersion, leader_silent_ms: freshness.leaderSilentMs });
+  const json = readResponseJson(record, key, nodeName(), freshness);
+  reply(context, 200, withIgnored(json, ignored), { etag: entityTag(formatVersion(record.version)) });
 }
 
 /** Throws `not_caught_up` if a linearizable read does not end in time. */
@@ -65,15 +67,40 @@ async function confirmedWithin<Row>(timeoutMs: number, reading: Promise<Row>): P
   throw new KvctlError('not_caught_up', `${expected}, but too few nodes have responded: read=committed answers without asking`);
 }
 
-async function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey' | 'deleteKey'>, context: Koa.Context): Promise<string> {
-  const { key, body: value, query, preconditions } = input;
+/** Serves plain, conditional and deleting writes. */
+function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey' | 'deleteKey'>, context: Koa.Context): Promise<undefined> {
+  const { key, body: value, query, preconditions, ignored } = input;
   const write = { key, value, ...requestedWrite(query, preconditions) };
-  // No other write can come between this check and `put`, because nothing is awaited.
+  // No other write can come between this check and `commit`, because nothing is awaited.
   if (preconditions !== null) checkPreconditions(runtime, { key, value, preconditions });
-  const result = await new Promise<WriteSuccess | WriteFailure>((resolve) => runtime.put(write, context.res, resolve));
-  if (!result.ok) throw writeError(result);
-  context.set(writeHeaders(write, result.version, serverTiming(result)));
-  return writeResponse(nodeName(), write, result);
+  return commit(runtime, write, context.res, (result) => {
+    const headers = writeHeaders(write, result.version, serverTiming(result));
+    reply(context, 200, withIgnored(writeResponse(nodeName(), write, result), ignored), headers);
+  });
+}
+
+/**
+ * Passes a write to the core. Rejects if the write fails, or if `acknowledge` throws.
+ * @param acknowledge sends the response. It runs as soon as the write is committed, and not after the rest of the core's turn as code
+ * behind an `await` would. The failpoint `after-reply` relies on that.
+ */
+export function commit(
+  runtime: Runtime,
+  write: PutRequest,
+  response: ServerResponse,
+  acknowledge: (result: WriteSuccess) => void,
+): Promise<undefined> {
+  return new Promise((resolve, reject) => {
+    runtime.put(write, response, (result) => {
+      try {
+        if (!result.ok) throw writeError(result);
+        acknowledge(result);
+        resolve(undefined);
+      } catch (thrown) {
+        reject(thrown);
+      }
+    });
+  });
 }
 
 function checkPreconditions(runtime: Runtime, write: Required<RefusedWrite>): void {
@@ -194,14 +221,6 @@ interface Freshness {
   readonly leaderSilentMs?: number | null | undefined;
   /** A newer write of the key that waits for its quorum. */
   readonly pendingVersion?: string;
-}
-
-function notFoundError(key: string, node: string, { pendingVersion, leaderSilentMs }: Freshness): KvctlError {
-  return new KvctlError('key_not_found', `${JSON.stringify(key)} has no value on ${node}`, {
-    key,
-    pending_version: pendingVersion,
-    leader_silent_ms: leaderSilentMs,
-  });
 }
 
 /** Returns the JSON body of a read. The value is JSON text already, so the body is built as a string. */
