@@ -52,6 +52,12 @@ export function composeFileOfKvctl(directory: string | null): string | null {
   return dirname(directory) === directory ? null : composeFileOfKvctl(dirname(directory));
 }
 
+/** Returns the command that starts the containers of that file; null without the file, or without Docker. */
+export function composeUpCommand(directory: string | null): string | null {
+  const program = composeFileOfKvctl(directory) === null ? null : containerProgram();
+  return program === null ? null : `${program} compose up -d`;
+}
+
 interface ProjectQuery {
   /** Called if containers may run, but Docker does not list them. */
   readonly onRefusal?: ((error: KvctlError) => void) | undefined;
