@@ -16,9 +16,25 @@ import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
 /** The options of a cluster, which its state file keeps. */
 export type ClusterSpec = Readonly<ClusterState['spec']>;
 
+/** `fsync` follows from the kind of the cluster, and is no option. */
+type Option = Exclude<keyof ClusterSpec, 'fsync'>;
+
 /** The options as the user gave them, not yet checked. */
 export type ClusterSpecInput = {
-  readonly [Option in Exclude<keyof ClusterSpec, 'fsync'>]?: (Option extends 'store' | 'target' ? string : ClusterSpec[Option]) | undefined;
+  readonly [Name in Option]?: (Name extends 'store' | 'target' ? string : ClusterSpec[Name]) | undefined;
+};
+
+/** How each option is compared between two clusters. A new option does not compile until it has its entry, and `parseSpec` returns it. */
+const COMPARISONS: Readonly<Record<Option, 'by value' | 'by setting' | 'not compared'>> = {
+  name: 'not compared',
+  followers: 'by value',
+  quorum: 'by value',
+  delay: 'by value',
+  store: 'by value',
+  port: 'by value',
+  seed: 'by value',
+  target: 'by value',
+  settings: 'by setting',
 };
 
 export const DEFAULT_FOLLOWERS = 5;
@@ -78,7 +94,7 @@ export function parseSpec(input: ClusterSpecInput): ClusterSpec {
     seed: integer('--seed', input.seed ?? DEFAULT_SEED, 0, Number.MAX_SAFE_INTEGER),
     target,
     settings,
-  };
+  } satisfies Record<Option, unknown>;
 }
 
 /**
@@ -127,7 +143,7 @@ export function explainRefusedSettings({ title, settingStatement }: StoreTraits)
 export function describeDifferences(existing: ClusterSpec, existingPort: number | null, wanted: ClusterSpec): string[] {
   const comparesPorts = wanted.port !== null && existingPort !== null;
   const current = { ...existing, port: comparesPorts ? existingPort : wanted.port };
-  const options = ['followers', 'quorum', 'delay', 'store', 'port', 'seed', 'target'] as const;
+  const options = (Object.keys(COMPARISONS) as Option[]).filter((name) => COMPARISONS[name] === 'by value');
   // A cluster keeps its quorum and its delay only with the same number of followers. After `kvctl up --followers 5 --quorum 4`, the command
   // `kvctl up --followers 3` asks for the default quorum, 3. The user has not typed that quorum, so only the number of followers is
   // reported as a difference.
