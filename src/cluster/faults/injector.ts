@@ -371,6 +371,10 @@ export class FaultInjector {
       if (!(error instanceof KvctlError)) throw error;
       // The promotion was rejected before it changed anything.
       if (error.code === 'not_lossless') return { refusal: error };
+      if (traitsOf(store).successor === 'elected' && this.#settings.isCut(previous, node.id)) {
+        const finding = `the partition that cuts ${node.id} off from ${previous} also cuts it off from the other followers of ${traitsOf(store).title}, so they cannot elect it`;
+        return { refusal: new KvctlError('not_ready', { finding, message: finding, next: [[{ kind: 'heal', nodes: [] }]] }, {}, error) };
+      }
       // Unless any node can be promoted (`successor` is `any`), a leader needs a majority. If the faults leave none, there is no leader to
       // wait for.
       if (traitsOf(store).successor !== 'any' && !(await mayElectLeader(loadState(this.#cluster.name)))) return { refusal: error };
