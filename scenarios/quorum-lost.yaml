@@ -10,31 +10,20 @@ cluster:
   quorum: 1
   network: { delay: 10-60 }
 steps:
-  - name: all-up
-    sweep: { quorum: 1-5 }
-    load: { writes: 20, concurrency: 10, keys: 10 }
-  - kill: n6
-  - name: one-down
-    sweep: { quorum: 1-5 }
-    load: { writes: 20, concurrency: 10, keys: 10 }
-  # A lower quorum needs a majority of the six nodes, so it must be set while four of them are running.
-  - quorum: 1
-  - kill: n4,n5
-  - name: three-down
-    sweep: { quorum: 1-5 }
+  - sweep: { down: [0, 1, 3], quorum: 1-5 }
     load: { writes: 20, concurrency: 10, keys: 10 }
   - restart: n4,n5,n6
   - parity: { within: 20s }
 expect:
-  all-up: [failed==0]
-  one-down quorum=1: [failed==0]
-  one-down quorum=2: [failed==0]
-  one-down quorum=3: [failed==0]
-  one-down quorum=4: [failed==0]
-  one-down quorum=5: [ok==0, failed==n, failed_max<750]
-  three-down quorum=1: [failed==0]
-  three-down quorum=2: [failed==0]
-  three-down quorum=3: [ok==0, failed==n, failed_max<750]
-  three-down quorum=4: [ok==0, failed==n, failed_max<750]
-  three-down quorum=5: [ok==0, failed==n, failed_max<750]
+  down=0: [failed==0]
+  down=1 quorum=1: [failed==0]
+  down=1 quorum=2: [failed==0]
+  down=1 quorum=3: [failed==0]
+  down=1 quorum=4: [failed==0]
+  down=1 quorum=5: [ok==0, failed==n, failed_max<750]
+  down=3 quorum=1: [failed==0]
+  down=3 quorum=2: [failed==0]
+  down=3 quorum=3: [ok==0, failed==n, failed_max<750]
+  down=3 quorum=4: [ok==0, failed==n, failed_max<750]
+  down=3 quorum=5: [ok==0, failed==n, failed_max<750]
 accept_slow_machine: true

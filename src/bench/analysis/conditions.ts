@@ -86,6 +86,7 @@ const ENTRIES = {
   warmup: { of: 'load', noun: 'warm-up writes', isNumber: true, default: '0', phrase: (value) => count(Number(value), 'warm-up write') },
   // Tables and charts show each action at its time.
   actions: { of: 'load', noun: 'actions during the load', phrase: () => null },
+  after: { of: 'load', noun: 'steps after the load', phrase: () => null },
   quorum: { of: 'cluster', noun: 'write quorum', isNumber: true, phrase: (value) => `quorum ${value}` },
   followers: { of: 'cluster', noun: 'followers', isNumber: true, phrase: (value) => count(Number(value), 'follower') },
   down: { of: 'cluster', noun: 'nodes down', phrase: (value) => `${value} down` },

@@ -13,6 +13,7 @@ import {
   type Row,
   type RowValues,
   type RunResult,
+  type StepResult,
   type Timeline,
 } from './schemas/result-schema.ts';
 
@@ -29,6 +30,8 @@ export interface Load extends LoadFacts {
   readonly hasFinalComparison: boolean;
   /** True if Ctrl-C ended the load, or the wait for its followers. */
   readonly isInterrupted: boolean;
+  /** The steps of its `after`. */
+  readonly after: readonly StepResult[];
   /** Its phases and outages; undefined if nothing happened during the load. */
   readonly timeline: Timeline | undefined;
 }
@@ -61,6 +64,7 @@ function buildLoad(rows: Load['rows'], sweep: BenchResult, { parity, steps, time
     settled: comparisons.find(({ moment }) => moment === 'settled')?.rows ?? [],
     hasFinalComparison: first.parity_method === undefined || first.parity_method.waited_ms !== undefined,
     isInterrupted: steps.some(({ step, detail }) => step === name && detail === INTERRUPTED),
+    after: steps.filter(({ after_row: row }) => row === name),
     timeline: timelines?.find(({ load }) => load === name),
   };
 }

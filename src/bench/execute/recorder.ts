@@ -62,6 +62,7 @@ import {
   rowsOf,
   type Step,
   type SweepPlan,
+  stepsAfter,
   type TestbedChoice,
 } from '../plan/plan.ts';
 import { withAudit } from './add-audit.ts';
@@ -186,9 +187,14 @@ export class Recorder {
   }
 
   /** Returns the conditions under which a row was measured, such as its quorum and its delay. Later sources override earlier ones. */
-  #conditionsOf({ load, during }: MeasureStep, { row, cluster }: SegmentEvidence): Conditions {
+  #conditionsOf(step: MeasureStep, { row, cluster }: SegmentEvidence): Conditions {
+    const { load, during } = step;
     const { testbed, seed } = this.#plan;
-    const ofLoad = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), actions: actionsCondition(during) };
+    const after =
+      stepsAfter(this.#plan, step)
+        .map(({ title }) => title)
+        .join('; ') || null;
+    const ofLoad = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), actions: actionsCondition(during), after };
     const planned = { ...ofLoad, quorum: `${row.quorum}`, seed: `${seed}` };
     return { ...planned, ...clusterConditions(cluster), ...this.#testbedConditions(testbed, row), ...cluster.conditions };
   }
@@ -279,8 +285,8 @@ export class Recorder {
     this.#expectations.push({ step, threshold, got, is_met: isMet });
   }
 
-  recordStepEnd({ step, kind, title }: Step, { status, beganMs, endedMs, detail }: StepEnd): void {
-    this.#steps.push({ step, kind, title, status, began_ms: beganMs, ended_ms: endedMs, detail });
+  recordStepEnd(step: Step, { status, beganMs, endedMs, detail }: StepEnd): void {
+    this.#steps.push({ ...identityOf(step), status, began_ms: beganMs, ended_ms: endedMs, detail });
   }
 
   /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
@@ -320,7 +326,7 @@ export class Recorder {
   #skippedSteps(): StepResult[] {
     const begun = new Set(this.#steps.map(({ step }) => step));
     const skipped = this.#plan.steps.filter(({ step }) => !begun.has(step));
-    return skipped.map(({ step, kind, title }) => ({ step, kind, title, status: 'skipped', began_ms: null, ended_ms: null, detail: '' }));
+    return skipped.map((step) => ({ ...identityOf(step), status: 'skipped', began_ms: null, ended_ms: null, detail: '' }));
   }
 
   /** Leaves out the expectations about the whole run, which `withAudit` judges. */
@@ -416,6 +422,10 @@ export class Recorder {
     const bounds = result.is_met ? doubtsAbout(threshold, metrics, data) : [];
     this.recordFindings(bounds.map(({ doubt }) => findingAt(wholeStep(result.step), 'unchecked', doubt)));
   }
+}
+
+function identityOf({ step, kind, title, afterRow }: Step): Pick<StepResult, 'step' | 'kind' | 'title' | 'after_row'> {
+  return { step, kind, title, ...(afterRow !== undefined && { after_row: afterRow }) };
 }
 
 /** Returns the row of a load or of one of its segments, with the record of the load. */

@@ -8,12 +8,11 @@ import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../analysis/metrics/threshold.ts';
+import { traitsOfStep } from '../analysis/step-kinds.ts';
 import { type Expectation, type MeasureStep, nameSegment, type StaleStep, type Step } from './plan.ts';
 
 /** How long a follower may take to catch up in addition to its simulated delay. */
 const SETTLE_MS = 10_000;
-/** `undo` and `cluster` are no steps of the file. They prepare the next row of a sweep. */
-const BETWEEN_ROWS: readonly Step['kind'][] = ['quorum', 'network', 'undo', 'cluster'];
 
 /** Returns how long to wait at most for the replicas to become equal. */
 export function settleTimeoutMs(delays: ReadonlyMap<string, Distribution>): Ms {
@@ -33,7 +32,7 @@ export function withFollowerWaits(steps: readonly Step[], expectations: readonly
     if (step.kind === 'parity' && steps[index - 1]?.kind === 'measure') return { ...step, followsRow: true };
     if (!isRow(step)) return step;
     const later = steps.slice(index + 1);
-    const nextOther = later.find(({ kind }) => !BETWEEN_ROWS.includes(kind));
+    const nextOther = later.find((each) => !standsBetweenRows(each));
     const waits = nextOther === undefined || isRow(nextOther) || subjectsOf(step).some((subject) => subjects.has(subject));
     if (step.kind === 'stale-reads') return waits ? step : { ...step, skipsWait: true };
 
@@ -47,8 +46,13 @@ export function waitsForFollowers(step: Step): boolean {
   return isRow(step) && !step.skipsWait;
 }
 
+function standsBetweenRows(step: Step): boolean {
+  const { changes, preparesRow } = traitsOfStep(step);
+  return changes === 'settings' || preparesRow;
+}
+
 function isRow(step: Step): step is MeasureStep | StaleStep {
-  return step.kind === 'measure' || step.kind === 'stale-reads';
+  return traitsOfStep(step).writes === 'rows';
 }
 
 /** Returns the names by which thresholds refer to a load, or to its segments. */

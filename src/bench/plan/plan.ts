@@ -125,6 +125,11 @@ export function rowsOf({ steps }: Pick<ExperimentPlan, 'steps'>): readonly Measu
   return steps.filter((step) => step.kind === 'measure');
 }
 
+/** Returns the steps that the entries of `after` have become for this row. */
+export function stepsAfter({ steps }: Pick<ExperimentPlan, 'steps'>, row: MeasureStep): readonly Step[] {
+  return steps.filter(({ afterRow }) => afterRow === row.step);
+}
+
 export interface TimedAction {
   /** Time since the load began. */
   readonly atMs: Ms;
@@ -148,6 +153,8 @@ interface StepBase {
   /** Tells people what the step does. */
   readonly title: string;
   readonly expectedMs: Ms;
+  /** Present for an entry of `after`: the name of the row whose load it follows. */
+  readonly afterRow?: string;
 }
 
 interface WritingStep extends StepBase {
@@ -174,6 +181,8 @@ export interface MeasureStep extends RowStep {
   readonly label: string;
   /** Settings that are applied before the load; null leaves one as it is. */
   readonly set: { readonly quorum: number | null; readonly network: NetworkChange | null };
+  /** In a sweep of `down`, the followers that are killed after the settings were applied. */
+  readonly kills?: Action;
   readonly load: LoadOptions;
   /** The actions that are performed while the load runs, in the order of their times. */
   readonly during: readonly TimedAction[];
@@ -226,7 +235,7 @@ export interface ActStep extends StepBase {
   readonly expected?: 'ok' | 'refused';
 }
 
-/** Returns the cluster to the condition in which the load of the previous row began. */
+/** Undoes the `kills`, the `during` and the `after` of the previous row. */
 export interface UndoStep extends StepBase {
   readonly kind: 'undo';
 }

@@ -17,6 +17,7 @@ import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts'
 import { quorumLimit, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, delaysByNode, formatDelaysByNode, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
+import { compareNodeIds } from '../../lib/node-order.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
@@ -58,6 +59,8 @@ interface Sweep extends Pick<SweepPlan, 'name' | 'scenarioStep' | 'parameter' | 
   readonly isInForce?: boolean;
   /** Called before each row. May replace the cluster, and returns what happens while the load runs, in the order of the times. */
   readonly prepare?: (row: PlannedRow) => Result<readonly TimedAction[]>;
+  /** Called after each row. The steps that it adds belong to that row. */
+  readonly conclude?: (row: PlannedRow) => void;
 }
 
 interface Restoring {
@@ -84,7 +87,9 @@ export class Planner {
   #hasFailover = false;
   /** False after a fault that may have caused an automatic failover. */
   #isLeaderKnown = true;
-  /** The prediction for the moment at which the load of the last row began. */
+  /** The row whose `conclude` is being called. */
+  #concluded: Pick<Step, 'afterRow'> = {};
+  /** The prediction for the moment at which the last row had its settings, and none of its faults yet. */
   #rowStart: { readonly condition: ClusterCondition; readonly unswept: RuntimeSettings; readonly isLeaderKnown: boolean } | null = null;
   readonly #warnings: string[] = [];
   #store: MeasuredStore;
@@ -152,31 +157,45 @@ export class Planner {
     return [...new Set(this.#warnings.splice(0))];
   }
 
-  /** The quorums that a benchmark measures by default: 1 to N, or from 0 if there is no follower or the store cannot wait for all. */
   get defaultQuorums(): readonly number[] {
-    const { length } = this.followers;
-    const { most: maxQuorum } = quorumLimit(this.#store, length);
-    const lowest = maxQuorum === length && length > 0 ? 1 : 0;
-    return Array.from({ length: maxQuorum + 1 }, (_, quorum) => quorum).slice(lowest);
+    return defaultQuorumsOf(this.#store, this.followers.length);
   }
 
   /** Adds a table, with a step for each row that sets its value and measures it. */
-  sweep({ rows, isInForce = false, prepare, ...table }: Sweep): Result<null> {
+  sweep({ rows, isInForce = false, prepare, conclude, ...table }: Sweep): Result<null> {
     const { load } = rows[0] as PlannedRow;
     const sweepIndex = this.#sweeps.length;
     this.#sweeps.push({ ...table, store: this.#store, values: rows.map(({ value }) => value), load });
     for (const row of rows) {
       const during = prepare?.(row) ?? ok([]);
       if (!during.ok) return during;
-      const set = isInForce ? ok(NO_CHANGE) : parseSettings({ ...table.fixed, [table.parameter]: row.value });
+      const values: SweptValues = isInForce ? {} : { ...table.fixed, [table.parameter]: row.value };
+      const set = parseSettings(values);
       if (!set.ok) return set;
-      const added = this.#addRow({ sweep: sweepIndex, ...row, set: set.value, during: during.value });
+      const kills = values.down === undefined ? ok({}) : this.killsFor(Number(values.down));
+      if (!kills.ok) return kills;
+      const added = this.#addRow({ sweep: sweepIndex, ...row, set: set.value, ...kills.value, during: during.value });
       if (!added.ok) return added;
+      this.#concluded = { afterRow: row.step };
+      conclude?.(row);
+      this.#concluded = {};
     }
     return ok(null);
   }
 
-  #addRow({ set, during, load, label, ...identity }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'during'>): Result<Step> {
+  /** Returns the kill after which so many followers are down. It takes the running followers with the highest numbers. */
+  killsFor(down: number): Result<Pick<MeasureStep, 'kills'>> {
+    const { followers } = this;
+    const running = followers.filter((id) => !this.#unavailable.has(id)).sort(compareNodeIds);
+    const alreadyDown = followers.length - running.length;
+    if (down > followers.length) return fail(`expected at most ${followers.length}, the number of followers, got ${down}`);
+    if (down < alreadyDown)
+      return fail(`expected at least ${alreadyDown}, the number of followers that earlier steps leave down, got ${down}`);
+    const victims = running.slice(followers.length - down);
+    return ok(victims.length === 0 ? {} : { kills: { kind: 'kill', nodes: victims.join(',') } });
+  }
+
+  #addRow({ set, during, load, label, ...identity }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'kills' | 'during'>): Result<Step> {
     const { quorum, network } = set;
     const delayCheck = network?.delay ? this.checkDelays(network.delay) : ok(null);
     if (!delayCheck.ok) return delayCheck;
@@ -188,6 +207,8 @@ export class Planner {
     if (refusal?.ok === false) return refusal;
     const restores = this.restoreSettings({ swept: changes });
     for (const action of changes) this.#settings = applyAction(this.#settings, action, (selector) => this.#idsOf(selector));
+    this.#rowStart = { condition: this.condition, unswept: this.#unswept, isLeaderKnown: this.#isLeaderKnown };
+    if (identity.kills !== undefined) this.#apply(identity.kills);
     const delayMs = this.latencyMs(this.quorum);
     // The latency can be predicted only if enough followers can acknowledge, and if the leader is up. Otherwise an automatic failover may
     // choose another leader, whose delays are unknown.
@@ -195,7 +216,6 @@ export class Planner {
     const prediction = { quorum: this.quorum, network: this.#predictNetwork(), modelMs: isPredictable ? delayMs : null };
     const timeout = isPredictable ? { timeout: this.#predictTimeouts() } : {};
     const { loadMs, ...estimate } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
-    this.#rowStart = { condition: this.condition, unswept: this.#unswept, isLeaderKnown: this.#isLeaderKnown };
     for (const { atMs, action } of during) {
       this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);
       this.#warnIfLate({ atMs, action }, load);
@@ -249,7 +269,7 @@ export class Planner {
     });
   }
 
-  /** Adds a step that undoes what happened during the load of the last row. */
+  /** Adds a step that undoes the actions of the last row. */
   undo(step: string): Result<Step> {
     if (this.#rowStart === null) throw new Error(`${step} follows no row`);
     const { condition, unswept, isLeaderKnown } = this.#rowStart;
@@ -306,7 +326,7 @@ export class Planner {
     if (this.#stepNames.has(step.step)) {
       return fail(`expected every step to have a name of its own, got two of ${JSON.stringify(step.step)}`);
     }
-    this.#steps.push(step);
+    this.#steps.push({ ...step, ...this.#concluded });
     this.#stepNames.add(step.step);
     return ok(step);
   }
@@ -523,9 +543,14 @@ export class Planner {
   }
 }
 
-const NO_CHANGE: MeasureStep['set'] = { quorum: null, network: null };
+/** Returns the quorums that a benchmark measures by default: 1 to N, or from 0 if there is no follower or the store cannot wait for all. */
+export function defaultQuorumsOf(store: MeasuredStore, followers: number): number[] {
+  const { most: maxQuorum } = quorumLimit(store, followers);
+  const lowest = maxQuorum === followers && followers > 0 ? 1 : 0;
+  return Array.from({ length: maxQuorum + 1 }, (_, quorum) => quorum).slice(lowest);
+}
 
-/** Parses the swept values of a row. Other parameters than these three change the load, or replace the cluster. */
+/** Parses the swept values of a row. Other parameters than these three change the load, kill followers, or replace the cluster. */
 function parseSettings({ quorum, delay, loss }: SweptValues): Result<MeasureStep['set']> {
   const delays = delay === undefined ? ok(null) : parseDelays(delay);
   if (!delays.ok) return delays;

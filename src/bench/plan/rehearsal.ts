@@ -11,8 +11,10 @@
  * cluster *compiles ahead*: V8 optimises early during the warm-up, which ends with two short rounds, and then stops
  * (`npm run bench overhead`).
  */
+
 import { parseDelays } from '../../lib/delay-plan.ts';
 import type { Ms } from '../../lib/units.ts';
+import { traitsOfStep } from '../analysis/step-kinds.ts';
 import { connectionsOf, expectedRequests, LAB_LOAD, type LoadOptions, REQUEST_OVERHEAD_MS, WRITE_COST_MS } from './load.ts';
 import { type MeasureStep, rowsOf, type Step } from './plan.ts';
 
@@ -102,9 +104,10 @@ function isDominatedByOverhead(row: MeasureStep): boolean {
 
 /** The reads of a load have no simulated delay, and a fault or an action during a load runs code that no round has run. */
 function needsCompilers(step: Step): boolean {
-  if (step.kind !== 'measure') return !['quorum', 'network', 'parity', 'put', 'get', 'del', 'wait'].includes(step.kind);
-  const { modelMs, load, during } = step;
-  if (modelMs === null || load.readShare > 0 || during.length > 0) return true;
+  const { writes, changes } = traitsOfStep(step);
+  if (step.kind !== 'measure') return writes === 'rows' || changes === 'fault' || changes === 'repair';
+  const { modelMs, load, during, kills } = step;
+  if (modelMs === null || load.readShare > 0 || during.length > 0 || kills !== undefined) return true;
   return modelMs < MIN_WAIT_PER_OVERHEAD * Math.max(REQUEST_OVERHEAD_MS, connectionsOf(load, modelMs) * WRITE_COST_MS);
 }
 

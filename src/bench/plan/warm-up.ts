@@ -9,6 +9,7 @@
 import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { traitsOfStep } from '../analysis/step-kinds.ts';
 import { LAB_LOAD, type LoadOptions } from './load.ts';
 import {
   type ClusterExperiment,
@@ -81,7 +82,7 @@ export function certainWritesOf({ writes, rehearsal, maxWrites }: WarmUpPlan): n
 
 /** Returns how many writes warm up a cluster by default, apart from filling its keys. A plan that measures no time needs none. */
 function defaultWarmingWrites({ steps }: ClusterExperiment, { valueBytes }: LoadOptions, keepsDelays: boolean): number {
-  const measuresTime = steps.some(({ kind }) => kind === 'measure' || kind === 'stale-reads');
+  const measuresTime = steps.some((step) => traitsOfStep(step).writes === 'rows');
   if (!measuresTime) return 0;
   const usualWrites = keepsDelays ? DEFAULT_WARM_UP_WRITES.withDelays : DEFAULT_WARM_UP_WRITES.temporary;
   return Math.min(usualWrites, Math.ceil(MAX_DEFAULT_BYTES / valueBytes));

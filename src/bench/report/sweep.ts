@@ -34,6 +34,7 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
   quorum: { ...CONDITIONS.quorum, axis: 'write quorum k: followers that must hold a write before it is acknowledged' },
   delay: { ...CONDITIONS.delay, axis: 'simulated delay of replication, ms' },
   loss: { ...CONDITIONS.loss, axis: 'probability that a replication message is lost' },
+  down: { noun: 'followers down', axis: 'followers that are down', isCount: true },
   followers: { ...CONDITIONS.followers, axis: 'followers', isCount: true },
   store: { ...CONDITIONS.store, axis: 'store of the nodes' },
   concurrency: { ...CONDITIONS.concurrency, axis: 'concurrency: requests in flight' },
@@ -91,7 +92,7 @@ export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): strin
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
   const { noun, unit = '', isCount } = PARAMETERS[parameter];
   const values = list(texts.map((text) => withoutUnit(parameter, text)));
-  if (isCount) return values === '1' ? `1 ${noun.replace(/s$/, '')}` : `${values} ${noun}`;
+  if (isCount) return values === '1' ? `1 ${noun.replace(/s\b/, '')}` : `${values} ${noun}`;
   const name = parameter === 'quorum' ? 'quorum' : noun;
   return unit === '' ? `${name} ${values}` : `${name} ${values} ${unit}`;
 }

@@ -24,6 +24,7 @@ import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { FORMAT_3, format3Schema } from './migration/format-3.ts';
 import { migrateSamples, migrateSummary } from './migration/from-format-3.ts';
+import { FORMAT_4, migrateFormat4 } from './migration/from-format-4.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
@@ -103,9 +104,10 @@ async function readSummary(dir: string, format: number): Promise<RunResult> {
   if (summary === null)
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   if (format === RUN_FORMAT) return checkDocument(dir, RUN_FILES.summary, summary, runSchema);
+  if (format === FORMAT_4) return migrateFormat4(checkDocument(dir, RUN_FILES.summary, summary, runSchema));
   // The migration can do without the plan, so a damaged one is no error.
   const spec = await readJson(dir, RUN_FILES.spec).catch(() => null);
-  return migrateSummary(checkDocument(dir, RUN_FILES.summary, summary, format3Schema), spec);
+  return migrateFormat4(migrateSummary(checkDocument(dir, RUN_FILES.summary, summary, format3Schema), spec));
 }
 
 /** Reads a JSON file that every run has. */
@@ -218,8 +220,8 @@ export type RowSample = z.infer<typeof rowSampleSchema>;
 const rowLagSchema = lagSampleSchema.extend({ row: z.string() });
 
 const outcomeSchema = z.object({
-  format: z.literal([FORMAT_3, RUN_FORMAT], {
-    error: ({ input }) => `expected ${FORMAT_3} or ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}`,
+  format: z.literal([FORMAT_3, FORMAT_4, RUN_FORMAT], {
+    error: ({ input }) => `expected ${FORMAT_3} to ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}`,
   }),
   /** `running` until the run has ended, and forever if it was killed. */
   ending: z.enum(['running', 'complete', 'interrupted', 'failed']),

@@ -63,6 +63,7 @@ const EXAMPLES: ReadonlyMap<string, string> = new Map([
   ['steps', '[{ load: { writes: 100 } }]'],
   ['expect', '{ all: [failed==0, "p(95)<500"] }'],
   ['steps.*.during', '[{ at: 1s, kill: n2 }]'],
+  ['steps.*.after', '[{ kill: n1 }, { promote: n2 }]'],
   ['steps.*.get.expect', '{ value: 1 }'],
   ['steps.*.put.expect', '{ error: quorum_not_met }'],
   ['steps.*.del.expect', '{ error: quorum_not_met }'],
@@ -73,13 +74,13 @@ const EXAMPLES: ReadonlyMap<string, string> = new Map([
 export function exampleAt(path: readonly (string | number)[]): string {
   const pattern = path.map((member) => (typeof member === 'number' ? '*' : member)).join('.');
   if (path.length === 2 && path[0] === 'expect') return '; for example `all: [failed==0]`';
-  // An action within `during` has the same example as a step of that kind.
-  const example = EXAMPLES.get(pattern.replace('during.*.', ''));
+  // An entry of `during` or `after` has the same example as a step of that kind.
+  const example = EXAMPLES.get(pattern.replace(/(during|after)\.\*\./, ''));
   return example === undefined ? '' : `; for example \`${path.at(-1)}: ${example}\``;
 }
 
 /** Shows the places of an action that was written beside or within a load. */
 export function duringHint(action: string): string {
   const entry = `{ at: 1s, ${action}: ${EXAMPLES.get(`steps.*.${action}`)} }`;
-  return `to do this while the load runs, write \`during: [${entry}]\` beside \`load\`; otherwise, make it a step of its own`;
+  return `to do this while the load runs, write \`during: [${entry}]\` beside \`load\`; to do it afterwards, put it into \`after\`, or make it a step of its own`;
 }

@@ -16,7 +16,7 @@ import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
-import { ACTION_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
+import { ACTION_KINDS, AFTER_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
 
 export interface LoadedScenario {
   readonly scenario: Scenario;
@@ -174,7 +174,7 @@ function unknownField(path: Path, key: string, mapping: unknown, allowed: readon
     insteadOf: insteadOf.map((field) => [...path, field]),
   });
   const isInLoad = isLoadOfStep(path);
-  if (isInLoad && (key === 'during' || key === 'quorum')) return mistake('it belongs beside `load`, with the same indentation');
+  if (isInLoad && ['during', 'after', 'quorum'].includes(key)) return mistake('it belongs beside `load`, with the same indentation');
   const meant = meantField(key, allowed);
   // An action such as `kill` that stands within a load, or beside it, belongs in the list `during`.
   const action = isInLoad || allowed.includes('during') ? meantField(key, ACTION_KINDS) : null;
@@ -251,7 +251,9 @@ function explainStepOrAction(issue: UnionIssue, source: YamlSource, path: Path, 
 function kindsAt(path: Path): readonly string[] | null {
   if (isStep(path)) return STEP_KINDS;
   if (path[0] !== 'steps') return null;
-  return path.length === 4 && path[2] === 'during' ? ACTION_KINDS : null;
+  if (path.length !== 4 || typeof path[3] !== 'number') return null;
+  if (path[2] === 'after') return AFTER_KINDS;
+  return path[2] === 'during' ? ACTION_KINDS : null;
 }
 
 function isStep(path: Path): boolean {

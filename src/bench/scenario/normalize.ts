@@ -54,6 +54,7 @@ const SECTIONS: readonly (readonly string[])[] = [
   ['expect'],
   ['expect', '*'],
   ['steps', '*', 'during'],
+  ['steps', '*', 'after'],
   ['steps', '*', 'load', 'stages'],
   ['steps', '*', 'put', 'expect'],
   ['steps', '*', 'get', 'expect'],

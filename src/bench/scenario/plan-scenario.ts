@@ -12,7 +12,7 @@ import { type ClusterSpec, DEFAULT_QUORUM } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count, list, visible } from '../../lib/text.ts';
+import { count, visible } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
@@ -29,9 +29,11 @@ import {
   type TimedAction,
 } from '../plan/plan.ts';
 import { Planner } from '../plan/planner.ts';
+import { EarlierSteps } from './earlier-steps.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
-import { ACTION_KINDS, type ActionKind, MAX_STEPS, type Scenario, type ScenarioLoad, type SweepParameter } from './schema.ts';
+import { ACTION_KINDS, type ActionKind, type Scenario, type ScenarioLoad, type SweepParameter } from './schema.ts';
+import { tablesOf, valuesOf } from './sweep-rows.ts';
 import {
   ALL_ROWS,
   actionOf,
@@ -44,7 +46,7 @@ import {
   ScenarioMistake,
   type SpecOptions,
   specOf,
-  sweepValues,
+  withEntries,
   withParameters,
 } from './translate.ts';
 
@@ -52,6 +54,8 @@ type StepConfig = Scenario['steps'][number];
 /** What a step of this kind says in the file. */
 type ConfigOf<Kind extends string> = Extract<StepConfig, Readonly<Record<Kind, unknown>>>[Kind];
 
+type LoadConfig = Extract<StepConfig, { load: unknown }>;
+type EntryConfig = NonNullable<LoadConfig['after']>[number];
 type SweepConfig = Extract<StepConfig, { sweep: unknown }>;
 
 interface SweepInPlanning {
@@ -95,11 +99,9 @@ class ScenarioPlanner {
   readonly #expectationTargets: ExpectationTarget[] = [];
   readonly #warnings: string[] = [];
   #store: StoreName;
-  /** The condition in which the present cluster began, and the steps whose actions have changed it since. */
+  /** The condition in which the present cluster began. */
   #initial: ClusterCondition;
-  /** The name of the last `put` step of each key, and whether a new cluster has replaced the one that it wrote to. */
-  readonly #puts = new Map<string, { readonly name: string; isDiscarded: boolean }>();
-  #actionSteps: { readonly name: string; readonly kind: Action['kind'] }[] = [];
+  readonly #earlier = new EarlierSteps();
   /** Names the step that has set the quorum in force, for the rows that keep it. Empty for the first quorum of a cluster. */
   #quorumOrigin: Pick<MeasureStep, 'quorumFrom'> = {};
 
@@ -166,26 +168,44 @@ class ScenarioPlanner {
   }
 
   #planStep(step: StepConfig, name: string, path: Path): void {
-    if ('sweep' in step) return this.#planSweep(step, name, path);
-    if ('load' in step) return this.#planLoad(step, name, path);
-    const kind = Object.keys(step).find((key) => key !== 'name') as Exclude<keyof typeof step, 'name'>;
-    const fieldPath: Path = [...path, kind];
-    if (isActionKind(kind)) {
-      const action = actionOf(step as Partial<Record<ActionKind, unknown>>, kind);
-      const expected = 'promote' in step && typeof step.promote === 'object' ? step.promote.expect : undefined;
-      this.#actionSteps.push({ name, kind });
-      return this.#requireOk(fieldPath, this.#planner.act(name, action, expected));
+    if ('sweep' in step) this.#planSweep(step, name, path);
+    else if ('load' in step) this.#planLoad(step, name, path);
+    else if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, [...path, 'stale-reads']);
+    else if ('put' in step) this.#planRequest('put', step.put, name, [...path, 'put']);
+    else if ('get' in step) this.#planRequest('get', step.get, name, [...path, 'get']);
+    else if ('del' in step) this.#planRequest('del', step.del, name, [...path, 'del']);
+    else {
+      const action = this.#planEntry(step, { step: name, subject: name }, path);
+      if (action !== null) this.#earlier.addAction(name, action);
+      return;
     }
-    if ('stale-reads' in step) this.#planStaleReads(step['stale-reads'], name, fieldPath);
-    else if ('parity' in step) this.#planParity(step.parity, name, fieldPath);
-    else if ('wait' in step) this.#planWait(step.wait, name, fieldPath);
-    else if ('put' in step) this.#planRequest('put', step.put, name, fieldPath);
-    else if ('get' in step) this.#planRequest('get', step.get, name, fieldPath);
-    else if ('del' in step) this.#planRequest('del', step.del, name, fieldPath);
-    else throw new Error(`expected a kind of step that has a plan, got ${kind}`);
+    this.#earlier.markUsed();
   }
 
-  #planLoad(step: Extract<StepConfig, { load: unknown }>, name: string, path: Path): void {
+  /** Plans a step of a kind that `after` can have, too. Returns its action; null if it is none. */
+  #planEntry(entry: EntryConfig, names: Pick<ExpectationTarget, 'step' | 'subject'>, path: Path): Action | null {
+    if ('parity' in entry) this.#planParity(entry.parity, names, [...path, 'parity']);
+    else if ('wait' in entry) this.#planWait(entry.wait, names.subject, [...path, 'wait']);
+    else {
+      const kind = ACTION_KINDS.find((each) => each in entry) as ActionKind;
+      const action = actionOf(entry, kind);
+      const expected = 'promote' in entry && typeof entry.promote === 'object' ? entry.promote.expect : undefined;
+      this.#requireOk([...path, kind], this.#planner.act(names.subject, action, expected));
+      return action;
+    }
+    return null;
+  }
+
+  /** Each entry of `after` becomes a step of the row, like `sweep quorum=1 kill`. Its own name selects it in all rows. */
+  #planAfter({ after = [] }: LoadConfig, row: string, path: Path): void {
+    const names = stepNames(after) as string[];
+    for (const [index, entry] of after.entries()) {
+      const name = names[index] as string;
+      this.#planEntry(entry, { step: name, subject: `${row} ${name}` }, [...path, 'after', index]);
+    }
+  }
+
+  #planLoad(step: LoadConfig, name: string, path: Path): void {
     const requestedQuorum = 'quorum' in step ? step.quorum : undefined;
     if (requestedQuorum !== undefined) {
       const quorumStep = freeName('quorum', this.#usedNames);
@@ -208,6 +228,7 @@ class ScenarioPlanner {
       // The quorum is in force already, so the row changes no setting before its load.
       isInForce: true,
       prepare: () => ok(during),
+      conclude: () => this.#planAfter(step, name, path),
     } as const;
     this.#requireOk(path, this.#planner.sweep(sweep));
     this.#addTarget({ subject: name, step: name, kind: 'row', valueSelectors: [] }, path);
@@ -219,38 +240,23 @@ class ScenarioPlanner {
     }
   }
 
-  /**
-   * Plans one table for each combination of all parameters but the last, whose values become the rows. `{ delay: [10, 50], quorum: 1-3 }`
-   * gives two tables with three rows each.
-   */
   #planSweep(config: SweepConfig, name: string, path: Path): void {
     const sweepPath: Path = [...path, 'sweep'];
-    const parameters = this.#file.fieldsAt(sweepPath) as SweepParameter[];
-    const parameter = parameters.at(-1) as SweepParameter;
-    const lists = parameters.map((each) => this.#sweptValues(config, each, [...sweepPath, each]));
-    const size = lists.reduce((product, { length }) => product * length, 1);
-    if (size > MAX_STEPS) throw new ScenarioMistake(sweepPath, `expected at most ${MAX_STEPS} combinations, got ${size}`);
+    const given = (this.#file.fieldsAt(sweepPath) as SweepParameter[]).map((each) => [each, config.sweep[each] ?? []] as const);
+    const tables = tablesOf(given, { store: this.#store, followers: this.#planner.followers.length }, sweepPath);
     const sweep: SweepInPlanning = { config, name, path, previous: null };
-    for (const fixed of combinations(parameters.slice(0, -1), lists)) {
-      const valuesOf = (value: string): SweptValues => ({ ...fixed, [parameter]: value });
+    for (const { fixed, parameter, values } of tables) {
+      const sweptAt = (value: string): SweptValues => ({ ...fixed, [parameter]: value });
       const added = this.#planner.sweep({
         name: nameWith(name, fixed),
         parameter,
-        ...(parameters.length > 1 && { scenarioStep: name, fixed }),
-        rows: (lists.at(-1) ?? []).map((value) => ({ ...this.#sweptRow(sweep, valuesOf(value)), value })),
-        prepare: ({ value }) => ok(this.#prepareRow(sweep, valuesOf(value))),
+        ...(given.length > 1 && { scenarioStep: name, fixed }),
+        rows: values.map((value) => ({ ...this.#sweptRow(sweep, sweptAt(value)), value })),
+        prepare: ({ value }) => ok(this.#prepareRow(sweep, sweptAt(value))),
+        conclude: ({ step }) => this.#planAfter(config, step, path),
       });
       this.#requireOk([...sweepPath, parameter], added);
     }
-  }
-
-  #sweptValues({ sweep }: SweepConfig, parameter: SweepParameter, path: Path): string[] {
-    if (parameter !== 'quorum' || sweep.quorum !== 'all') return this.#valuesOf(parameter, sweep[parameter] ?? [], path);
-    if ('followers' in sweep || 'store' in sweep)
-      throw new ScenarioMistake(path, '"all" cannot be used in a sweep of followers or stores, whose quorums differ: list the quorums');
-    // Some stores have a fixed quorum, and `all` then means only that one.
-    const fixedQuorum = traitsOf(this.#store).onlyQuorum?.(this.#planner.followers.length);
-    return (fixedQuorum === undefined ? this.#planner.defaultQuorums : [fixedQuorum]).map(String);
   }
 
   /** Returns the name, the label and the load of one row of a sweep. It also registers the row, so that thresholds can refer to it. */
@@ -270,7 +276,8 @@ class ScenarioPlanner {
     // The first row has no `previous`, so it gets a new cluster, too, if the sweep varies a parameter of the cluster.
     const changedParameter = CLUSTER_PARAMETERS.find((each) => values[each] !== previous?.[each]);
     if (changedParameter !== undefined) this.#replaceCluster(`${row} cluster`, values, [...path, 'sweep', changedParameter]);
-    else if (previous !== null && config.during !== undefined) this.#requireOk(path, this.#planner.undo(`${row} undo`));
+    else if (previous !== null && (config.during || config.after || Number(previous.down) > 0))
+      this.#requireOk(path, this.#planner.undo(`${row} undo`));
     sweep.previous = values;
     this.#checkSettings(values, [...path, 'sweep']);
     this.#checkReadNodes(config.load, path, values);
@@ -298,23 +305,19 @@ class ScenarioPlanner {
   }
 
   /** Checks each swept setting against the cluster of its row, so that a mistake names its own parameter. */
-  #checkSettings({ quorum, delay, loss }: SweptValues, sweepPath: Path): void {
+  #checkSettings({ quorum, delay, loss, down }: SweptValues, sweepPath: Path): void {
     const change = networkOf({ delay, loss: Number(loss ?? 0) });
     if (change.delay !== null) this.#requireOk([...sweepPath, 'delay'], this.#planner.checkDelays(change.delay));
     if (loss !== undefined) this.#requireOk([...sweepPath, 'loss'], this.#planner.check({ kind: 'network', change }));
     if (quorum !== undefined) this.#requireOk([...sweepPath, 'quorum'], this.#planner.checkQuorum(Number(quorum)));
-  }
-
-  #valuesOf(parameter: SweepParameter, given: Parameters<typeof sweepValues>[1], path: Path): string[] {
-    const values = sweepValues(parameter, given);
-    if (!values.ok) throw new ScenarioMistake(path, values.message);
-    return values.value;
+    if (down !== undefined) this.#requireOk([...sweepPath, 'down'], this.#planner.killsFor(Number(down)));
   }
 
   #replaceCluster(step: string, values: SweptValues, path: Path): void {
     const followers = Number(values.followers ?? this.#planner.followers.length);
     const store = (values.store ?? this.#store) as StoreName;
-    this.#requireNoDiscardedSteps(path);
+    const mistake = this.#earlier.replaceCluster(kindsBetween(this.#initial, this.#planner.unsweptCondition), values);
+    if (mistake !== null) throw new ScenarioMistake(path, mistake);
     this.#store = store;
     this.#quorumOrigin = {};
     // The quorum comes from the file and not from the previous cluster, which may have had too few followers for it.
@@ -332,20 +335,6 @@ class ScenarioPlanner {
     this.#requireOk(path, this.#planner.rebuild({ step, title: title.join(', '), followers, store, quorum, ...failover }));
     this.#initial = this.#planner.condition;
     this.#setLoss(path);
-  }
-
-  /** A new cluster has none of the faults and settings of earlier steps, so none may be in force, such as a `kill` without a `restart`. */
-  #requireNoDiscardedSteps(path: Path): void {
-    const inForce = kindsBetween(this.#initial, this.#planner.unsweptCondition);
-    const names = this.#actionSteps.filter(({ kind }) => inForce.has(kind)).map(({ name }) => `"${name}"`);
-    this.#actionSteps = [];
-    for (const put of this.#puts.values()) put.isDiscarded = true;
-    if (names.length === 0) return;
-    const finding = `this sweep starts new clusters, which discard the effect of ${names.length === 1 ? 'step' : 'steps'} ${list(names)}`;
-    throw new ScenarioMistake(
-      path,
-      `${finding}: put settings into \`cluster\` and faults into \`during\`, or end the effect before the sweep`,
-    );
   }
 
   /** Registers a result that thresholds can refer to. */
@@ -367,7 +356,7 @@ class ScenarioPlanner {
     const duplicateMs = afterMs.find((ms, index) => afterMs[index - 1] === ms);
     if (duplicateMs !== undefined) throw new ScenarioMistake([...path, 'after'], `expected every time once, got ${duplicateMs}ms twice`);
     this.#requireOk(path, this.#planner.selectFollowers(nodes));
-    const quorums = config.quorum === undefined ? [null] : this.#valuesOf('quorum', config.quorum, [...path, 'quorum']).map(Number);
+    const quorums = config.quorum === undefined ? [null] : valuesOf('quorum', config.quorum, [...path, 'quorum']).map(Number);
     const isSwept = config.quorum !== undefined && typeof config.quorum !== 'number';
     for (const quorum of quorums) {
       if (quorum !== null) this.#requireOk(path, this.#planner.checkQuorum(quorum));
@@ -384,12 +373,12 @@ class ScenarioPlanner {
     }
   }
 
-  #planParity(config: ConfigOf<'parity'>, step: string, path: Path): void {
+  #planParity(config: ConfigOf<'parity'>, names: Pick<ExpectationTarget, 'step' | 'subject'>, path: Path): void {
     const withinMs = config === 'now' ? null : this.#parityTimeMs(config);
     const title = withinMs === null ? 'compare the replicas' : `wait up to ${formatMs(withinMs)} for the replicas`;
     const expectedMs = withinMs === null ? COMPARISON_MS : Math.min(withinMs, this.#planner.settlingMs());
-    this.#requireOk(path, this.#planner.add({ kind: 'parity', step, title, withinMs, expectedMs }));
-    this.#addTarget({ subject: step, step, kind: 'parity', valueSelectors: [] }, path);
+    this.#requireOk(path, this.#planner.add({ kind: 'parity', step: names.subject, title, withinMs, expectedMs }));
+    this.#addTarget({ ...names, kind: 'parity', valueSelectors: [] }, path);
   }
 
   /** `parity` alone has the time of the final comparison, in whole seconds. */
@@ -429,10 +418,9 @@ class ScenarioPlanner {
     const timeoutMs = config.timeout === undefined ? null : msOf(config.timeout);
     const title = `${kind} ${what} at ${node}`;
     const expect = expectationOf(config.expect);
-    if (kind === 'put') this.#puts.set(key, { name: step, isDiscarded: false });
-    const put = this.#puts.get(key);
-    if (put?.isDiscarded)
-      throw new ScenarioMistake(path, `a sweep starts new clusters, which discard the key of step "${put.name}": write it after the sweep`);
+    if (kind === 'put') this.#earlier.addPut(step, key);
+    const mistake = this.#earlier.whyDiscarded(key);
+    if (mistake !== null) throw new ScenarioMistake(path, mistake);
     this.#requireOk(path, this.#planner.select(node));
     // A quorum that is too large is allowed if the step expects an error.
     if (quorum !== null && expect.kind !== 'error') this.#requireOk(path, this.#planner.checkQuorum(quorum));
@@ -462,16 +450,6 @@ class ScenarioPlanner {
   }
 }
 
-/** Returns each combination of the values of these parameters. `lists` has the values in the order of the parameters. */
-function combinations(parameters: readonly SweepParameter[], lists: readonly (readonly string[])[]): SweptValues[] {
-  let combined: SweptValues[] = [{}];
-  for (const [index, parameter] of parameters.entries()) {
-    const values = lists[index] ?? [];
-    combined = combined.flatMap((earlier) => values.map((value) => ({ ...earlier, [parameter]: value })));
-  }
-  return combined;
-}
-
 /** Returns a name like `latency delay=50 quorum=3`. */
 function nameWith(step: string, values: SweptValues): string {
   return [step, ...selectorsOf(values)].join(' ');
@@ -482,10 +460,5 @@ function selectorsOf(values: SweptValues): string[] {
 }
 
 function setsQuorum(step: StepConfig): boolean {
-  if ('quorum' in step) return true;
-  return 'during' in step && (step.during ?? []).some((action) => 'quorum' in action);
-}
-
-function isActionKind(kind: string): kind is ActionKind {
-  return (ACTION_KINDS as readonly string[]).includes(kind);
+  return withEntries(step).some((each) => 'quorum' in each);
 }

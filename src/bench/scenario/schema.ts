@@ -191,7 +191,7 @@ const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_EN
 const { concurrency, rate, writes, keys, value_bytes, read_share } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
 const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share } as const;
-export const SWEPT_VALUES = { quorum, delay, loss: share, followers, store, failover, ...LOAD_PARAMETERS } as const;
+export const SWEPT_VALUES = { quorum, delay, loss: share, down: followers, followers, store, failover, ...LOAD_PARAMETERS } as const;
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
 export const SWEPT_LOAD = Object.keys(LOAD_PARAMETERS) as (keyof typeof LOAD_PARAMETERS)[];
@@ -271,23 +271,14 @@ const parity = z.union([
   z.null(),
 ]);
 
-/** The kinds of steps, by the field that distinguishes each. Every action is one. */
-export const STEPS = {
-  load: z.strictObject({ name: name.optional(), quorum: quorum.optional(), load, during: during.optional() }),
-  sweep: z.strictObject({ name: name.optional(), sweep, load: load.prefault({}), during: during.optional() }),
-  'stale-reads': step(
-    'stale-reads',
-    staleReads.describe('Reads each write at a follower after its acknowledgement, and counts stale reads.'),
-  ),
+/** The kinds of steps that can also be entries of `after`. Every action is one. */
+const AFTER_STEPS = {
   parity: step(
     'parity',
     parity.describe(
       'Expects all followers to be in sync within this time. `parity` alone allows 10 s plus the longest delay. `parity: now` compares once, and accepts followers that lag or are down.',
     ),
   ),
-  put: step('put', put),
-  get: step('get', get.describe('Reads one key.')),
-  del: step('del', del),
   wait: step('wait', wait.describe('Waits for a duration, or until a threshold holds for the followers in `nodes` (default: all).')),
   quorum: step('quorum', ACTIONS.quorum),
   network: step('network', ACTIONS.network),
@@ -300,12 +291,36 @@ export const STEPS = {
   heal: step('heal', ACTIONS.heal),
   'slow-disk': step('slow-disk', ACTIONS['slow-disk']),
   'mend-disk': step('mend-disk', ACTIONS['mend-disk']),
-} as const satisfies Readonly<Record<ActionKind, unknown>> & Readonly<Record<string, unknown>>;
+} as const satisfies Readonly<Record<ActionKind | 'parity' | 'wait', unknown>>;
 
-export const STEP_KINDS = Object.keys(STEPS) as (keyof typeof STEPS)[];
+export const AFTER_KINDS = Object.keys(AFTER_STEPS) as (keyof typeof AFTER_STEPS)[];
 
 /** A step that is only the word `parity`, without a colon. */
-const bareParity = z.literal('parity').transform((): z.infer<typeof STEPS.parity> => ({ parity: null }));
+const bareParity = z.literal('parity').transform((): z.infer<typeof AFTER_STEPS.parity> => ({ parity: null }));
+
+const after = z
+  .array(anyOf([...Object.values(AFTER_STEPS), bareParity]))
+  .min(1)
+  .max(MAX_ENTRIES)
+  .describe('Actions, `wait` and `parity` that follow each load, in order. The writes that they lose count for its row.');
+
+const aroundLoad = { during: during.optional(), after: after.optional() };
+
+/** The kinds of steps, by the field that distinguishes each. */
+export const STEPS = {
+  load: z.strictObject({ name: name.optional(), quorum: quorum.optional(), load, ...aroundLoad }),
+  sweep: z.strictObject({ name: name.optional(), sweep, load: load.prefault({}), ...aroundLoad }),
+  'stale-reads': step(
+    'stale-reads',
+    staleReads.describe('Reads each write at a follower after its acknowledgement, and counts stale reads.'),
+  ),
+  put: step('put', put),
+  get: step('get', get.describe('Reads one key.')),
+  del: step('del', del),
+  ...AFTER_STEPS,
+} as const;
+
+export const STEP_KINDS = Object.keys(STEPS) as (keyof typeof STEPS)[];
 
 const setting = z.union([z.string(), z.number()]).optional();
 

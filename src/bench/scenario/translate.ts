@@ -97,10 +97,14 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
   }
 }
 
+/** Returns a step, followed by the entries of its `during` and its `after`. */
+export function withEntries(step: Scenario['steps'][number]): object[] {
+  return 'load' in step ? [step, ...(step.during ?? []), ...(step.after ?? [])] : [step];
+}
+
 /** Returns whether a step needs nodes that were started with fault injection. */
 function needsInjection({ steps }: Scenario): boolean {
-  const timedActions = steps.flatMap((step) => ('during' in step ? (step.during ?? []) : []));
-  const actions = [...steps, ...timedActions];
+  const actions = steps.flatMap(withEntries);
   return ACTION_KINDS.some((kind) => TRAITS[kind].needsInjection && actions.some((action) => kind in action));
 }
 
@@ -198,7 +202,7 @@ function unwrap<T>(parsed: Result<T>): T {
   throw new Error(parsed.message);
 }
 
-type SweepInput = string | number | readonly (string | number)[];
+export type SweepInput = string | number | readonly (string | number)[];
 
 /** Returns the values of a sweep in their order, with ranges like `1-5` written out. Fails if a value is wrong or occurs twice. */
 export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
@@ -290,7 +294,7 @@ function isOnLossTotal(threshold: string): boolean {
 
 /**
  * Connects the thresholds of a scenario with the results that they are about. A selector is `all` (every row), the name of a step, a
- * value of a sweep (`quorum=3`), or several of these (`three-down quorum=3`). A selector that matches nothing is a mistake, because its
+ * value of a sweep (`quorum=3`), or several of these (`crash quorum=3`). A selector that matches nothing is a mistake, because its
  * thresholds would never be judged.
  */
 export function bindExpectations(file: LoadedScenario, targets: readonly ExpectationTarget[]): BindResult {

@@ -28,6 +28,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   read_from: ['leader', 'n3'],
   warmup: ['0', '200'],
   actions: [null, 'kill n3 at 1 s'],
+  after: [null, 'kill n1; promote n2'],
   quorum: ['1', '2'],
   followers: ['5', '4'],
   down: [null, 'n4 and n5'],
@@ -41,7 +42,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   settings: [null, 'WINDOW=1'],
   seed: ['1', '2'],
 };
-const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'target', 'seed'];
+const WITHOUT_CAPTION: readonly ConditionName[] = ['actions', 'after', 'target', 'seed'];
 const USUAL: Conditions = Object.fromEntries(CONDITION_NAMES.map((name) => [name, VALUES[name][0]]));
 
 function runWith(changes: Conditions): RunResult {

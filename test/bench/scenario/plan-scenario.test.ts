@@ -63,6 +63,7 @@ function stepText(each: Step): string {
   if (each.skipsWait) parts.push('does not wait for the followers');
   if (set.quorum !== null) parts.push(`sets quorum ${set.quorum}`);
   if (set.network !== null) parts.push(`sets ${describeAction({ kind: 'network', change: set.network })}`);
+  if (each.kills !== undefined) parts.push(`begins with ${describeAction(each.kills)}`);
   for (const { atMs, action } of during) parts.push(`after ${atMs} ms ${describeAction(action)}`);
   return [...parts, ...(isSplit ? ['a row for each part'] : [])].join('\n  ');
 }

@@ -45,7 +45,7 @@ const CASES: readonly Case[] = [
   },
   {
     scenario: 'quorum-lost',
-    shorter: ['all-up', 'one-down', 'three-down'].map((step) => `steps.${step}.load.writes=5`),
+    shorter: ['steps.0.load.writes=5'],
     broken: { entry: 'quorum-ignored', exitCode: 99 },
   },
   { scenario: 'slow-follower', shorter: ['steps.0.load.writes=20'] },

@@ -78,6 +78,8 @@ export const runSchema = z.object({
       step: z.string(),
       kind: z.string(),
       title: z.string(),
+      /** Present for an entry of `after`: the name of the load that it follows. */
+      after_row: z.string().optional(),
       /** `failed`: it did not come to its end, or found something else than it expected; `detail` says what. `skipped`: it never began. */
       status: z.enum(['done', 'failed', 'skipped']),
       began_ms: numberOrNull,

@@ -71,7 +71,7 @@ const load = z.object({
 
 /** One row of a table: the writes under one quorum. Latencies are those of successful writes, as the client saw them. */
 const row = requests.extend({
-  /** Unique in the run: `quorum=3`, in a scenario with the name of its step in front, `three-down quorum=3`. */
+  /** Unique in the run: `quorum=3`, in a scenario with the name of its step in front, `crash quorum=3`. */
   row: z.string(),
   /** The value of the swept parameter, as it was written. */
   value: z.string(),
@@ -284,6 +284,7 @@ const PARAMETERS = [
   'quorum',
   'delay',
   'loss',
+  'down',
   'followers',
   'store',
   'concurrency',

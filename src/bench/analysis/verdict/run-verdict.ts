@@ -1,4 +1,5 @@
 /** Concludes a run after its last step: collects its findings, has decide.ts judge them, and words the reason for the verdict. */
+
 import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Run, withLoads } from '../loads.ts';
 import { withBound } from '../metrics/bound.ts';
@@ -7,6 +8,7 @@ import { ROW_METRICS } from '../metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
 import { termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
+import { keepsSync } from '../step-kinds.ts';
 import { chaosFindings, describeChaosLosses } from './chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
@@ -218,14 +220,11 @@ function passedChecks(run: UnconcludedRun): string[] {
   return clauses;
 }
 
-/** These steps neither write nor inject a fault, so replicas that were in sync before them still are. */
-const STEPS_THAT_KEEP_SYNC = ['get', 'wait', 'parity', 'quorum', 'network', 'heal', 'resume', 'mend-disk'];
-
 /** Returns true if a `parity` step has waited until the replicas were in sync, and no later step can have changed that. */
 function endsInSync(run: UnconcludedRun): boolean {
   const lastCheck = run.expectations.findLast((each) => checkingStepOf(each, run) === 'parity');
   const hasComparedNothing = run.parity.some(({ step, rows }) => step === lastCheck?.step && rows.length === 0);
   if (lastCheck === undefined || hasComparedNothing) return false;
   const laterSteps = run.steps.slice(run.steps.findIndex(({ step }) => step === lastCheck.step) + 1);
-  return laterSteps.every(({ kind }) => STEPS_THAT_KEEP_SYNC.includes(kind));
+  return laterSteps.every(keepsSync);
 }

@@ -26,7 +26,7 @@ export function runRows(result: RunResult): readonly FlatRow[] {
 }
 
 function stepRows({ steps }: RunResult): FlatRow[] {
-  return steps.map(({ contradiction, ...step }) => step);
+  return steps.map(({ contradiction, after_row, ...step }) => step);
 }
 
 /**

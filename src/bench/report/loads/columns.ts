@@ -15,7 +15,7 @@ import { metricCell } from '../metric-text.ts';
 import { hasCurve } from '../sweep.ts';
 import { type ColumnDefinition, NOISE_MARK } from '../tables/table.ts';
 import { type Exposure, exposureOf, hasReads, hasWrites } from './exposure.ts';
-import { isSteady, type LabelledLoad } from './labels.ts';
+import { isOneOfRows, isSteady, type LabelledLoad } from './labels.ts';
 import { beginsLoad, type LoadMeasurement } from './load-measurements.ts';
 
 /** A line of the table. */
@@ -89,8 +89,8 @@ const COLUMNS: readonly LoadColumn[] = [
   },
   { ...lossColumn('lost', ({ lost }) => lost), isShown: ({ exposure }) => exposure.lost },
   {
-    ...lossColumn('lost later', ({ load }) => load.lastRow.lost_writes?.later),
-    isShown: ({ loads }) => loads.some(({ lastRow }) => lastRow.lost_writes?.later.lost),
+    ...lossColumn('lost later', ({ load }) => lostLater(load)),
+    isShown: ({ loads }) => loads.some((load) => lostLater(load)?.lost),
   },
   { heading: 'write outage', ...FAILURE, isShown: ({ exposure }) => exposure.outage, value: outageCell },
   { heading: 'mean', ...LATENCY, isUnreliable: ({ isMeanUnreliable = false }) => isMeanUnreliable, value: latency('mean_ms') },
@@ -209,6 +209,11 @@ function lossColumn(heading: string, countIn: (line: Line) => LossCount | undefi
     isBad: (line) => line.phase === undefined && Boolean(countIn(line)?.lost),
     value: (line) => lostCell(countIn(line)),
   };
+}
+
+/** The rows of a sweep cannot be compared by this count, because only the last one has met the later step. */
+function lostLater(load: LabelledLoad): LossCount | undefined {
+  return isOneOfRows(load) ? undefined : load.lastRow.lost_writes?.later;
 }
 
 export function lostCell(losses: LossCount | undefined): string | null {

@@ -7,6 +7,7 @@
 import { hasLost } from '../../analysis/loads.ts';
 import { mayHaveStaleReads } from '../../analysis/rows/row-values.ts';
 import type { Row } from '../../analysis/schemas/result-schema.ts';
+import { traitsOfStep } from '../../analysis/step-kinds.ts';
 import type { LabelledLoad } from './labels.ts';
 
 export interface Exposure {
@@ -24,7 +25,7 @@ export function exposureOf(loads: readonly LabelledLoad[]): Exposure {
   const stale = rows.some(mayHaveStaleReads);
   return {
     failed: writing.some(runsUnderFault) || rows.some(({ fails }) => fails > 0),
-    lost: writing.some((load) => mayChangeLeader(load) || hasLost(load)),
+    lost: writing.some((load) => mayChangeLeader(load) || load.after.some((step) => traitsOfStep(step).mayLoseWrites) || hasLost(load)),
     outage: writing.some(({ hasFault, timeline }) => hasFault || Boolean(timeline?.outages.length)),
     failedReads: loads.filter(hasReads).some(runsUnderFault) || rows.some(({ reads }) => Boolean(reads?.fails)),
     stale,

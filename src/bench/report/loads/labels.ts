@@ -16,7 +16,7 @@ import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Mark, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { AMOUNTS, conditionColumn, groupByDifferingConditions } from '../captions.ts';
-import { firstRowOf, isSwept, nameValues, type SweptRow } from '../sweep.ts';
+import { firstRowOf, hasCurve, isSwept, nameValues, type SweptRow } from '../sweep.ts';
 import type { ColumnDefinition } from '../tables/table.ts';
 
 export interface LabelledLoad extends Load {
@@ -53,6 +53,11 @@ export function isSteady({ has_actions: hasActions, timeline }: Load): boolean {
   return !hasActions && timeline === undefined;
 }
 
+/** Returns true if its step has other rows, too. A step that follows then meets only the last of them. */
+export function isOneOfRows({ sweep }: Load): boolean {
+  return hasCurve(sweep) || sweep.sweep.fixed !== undefined;
+}
+
 export function distinctSweeps(loads: readonly LabelledLoad[]): BenchResult[] {
   return [...new Set(loads.map(({ sweep }) => sweep))];
 }
@@ -86,8 +91,8 @@ export function labelColumns<Row>(loads: readonly LabelledLoad[], loadOf: (row: 
   return [{ heading: 'load', value: (row) => loadOf(row).step }, ...columns];
 }
 
-/** These conditions need no column: a table shows the number of writes that were sent, and has a line for each action. */
-const SHOWN_ELSEWHERE: readonly ConditionName[] = [...AMOUNTS, 'actions'];
+/** These conditions need no column: a table shows the number of writes that were sent, and has a line or a note for each action. */
+const SHOWN_ELSEWHERE: readonly ConditionName[] = [...AMOUNTS, 'actions', 'after'];
 
 /** Returns the conditions that differ between the loads, with the swept ones last. */
 export function labelledConditions(loads: readonly LabelledLoad[]): ConditionName[] {

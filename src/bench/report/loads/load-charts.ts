@@ -24,7 +24,6 @@ import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
 import { chartNote, distinctSweeps, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
-import { lostInAllSteps } from './losses.ts';
 import { timelineChart } from './timeline-chart.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
@@ -34,11 +33,6 @@ const MAX_LABEL = 40;
 /** Height of a horizontal bar with its label, in px. */
 const BAR_HEIGHT = 56;
 
-/** The lost writes of a load, including those that later steps lost. */
-const LOST: ReportedMetric = {
-  ...REPORTED_METRICS.lost,
-  read: (measurement) => REPORTED_METRICS.lost.read({ ...measurement, lost: measurement.wholeRow && lostInAllSteps(measurement.wholeRow) }),
-};
 const PERCENTILES = [percentile('Median', 'median_latency_ms'), percentile('p95', 'p95_latency_ms'), percentile('p99', 'p99_latency_ms')];
 
 export function loadCharts({ result, requests, lag }: RunInput): Chart[] {
@@ -84,7 +78,7 @@ function metricsOf(
   loads: LabelledLoads,
   { hasPercentiles, parameter }: { hasPercentiles: boolean; parameter?: Parameter },
 ): ReportedMetric[] {
-  const { latency, readLatency, throughput, requests, failed, outage, failedReads, stale } = REPORTED_METRICS;
+  const { latency, readLatency, throughput, requests, lost, failed, outage, failedReads, stale } = REPORTED_METRICS;
   const exposure = exposureOf(loads);
   const writes = loads.some(hasWrites);
   const isOfLoad = parameter !== undefined && parameter !== 'from' && CONDITIONS[parameter].of === 'load';
@@ -93,7 +87,7 @@ function metricsOf(
     [!loads.every(hasWrites), readLatency],
     [isOfLoad, writes && parameter !== 'read_share' ? throughput : requests],
     [exposure.outage, outage],
-    [exposure.lost || loads.some(({ lastRow }) => lostInAllSteps(lastRow)?.lost), LOST],
+    [exposure.lost, lost],
     [exposure.failed, failed],
     [exposure.failedReads, failedReads],
     [exposure.stale, stale],

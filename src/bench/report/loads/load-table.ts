@@ -30,7 +30,16 @@ import { lagCellNotes, rampDownNotes } from '../tables/metric-notes.ts';
 import { CAVEAT_MARK, NOISE_NOTE, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
 import { type ColumnGroup, type Line, type LoadColumn, valueColumns } from './columns.ts';
 import { hasWrites } from './exposure.ts';
-import { conditionIn, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, labelledLoads, startNote } from './labels.ts';
+import {
+  conditionIn,
+  distinctSweeps,
+  eventsText,
+  isOneOfRows,
+  type LabelledLoad,
+  labelledConditions,
+  labelledLoads,
+  startNote,
+} from './labels.ts';
 import {
   beginsLoad,
   isRowReliable,
@@ -145,7 +154,7 @@ function conditionColumns(names: readonly ConditionName[], lines: readonly Line[
   const cellOf = (name: ConditionName, line: Line): string | null | undefined => {
     if (line.isTotal) return '';
     if (name === 'quorum') return `${line.quorum}`;
-    if (name === 'down') return line.down;
+    if (name === 'down') return line.load.swept.down ?? line.down;
     return beginsLoad(line) ? conditionIn(line.load, name) : '';
   };
   return [...new Set(variesInQuorum(lines) && lines.some(({ phase }) => phase) ? [...names, 'quorum' as const] : names)].map((name) => ({
@@ -154,7 +163,7 @@ function conditionColumns(names: readonly ConditionName[], lines: readonly Line[
   }));
 }
 
-/** Returns a note for each step with the conditions of its load that neither the title nor a column has, and with the actions of a sweep. */
+/** Returns a note for each step with the conditions of its load that neither the title nor a column has, and with the actions that no line shows. */
 function stepNotes(loads: readonly LabelledLoad[], inColumns: readonly ConditionName[]): string[] {
   const differing = differingConditions(loads).filter((name) => CONDITIONS[name].of === 'load' && !inColumns.includes(name));
   const steps = [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, ofStep]) => {
@@ -164,6 +173,7 @@ function stepNotes(loads: readonly LabelledLoad[], inColumns: readonly Condition
       differing.includes(name) || (name === 'read_from' && differing.includes('read_share') && Number(shared.read_share) > 0);
     const phrases = describeConditions(pickConditions(shared, isNamed));
     if (shared.actions != null && ofStep.some(({ sweep }) => hasCurve(sweep))) phrases.push(`during each row, ${shared.actions}`);
+    if (shared.after != null) phrases.push(`after ${ofStep.some(isOneOfRows) ? 'each row' : 'the load'}, ${shared.after}`);
     return phrases.length === 0 ? [] : [{ step, text: phrases.join(', ') }];
   });
   const notes = [...Map.groupBy(steps, ({ text }) => text)].map(([text, same]) =>

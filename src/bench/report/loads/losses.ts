@@ -9,7 +9,7 @@ import { hasLost, lostIn, reportedSuccesses } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeUnreplicated } from '../../analysis/writes/loss-total.ts';
 import { lostText } from '../format.ts';
-import { inStep, type LabelledLoad, whereClause } from './labels.ts';
+import { inStep, isOneOfRows, type LabelledLoad, whereClause } from './labels.ts';
 
 /** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
@@ -25,12 +25,13 @@ export function describeLosses({ lost_writes: losses }: RunResult): string | nul
   return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
 }
 
-/** Returns a sentence about the lost writes, one about the unreplicated ones among them, and one about rows that destroyed writes of earlier rows. */
+/** Returns the sentences about the lost writes, the unreplicated ones among them, and rows that destroyed writes of earlier rows. */
 export function lossSentences(result: RunResult, loads: readonly LabelledLoad[]): string[] {
   const total = describeLosses(result);
   const named = namedLoads(result, loads);
   const sentences = named.length > 0 ? [describeByLoad(result, named, loads)] : [];
   if (named.length === 0 && total !== null) sentences.push(`${capitalised(total)}.`);
+  sentences.push(...explainLossesAfterSweep(loads));
   const unreplicated = result.lost_writes && describeUnreplicated(result.lost_writes);
   if (unreplicated) sentences.push(`${capitalised(unreplicated)}.`);
   const destroyed = loads.flatMap((load) => {
@@ -41,6 +42,19 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
   return sentences;
 }
 
+/** A step after a sweep finds only the writes of the last row on their way, so its losses say nothing about the other rows. */
+function explainLossesAfterSweep(loads: readonly LabelledLoad[]): string[] {
+  const steps = Map.groupBy(loads.filter(isOneOfRows), ({ sweep }) => sweep.step);
+  return [...steps.values()].flatMap((rows) => {
+    const hit = rows.filter(({ lastRow }) => lastRow.lost_writes?.later.lost);
+    if (hit.length === 0) return [];
+    const counts = hit.map((load) => `${lostText(load.lastRow.lost_writes?.later as LossCount)}${whereClause(load)}`);
+    const isOnlyLast = hit[0] === rows.at(-1);
+    const advice = isOnlyLast ? ' The other rows did not meet that fault: to repeat it in each row, put it into `after`.' : '';
+    return `Lost after the sweep: ${shortList(counts, 'more row')}.${advice}`;
+  });
+}
+
 /**
  * Returns the loads whose losses are named one by one: all rows of a step that lost writes, and any other load in which the leader changed.
  * Returns none if the total says enough: the run has only one load, or its writes were lost only after their loads.
@@ -48,17 +62,17 @@ export function lossSentences(result: RunResult, loads: readonly LabelledLoad[])
 function namedLoads({ lost_writes: total }: RunResult, loads: readonly LabelledLoad[]): LabelledLoad[] {
   // The total is absent if it is unknown.
   if (!loads.some(hasLost) || (loads.length === 1 && total?.lost)) return [];
-  const steps = new Set(loads.filter((load) => load.has_new_leader || lostInAllSteps(load.lastRow)?.lost).map(({ step }) => step));
+  const steps = new Set(loads.filter((load) => load.has_new_leader || comparableLosses(load)?.lost).map(({ step }) => step));
   return loads.filter(({ step }) => steps.has(step));
 }
 
 /** Returns a sentence like `Lost: 20 of 73 writes at quorum 0, none at quorum 1.` */
 function describeByLoad({ lost_writes: total }: RunResult, named: readonly LabelledLoad[], all: readonly LabelledLoad[]): string {
   const commonStep = inStep(named);
-  const firstWithLoss = named.find(({ lastRow }) => lostInAllSteps(lastRow)?.lost);
+  const firstWithLoss = named.find((load) => comparableLosses(load)?.lost);
   const clauses = named.map((load) => {
     const place = whereClause(commonStep === '' ? load : { ...load, step: '' });
-    const losses = lostInAllSteps(load.lastRow);
+    const losses = comparableLosses(load);
     if (!losses?.lost) return `${losses?.is_exact ? 'none' : 'an unknown number'}${place}`;
     // The lost writes can include those of the load's `warmup`, which its rows do not count.
     const acknowledged = Math.max(losses.lost, reportedSuccesses(load.rows));
@@ -84,8 +98,13 @@ export function explainUnknownLosses(result: RunResult, loads: readonly Labelled
   return [`The run does not show whether writes were lost ${shortList(places, 'more load')}.`];
 }
 
+/** The rows of a sweep are compared by what each has lost itself. */
+function comparableLosses(load: LabelledLoad): LossCount | undefined {
+  return isOneOfRows(load) ? lostIn(load.lastRow) : lostInAllSteps(load.lastRow);
+}
+
 /** Returns the writes of a load that it lost itself or that later steps lost; undefined if they were not counted. */
-export function lostInAllSteps(lastRow: RowValues): LossCount | undefined {
+function lostInAllSteps(lastRow: RowValues): LossCount | undefined {
   if (lastRow.lost_writes === undefined) return lostIn(lastRow);
   const { own: lostInOwnLoad, later } = lastRow.lost_writes;
   return { lost: lostInOwnLoad.lost + later.lost, is_exact: lostInOwnLoad.is_exact && later.is_exact };

@@ -3,11 +3,13 @@
  *
  * A `ParityRow` is the result for one follower.
  */
+
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
 import { isDisturbed, type Load, type Run } from '../../analysis/loads.ts';
 import { followersOf } from '../../analysis/rows/row-values.ts';
+import { keepsSync, traitsOfStep } from '../../analysis/step-kinds.ts';
 import { ms } from '../format.ts';
 import { totalReordering } from '../race.ts';
 import type { ColumnDefinition, Table } from './table.ts';
@@ -154,14 +156,11 @@ function matchNote(run: Run, sent: readonly Load[]): string {
   return `${when} ${who} matched: followers get every write, and ignore older versions.`;
 }
 
-/** The kinds of step that neither change data nor inject a fault. An `undo` only ends what a row of a sweep has changed. */
-const OBSERVING_STEPS: ReadonlySet<string> = new Set(['get', 'parity', 'wait', 'undo']);
-
 /** Returns true if a step after the last load may have changed what the replicas have. */
 function isChangedLater({ steps, loads }: Run): boolean {
   const endedMs = loads.at(-1)?.lastRow.ended_ms ?? 0;
   const later = steps.filter(({ began_ms: beganMs }) => beganMs != null && beganMs > endedMs);
-  return later.some(({ kind }) => !OBSERVING_STEPS.has(kind));
+  return later.some((step) => traitsOfStep(step).changes === 'repair' || !keepsSync(step));
 }
 
 /** Returns true if the last load ended with all followers, and an earlier one did not. */

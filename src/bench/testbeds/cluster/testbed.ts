@@ -34,7 +34,7 @@ import { requireReadNodes } from './read-nodes.ts';
 import { rehearse } from './rehearse.ts';
 import { type Delays, readDelays, readRowSettings } from './row-settings.ts';
 import { runStaleStep } from './stale-reads-step.ts';
-import { noteBadNetwork, runActStep, type StepContext } from './step-context.ts';
+import { noteBadNetwork, perform, runActStep, type StepContext } from './step-context.ts';
 import { conditionOf, runUndoStep } from './undo-step.ts';
 import { warmUpCluster } from './warm-up.ts';
 import { WriteAudit } from './write-audit.ts';
@@ -153,6 +153,7 @@ export class ClusterTestbed implements Testbed {
         if (step.set.network?.delay || followsSweepOfDelay(context.plan, step)) await this.#rememberDelays(context);
         await applySettings(context, step);
         this.#rowStart = conditionOf(context);
+        if (step.kills !== undefined) await perform(context, step.kills);
         // `fillingOf` says whether the keys must be written again before this row.
         const past = { ...fillingOf(context.plan, step), earlierDelays: this.#earlierDelays.splice(0) };
         const measured = await measureRow(context, step, past);

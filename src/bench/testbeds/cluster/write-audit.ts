@@ -22,6 +22,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { AcknowledgedWrite } from '../../analysis/followers/staleness.ts';
 import type { Contradiction, Mark } from '../../analysis/schemas/result-schema.ts';
+import { traitsOfStep } from '../../analysis/step-kinds.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { type LedgerWrite, StepTally } from '../../analysis/writes/entry.ts';
 import { type LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
@@ -32,8 +33,6 @@ import { type DataStep, isScenario, type MeasureStep, type Step } from '../../pl
 import { type AuditedRun, electsLeader, findLeader, hasFinalLeader, leaderTimeoutMs, readLeader } from './read-leader.ts';
 import { collectSnapshots, turnSnapshotsOn } from './read-snapshots.ts';
 
-/** The actions by which a cluster can lose writes. */
-const LOSING_ACTIONS: readonly string[] = ['kill', 'restart', 'promote'];
 const POLL_MS: Ms = 50;
 
 /** A write that a step has sent itself, and that the store has just reported as successful. */
@@ -96,13 +95,13 @@ export class WriteAudit {
   /** Call it when `context` has the present leader. It does not wait for a leader, because the step may be meant to find none. */
   async beforeStep(context: AuditedRun, step: Step): Promise<void> {
     this.#enterNewMarks(context);
-    const isSingleWrite = step.kind === 'put' || step.kind === 'del';
-    const mayHideLoss = isSingleWrite ? this.has(step.key) : ['measure', 'stale-reads', 'undo'].includes(step.kind);
+    const { writes } = traitsOfStep(step);
+    const mayHideLoss = writes === 'one' && 'key' in step ? this.has(step.key) : writes !== 'none';
     // The ledger is settled before a step that may overwrite a lost write. It is also settled before an `undo`, which ends the faults of a
     // row. An `undo` writes nothing, but its actions would be taken for the faults that preceded a loss.
-    if (mayHideLoss) await this.#settle(context);
-    // What an `undo` does to the leader belongs to the row that it ends.
-    if (step.kind === 'undo') return;
+    if (mayHideLoss || step.kind === 'undo') await this.#settle(context);
+    // What the entries of `after` and the `undo` do to the leader belongs to the row that they follow.
+    if (step.afterRow !== undefined || step.kind === 'undo') return;
     const sweep = step.kind === 'measure' && step.sweep !== null ? context.plan.sweeps[step.sweep] : undefined;
     this.#steps.push(new StepTally(step.step, sweep?.scenarioStep ?? sweep?.name));
   }
@@ -138,7 +137,8 @@ export class WriteAudit {
     const mayMissLoss = hasSuccession && samples.some(({ op }) => op === 'get');
     const proof = mayMissLoss ? ledger.judge(await this.#readNow(context)) : null;
     const hasThreshold = context.plan.expectations.some((each) => each.subject === step.step && isAboutLost(each));
-    if (proof === null) await (hasThreshold ? this.#verify(context) : this.#settle(context));
+    // If the next step must begin at once, a reading would give the followers time to catch up. The end of the run settles the ledger.
+    if (proof === null) await (hasThreshold && !step.skipsWait ? this.#verify(context) : this.#settle(context));
     const writes = readableWrites(ledger, { beganMs, earlier, own, proof });
     if (!keepsAllWrites(context)) ledger.forgetOverwritten();
     return writes;
@@ -298,6 +298,6 @@ function keepsAllWrites({ plan, cluster }: AuditedRun): boolean {
 }
 
 function mayLoseWrites(step: Step): boolean {
-  const kinds = step.kind === 'measure' ? step.during.map(({ action }) => action.kind) : [step.kind];
-  return kinds.some((kind) => LOSING_ACTIONS.includes(kind));
+  const parts = step.kind === 'measure' ? step.during.map(({ action }) => action) : [step];
+  return parts.some((part) => traitsOfStep(part).mayLoseWrites);
 }

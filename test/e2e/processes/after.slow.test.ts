@@ -1,0 +1,91 @@
+/** Each row of a sweep is a whole experiment: its followers that are down, its load, and its `after`. */
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { runHere } from '../../cli/here.ts';
+import type { Home } from '../../cli/kvctl.ts';
+import { homeOfTest } from '../home-per-test.ts';
+import { expectSafeQuorum } from '../safe-quorum.ts';
+
+async function run(home: Home, scenario: object, ...options: string[]) {
+  const folder = mkdtempSync(join(home.path, 'run-'));
+  const file = join(home.path, 's.yaml');
+  writeFileSync(file, JSON.stringify({ name: 's', ...scenario }));
+  const { exitCode, stdout, stderr } = await runHere(home, ['run', file, '--initial-warmup', '0', '--out', folder, ...options]);
+  expect(exitCode, stderr + stdout).toBe(0);
+  const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
+  const { sweeps }: RunResult = JSON.parse(read('summary.json'));
+  return { rows: sweeps.flatMap(({ results }) => results), screen: stdout.replace(/\s+/g, ' '), read };
+}
+
+test.for(['sqlite', 'memory'])('on %s, each row meets the crash of `after`', (store) =>
+  expectSafeQuorum(['--set', `cluster.store=${store}`]),
+);
+
+test('a row loses as many writes as a scenario of that row alone, in any order of the values', { timeout: 900_000 }, async () => {
+  const home = homeOfTest();
+  const cases = fc.record({
+    quorums: fc.shuffledSubarray([0, 1, 2], { minLength: 2 }),
+    killed: fc.constantFrom('n1,n2', 'n1', 'n1,n5'),
+    store: fc.constantFrom('sqlite', 'memory'),
+    writes: fc.integer({ min: 1, max: 10 }),
+    keys: fc.constantFrom(1, 3, 1_000),
+  });
+  const law = fc.asyncProperty(cases, async ({ quorums, killed, store, writes, keys }) => {
+    const after = [
+      { wait: { until: 'lag_records==0', nodes: 'n2', within: '60s' } },
+      { kill: killed },
+      { promote: { node: 'n3', force: true } },
+    ];
+    const lossesAt = async (quorum: readonly number[]) => {
+      const steps = [{ sweep: { quorum }, load: { writes, keys }, after }];
+      const { rows } = await run(home, { cluster: { followers: 4, delay: '4000,n2=0', store }, steps }, '--no-report');
+      return rows.map((row) => row.lost_writes?.own);
+    };
+    const alone = [];
+    for (const quorum of quorums) alone.push(...(await lossesAt([quorum])));
+    expect(await lossesAt(quorums)).toEqual(alone);
+    expect(alone).toEqual(quorums.map((quorum) => ({ lost: killed.includes('n2') && quorum < 2 ? writes : 0, is_exact: true })));
+  });
+  const examples: [Parameters<typeof law.run>[0][0]][] = [[{ quorums: [2, 1, 0], killed: 'n1,n2', store: 'memory', writes: 5, keys: 3 }]];
+  await fc.assert(law, { numRuns: 3, endOnFailure: true, examples });
+});
+
+test('a fault after a sweep is in the headline, and in no column or chart of its rows', async () => {
+  const steps = [
+    { partition: 'n1' },
+    { sweep: { writes: [3, 5] }, load: { keys: 1_000 } },
+    { kill: 'n1' },
+    { promote: { node: 'n2', force: true } },
+  ];
+  const cutOff = await run(homeOfTest(), { cluster: { followers: 2, quorum: 0, delay: 0 }, steps });
+  // These followers never catch up, so both rows have met the fault.
+  expect(cutOff.screen).toContain('Lost after the sweep: 3 at 3 planned writes and 5 at 5 planned writes.');
+  expect(cutOff.screen).not.toContain('did not meet');
+
+  const late = [{ sweep: { delay: [0, 60_000] }, load: { writes: 4, keys: 1_000 } }, ...steps.slice(2)];
+  const { screen, rows, read } = await run(homeOfTest(), { cluster: { followers: 2, quorum: 0, delay: 0 }, steps: late });
+  expect(screen).toContain(
+    'Lost after the sweep: 4 at delay 60000 ms. The other rows did not meet that fault: to repeat it in each row, put it into `after`.',
+  );
+  expect(screen).not.toContain('later');
+  expect(read('summary.md')).not.toContain('Lost acknowledged writes');
+  expect(rows.map((row) => row.lost_writes?.later.lost)).toEqual([0, 4]);
+  expect(read('summary.csv')).toContain(',lost_later,');
+});
+
+test('each row of a sweep of `down` has its quorum and its followers, also without a majority', async () => {
+  const steps = [{ sweep: { down: [2, 0, 1], quorum: [2, 1] }, load: { writes: 3 } }];
+  const scenario = { cluster: { followers: 3, delay: 0 }, steps, expect: { 'down=2 quorum=2': ['failed>0'] } };
+  const { rows } = await run(homeOfTest(), scenario, '--no-report');
+  expect(rows.map(({ conditions, quorum, fails }) => [conditions.down, quorum, fails])).toEqual([
+    ['n3 and n4', 2, 3],
+    ['n3 and n4', 1, 0],
+    [null, 2, 0],
+    [null, 1, 0],
+    ['n4', 2, 0],
+    ['n4', 1, 0],
+  ]);
+});
