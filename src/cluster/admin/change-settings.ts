@@ -21,6 +21,7 @@ import { ownStateOf, refuseDuringBenchmark, updateBackup, withLockForChange } fr
 import { changeState } from './change-state.ts';
 import { forcedQuorumWarning, refuseReplacedLeader } from './promotion-checks.ts';
 import { readRemoteTable, sendRemoteTable } from './remote-network.ts';
+import { backupOfKilledRun } from './settings-backup.ts';
 import { tryRestoreAfterKilled } from './settings-lease.ts';
 import { sendMissedTable, updateNetwork } from './update-network.ts';
 
@@ -119,9 +120,16 @@ export async function promote({ cluster, client, node, signal }: ChangeTarget, r
 
   const promotion = { id: node.id, before, request, response };
   const recordingFailure = request.dry_run ? null : await recordPromotion(cluster, promotion, signal);
-  if (!request.dry_run) await tryRestoreAfterKilled(cluster);
+  const quorum = request.dry_run ? response.write_quorum : await quorumAfterRestore({ cluster, client, node, signal }, response);
   const warnings = [forcedQuorumWarning(cluster, response), notRecordedWarning(recordingFailure)];
-  return { response, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
+  return { response: { ...response, write_quorum: quorum }, wasLeader, warnings: warnings.filter((warning) => warning !== null) };
+}
+
+/** Restores the settings that a benchmark has left, and returns the quorum that the new leader has then. */
+async function quorumAfterRestore({ cluster, client, node }: ChangeTarget, promoted: PromoteResponse): Promise<number> {
+  if (backupOfKilledRun(cluster) === null) return promoted.write_quorum;
+  await tryRestoreAfterKilled(cluster);
+  return (await client.quorum(node.url).catch(() => promoted)).write_quorum;
 }
 
 interface CompletedPromotion {

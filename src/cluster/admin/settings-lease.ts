@@ -4,7 +4,11 @@
  * Meanwhile, a backup (backup-store.ts) has the user's quorum, and the values of the network that the benchmark overrides. The user's table
  * stays as it is. If the benchmark is killed, another process restores the backup: its watchdog, or the next command that gives the
  * cluster a leader.
+ *
+ * Invariant: the backup stays until a majority has stored the user's quorum, and lists each quorum of the benchmark that a next leader may
+ * still have.
  */
+import { traitsOf } from '../../databases/traits.ts';
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
@@ -12,7 +16,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
-import { type Cluster, optionOf } from '../inspect/cluster-ref.ts';
+import { type Cluster, optionOf, storeOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { linkDifferences, type NetworkTable, tableOf, withNetworkInForce } from '../spec/network-table.ts';
 import { decodeLinks, encodeLinks, type LinkChanges, withLinks } from '../spec/runtime-settings.ts';
@@ -98,7 +102,7 @@ export class SettingsLease {
       const backup: SettingsBackup = {
         ...thisProcess(),
         quorum: killed === null ? found.write_quorum : usersQuorum(killed, found.write_quorum),
-        benchmark_quorums: [found.write_quorum],
+        benchmark_quorums: [...new Set([found.write_quorum, ...(killed?.benchmark_quorums ?? [])])],
         overrides: NO_OVERRIDES,
         network: ownStateOf(cluster) === null ? (killed?.network ?? (await atLeader(readNetwork))) : undefined,
         watchdog: watchdog ?? undefined,
@@ -149,7 +153,8 @@ export class SettingsLease {
     return withSettingsLock(this.#cluster, async () => {
       await updateBackup(this.#cluster, { benchmark_quorums: [...this.backup.benchmark_quorums, quorum] });
       const previous = await this.#atLeader(({ client, leader }) => setMeasuredQuorum(client, leader.url, quorum));
-      await updateBackup(this.#cluster, { benchmark_quorums: [quorum] });
+      // Only a lower quorum has waited for a majority. After any other change, a next leader may still have an earlier quorum.
+      if (quorum < previous) await updateBackup(this.#cluster, { benchmark_quorums: [quorum] });
       return previous;
     });
   }
@@ -170,19 +175,20 @@ async function restore(
   backup: SettingsBackup,
   wantedQuorum: (inForce: number) => number,
 ): Promise<string[]> {
-  const restoreQuorum = async (target: ClusterWithLeader): Promise<void> => {
+  const restoreQuorum = async (target: ClusterWithLeader): Promise<string[]> => {
     const { client, leader } = target;
     const { write_quorum: inForce } = await client.quorum(leader.url);
     const quorum = wantedQuorum(inForce);
-    if (quorum === inForce) return;
-    await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, target.cluster, quorum));
-    // A `kvctl up` during or after the benchmark has recorded the benchmark's quorum.
-    await changeState(cluster, {}, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
+    if (quorum !== inForce) {
+      await setMeasuredQuorum(client, leader.url, quorum).catch((error: unknown) => rethrowWithHint(error, target.cluster, quorum));
+      // A `kvctl up` during or after the benchmark has recorded the benchmark's quorum.
+      await changeState(cluster, {}, (state) => ({ ...state, spec: { ...state.spec, quorum } }));
+    }
+    return backup.benchmark_quorums.some((each) => each < quorum) ? confirmQuorum(target, quorum) : [];
   };
-  const failures: string[] = [];
-  await atLeader(restoreQuorum).catch(({ message }: Error) => {
+  const failures = await atLeader(restoreQuorum).catch(({ message }: Error) => {
     const setting = `quorum ${backup.quorum}`;
-    failures.push(`could not restore ${setting} (${message}); once a node leads, type ${suggest(setting, optionOf(cluster))}`);
+    return [`could not restore ${setting} (${message}); once a node leads, type ${suggest(setting, optionOf(cluster))}`];
   });
   await sendOverrides(cluster, atLeader, { ...backup, overrides: NO_OVERRIDES }, true).catch(({ message }: Error) => {
     failures.push(`could not restore the network (${message})`);
@@ -190,6 +196,24 @@ async function restore(
   // After a failure the backup stays, so that a later command can restore the rest.
   if (failures.length === 0) await changeBackup(cluster, () => null);
   return failures;
+}
+
+/**
+ * A raised quorum takes effect at once, even at a leader that is cut off. This sets it again without force, which waits until a majority
+ * has stored it. Returns a warning if none has.
+ */
+async function confirmQuorum({ cluster, client, leader }: ClusterWithLeader, quorum: number): Promise<string[]> {
+  // A database has its quorum in the gateway, which outlasts every leader.
+  if (traitsOf(storeOf(cluster)).hasGateway) return [];
+  try {
+    await client.setQuorum(leader.url, quorum);
+    return [];
+  } catch (error) {
+    if (!(error instanceof KvctlError) || error.code !== 'quorum_not_met') throw error;
+    const finding = `${leader.id} has quorum ${quorum} again, but a majority has not stored it, so the next leader may have a lower one`;
+    const next = suggest(ownStateOf(cluster) === null ? `quorum ${quorum}` : 'bench --restore', optionOf(cluster));
+    return [`${finding}: once a leader reaches most nodes, type ${next}`];
+  }
 }
 
 /** Records the overrides of the backup, and sends the table with them. Returns that table. */

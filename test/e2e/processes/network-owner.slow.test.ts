@@ -117,6 +117,17 @@ test.for([
   expect([...(await settingsAtLeader()), state().spec.quorum, state().run]).toEqual([quorum, '0', quorum, undefined]);
 });
 
+test('the backup stays while only a leader that is cut off has the quorum again, and a promotion restores it', async () => {
+  await start(2, 2);
+  await killBenchmark({ withWatchdog: true });
+  await json('partition n1');
+  const { exitCode, stderr } = await run('bench --restore');
+  expect(stderr).toContain('n1 has quorum 2 again, but a majority has not stored it');
+  expect([exitCode, await settingsAtLeader(), state().run?.quorum]).toEqual([1, [2, '0'], 2]);
+  expect(await json('promote n2')).toMatchObject({ write_quorum: 2 });
+  expect([(await client().quorum(urlOf('n2'))).write_quorum, state().run]).toEqual([2, undefined]);
+}, 120_000);
+
 test('a quorum that is set over HTTP after the benchmark has died stays', async () => {
   await start(2, 2);
   await killBenchmark({ withWatchdog: true });
