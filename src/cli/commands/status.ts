@@ -118,7 +118,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const drifts = isAdvised ? [] : driftWarnings(status, commandsFor(cluster).option);
   const unusedVariable = describeUnusedQuorumVariable(cluster, status.write_quorum);
   const variableLines = unusedVariable === null ? [] : [unusedVariable];
-  const otherProtocol = isStopped(status) ? null : otherProtocolWarning(cluster);
+  const otherProtocol = isStopped(status) ? null : otherProtocolWarning(cluster, status.leader !== null);
   const warnings = [
     ...(otherProtocol === null ? [] : [otherProtocol]),
     ...memberWarnings(cluster),

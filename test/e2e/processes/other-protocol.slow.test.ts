@@ -67,13 +67,26 @@ test('an older cluster serves its keys, gets no administrative call and no new n
 
 test('the advice for a cluster with its keys in memory keeps them', async () => {
   await startOlder('--store', 'memory');
-  const commands = [...(await kvctl(1, 'restart all')).matchAll(/`kvctl ([^`]+)`/g)].map(([, line]) => line);
+  expect(await kvctl(1, 'restart all')).toContain('follow the steps that `kvctl status` shows');
+  const advice = await kvctl(0, 'status');
+  expect(advice).toMatch(/stop your clients.*Only if that has succeeded/s);
+  const commands = [...advice.matchAll(/`kvctl ([^`]+)`/g)].map(([, line]) => line);
   expect(commands).toEqual(['list -o ndjson > keys.ndjson', 'restart all --force', 'put --from keys.ndjson']);
   writeFileSync(join(home.path, 'keys.ndjson'), await kvctl(0, 'list -o ndjson'));
   await kvctl(0, 'restart all --force');
   await kvctl(0, 'put --from keys.ndjson');
   expect(await kvctl(0, 'get city')).toContain('Graz');
   await kvctl(0, 'quorum 1');
+});
+
+test('without a leader, no advice leads to the restart of a cluster with its keys in memory', async () => {
+  await startOlder('--store', 'memory');
+  expect((await older.kvctl(home, ['kill', 'n1'])).exitCode).toBe(0);
+  const { stdout, stderr } = await home.kvctl(['status']);
+  expect(stdout + stderr).toContain('first promote a follower with the earlier kvctl');
+  expect(stdout + stderr + (await kvctl(1, 'promote n2')) + (await kvctl(1, 'restart all'))).not.toContain('restart all --force');
+  expect((await older.kvctl(home, ['promote', 'n2'])).exitCode).toBe(0);
+  expect(await kvctl(0, 'list -o ndjson')).toContain('Graz');
 });
 
 test('`restart all` is refused for a database, because its older gateway would stay', async (ctx) => {
