@@ -102,6 +102,11 @@ export class DashboardFeed {
     return this.#lastClusterLine?.cluster ?? null;
   }
 
+  /** The writes that pages show, the oldest first. */
+  get writes(): ShownWrite[] {
+    return [...this.#writes.values()].map(({ write }) => write);
+  }
+
   /** Returns the lines that say what has changed since the last snapshot: the new state of the cluster, and a mark for each event. */
   observe(snapshot: ClusterSnapshot | null, atMs: Ms): DashboardLine[] {
     this.#forgetBefore(atMs - RETENTION_MS);
@@ -195,11 +200,26 @@ export class DashboardFeed {
 
   /** Records that the current leader does not have these writes, although they were acknowledged. */
   markLost(versions: readonly string[], atMs: Ms): DashboardLine[] {
+    return this.#revise(versions, atMs, (write) => ({ ...write, lostMs: round(atMs - write.atMs) }));
+  }
+
+  /** Records that it is unknown whether the current leader has these writes. */
+  markDoubtful(versions: readonly string[], atMs: Ms): DashboardLine[] {
+    return this.#revise(versions, atMs, (write) => (write.doubtMs === undefined ? { ...write, doubtMs: round(atMs - write.atMs) } : null));
+  }
+
+  /** Records that the current leader has these writes. */
+  markKept(versions: readonly string[], atMs: Ms): DashboardLine[] {
+    return this.#revise(versions, atMs, ({ doubtMs, ...write }) => (doubtMs === undefined ? null : write));
+  }
+
+  /** @param change returns null for a write that stays as it is */
+  #revise(versions: readonly string[], atMs: Ms, change: (write: ShownWrite) => ShownWrite | null): DashboardLine[] {
     const writes: ShownWrite[] = [];
     for (const version of versions) {
       const kept = this.#writes.get(version);
-      if (kept === undefined) continue;
-      const write = { ...kept.write, lostMs: round(atMs - kept.write.atMs) };
+      const write = kept === undefined ? null : change(kept.write);
+      if (write === null) continue;
       this.#writes.set(version, { write, changedMs: atMs });
       writes.push(write);
     }
@@ -310,7 +330,7 @@ export class DashboardFeed {
   }
 
   #forgetBefore(fromMs: Ms): void {
-    const writes = [...this.#writes.values()].map(({ write }) => write);
+    const { writes } = this;
     const kept = new Set(keptWrites(writes, fromMs));
     for (const write of writes) if (!kept.has(write)) this.#writes.delete(write.version);
     this.#clusterLines = keptLines(this.#clusterLines, fromMs);

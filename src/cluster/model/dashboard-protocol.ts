@@ -89,7 +89,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly epoch: number;
   /** True if this epoch began with a forced promotion, although acknowledged writes could be lost. */
   readonly isForced: boolean;
-  /** Acknowledged writes that were lost when this epoch began, of those that the dashboard has sent itself; null if that is unknown. */
+  /** Acknowledged writes that were lost when this epoch began, of those that the dashboard has sent or seen; null if that is unknown. */
   readonly lost: number | null;
   /** Writes that the leader accepted in the last second, from all clients. */
   readonly writesPerSecond: number;
@@ -141,6 +141,8 @@ export interface ShownWrite extends WriteTrace {
   readonly endedMs: Ms | null;
   /** When a leader without this acknowledged write was opened; absent if the write is not known to be lost. */
   readonly lostMs?: Ms;
+  /** Since when it is unknown whether the leader of a later epoch has this write; absent once that leader was observed to have it. */
+  readonly doubtMs?: Ms;
 }
 
 export interface ShownRefusal {

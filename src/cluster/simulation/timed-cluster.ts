@@ -191,7 +191,7 @@ export class TimedCluster {
         return succeed();
       case 'quorum': {
         const { leader } = this;
-        if (leader === null) return refuse('expected a leader that takes the quorum, but there is no leader');
+        if (leader === null) return refuse('the quorum cannot be changed without a leader: promote or restart a node first');
         return this.#startOperation(leader, (id) => ({ t: 'setQuorum', id, quorum: action.quorum, isForced: false }), done);
       }
       case 'network': {

@@ -31,6 +31,19 @@ export function readHash(hash: string): Named | null {
   };
 }
 
+/**
+ * Returns the hash of the link in a text, which may be a sentence or the element of “Embed”; null if it has none. What precedes the # is
+ * ignored, because it may be the address of another copy of the playground.
+ */
+export function hashIn(text: string): string | null {
+  const [hash] = /#[^\s"<>]+/.exec(text) ?? [];
+  if (hash === undefined) return null;
+  return hash
+    .replace(/[.,;:!?)\]'’”]{1,9}$/, '')
+    .replaceAll('&amp;', '&')
+    .replace('+embed=1', '');
+}
+
 /** Returns the part behind the #. */
 export function writeHash(text: string): string {
   return `#${encodeURI(text.replaceAll(' ', '+').replaceAll('\n', ';'))}`;

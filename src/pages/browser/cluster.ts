@@ -61,12 +61,13 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   );
 }
 
-export const MARKS: Readonly<Record<Exclude<Fate, 'waits'>, string>> = { acknowledged: '✓', failed: '!', lost: '✗' };
+export const MARKS: Readonly<Record<Exclude<Fate, 'waits'>, string>> = { acknowledged: '✓', failed: '!', lost: '✗', unknown: '?' };
 const SAID: Readonly<Record<Fate, string>> = {
   waits: 'waits for its quorum',
   acknowledged: 'acknowledged',
   failed: 'failed: the client got an error',
   lost: 'acknowledged, and lost',
+  unknown: 'acknowledged, and perhaps lost',
 };
 
 function squares({ cluster }: ShownWithCluster, { columns, kept = 0 }: Matrix, { tell }: Controls): VNode {
@@ -173,6 +174,7 @@ function legend({ state, cluster, headline }: ShownWithCluster, { stride, column
     has('lost') ? key('lost', 'acknowledged, and lost') : key('full early', 'stored, but on too few nodes yet'),
     hasGrey ? key('full away', 'stored on an unavailable node') : null,
     has('failed') ? el('span', {}, el('b', {}, '!'), 'the client got an error') : null,
+    has('unknown') ? el('span', {}, el('b', {}, '?'), SAID.unknown) : null,
     kept > 0 ? el('span', {}, 'left of the line: earlier writes') : null,
   );
 }

@@ -94,12 +94,18 @@ export function disconnectedHeadline(connection: PageConnection, feed: Feed): Pa
   if (connection !== 'ended') return null;
   const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' }).format(feed.atMs);
   const cluster = feed.clusters.at(-1)?.cluster ?? null;
-  const fate = cluster?.isOwn ? 'Its temporary cluster was removed. ' : 'The cluster is still running. ';
-  const rest = cluster === null ? '' : fate;
   return calm(
     `kvctl dashboard has ended. This is its last state, at ${time}.`,
-    `${rest}Run \`kvctl dashboard\` again, and this tab will reconnect.`,
+    `${nextStepAfterEnd(cluster)}, and this tab will reconnect.`,
   );
+}
+
+function nextStepAfterEnd(cluster: ShownCluster | null): string {
+  const again = 'Run `kvctl dashboard` again';
+  if (cluster === null) return again;
+  if (cluster.isOwn) return `Its temporary cluster was removed. ${again}`;
+  if (cluster.nodes.some(({ condition }) => condition !== 'stopped')) return `The cluster is still running. ${again}`;
+  return 'All nodes are down. Start the cluster, then run `kvctl dashboard` again';
 }
 
 export function readHeadline(reading: NodeRead | null): PageHeadline | null {
@@ -221,9 +227,23 @@ function unreplicatedWrites({ isUnreplicated, store }: ShownCluster): PageHeadli
   return isUnreplicated ? alarm(`${capitalised(unreplicatedFinding(store))}.`, '`kvctl status` names the cause and the remedy.') : null;
 }
 
-/** Counts the recent writes that began in the present state of the cluster. */
+/** Returns the beginning of the last state in which writes may have begun to succeed. The fault of a follower does not help any write. */
+function lastImprovementMs({ clusters }: Feed): Ms {
+  const settingsOf = ({ epoch, leader, quorum, nodes }: ShownCluster): string =>
+    JSON.stringify([epoch, leader, quorum, nodes.map(({ delay, loss }) => [delay, loss])]);
+  const mayHelp = (before: ShownCluster, after: ShownCluster): boolean =>
+    settingsOf(before) !== settingsOf(after) ||
+    after.nodes.some(({ condition }, index) => condition === 'running' && before.nodes[index]?.condition !== 'running');
+  const line = clusters.findLast(({ cluster }, index) => {
+    const before = clusters[index - 1]?.cluster;
+    return !before || !cluster || mayHelp(before, cluster);
+  });
+  return line?.atMs ?? 0;
+}
+
+/** Counts the recent writes that began since the cluster may last have improved. */
 function failingWrites({ feed, cluster, nowMs }: FactsOfCluster): PageHeadline | null {
-  const sinceMs = feed.clusters.at(-1)?.atMs ?? 0;
+  const sinceMs = lastImprovementMs(feed);
   const recent = feed.writes.filter(({ atMs, endedMs }) => {
     const agoMs = endedMs === null ? -1 : nowMs - atMs - endedMs;
     return atMs > sinceMs && agoMs >= 0 && agoMs <= NEWS_MS;
@@ -384,13 +404,13 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   );
 }
 
-/** The dashboard can look only for the writes that it has sent itself. */
+/** The dashboard can look only for the writes that it has sent, or has seen in its sample. */
 function lossText({ lost, store }: ShownCluster, isUnsafe: boolean, source: Source): string {
   // The status of a database does not show whether its promotion was forced, or chose a replica with a filter.
   const isKnownSafe = !isUnsafe && traitsOf(store).successor !== 'any';
   if (isKnownSafe) return 'no acknowledged write was lost';
-  if (lost === null) return isUnsafe ? 'acknowledged writes may have been lost' : 'the dashboard has not checked for lost writes';
-  return source === 'simulated' ? 'no acknowledged write was lost' : 'has the dashboard’s acknowledged writes';
+  if (lost === null) return isUnsafe ? 'acknowledged writes may have been lost' : 'the dashboard cannot tell whether writes were lost';
+  return source === 'simulated' ? 'no acknowledged write was lost' : 'has the acknowledged writes that the dashboard has seen';
 }
 
 function followersUnavailable(cluster: ShownCluster): PageHeadline | null {
@@ -440,8 +460,11 @@ function normalOperation({ feed, cluster, costs, source }: FactsOfCluster): Page
   const who = awaitedText(cluster);
   if (measuredMs === null || drawnMs === null) {
     const finding = `A write waits for ${who}${predicted === null ? '' : `: about ${ms(predicted)} ms expected`}.`;
-    const isWriting = cluster.writesPerSecond > 0 || feed.writes.some(({ ended }) => ended === null);
-    if (isWriting && feed.writes.length > 0) return calm(finding, 'The first writes are in transit.');
+    // A write of an earlier leader has no end in its trace, but waits no longer.
+    const isWaiting = feed.writes.some((write) => write.ended === null && epochOf(write) === cluster.epoch);
+    const isWriting = cluster.writesPerSecond > 0 && feed.writes.length > 0;
+    if (isWaiting || (isWriting && cluster.rate > 0)) return calm(finding, 'The first writes are in transit.');
+    if (isWriting) return calm(finding, 'Too few writes have been measured for a mean.');
     return calm(finding, 'There are no writes now. Write once, or increase the writes per second.');
   }
   const finding = `A write waits for ${who}: ${ms(measuredMs)} ms on average.`;

@@ -23,7 +23,9 @@ export function lessonPanel(shown: Shown, controls: Controls): VNode | null {
   };
   const verdict = guess === step.right ? 'Correct.' : `The correct answer is: ${step.answers[step.right - 1]}.`;
   const result = at + 1 === lesson.steps.length ? el('strong', {}, ` ${resultOf(progress)}`) : null;
-  const status = isDone ? [el('strong', { ref: showNamedNodes }, verdict), ` ${step.look}`, result] : [waitingText(progress, shown)];
+  // A small screen scrolls down to the nodes, and away from the headline.
+  const loss = shown.headline.loss === null ? null : el('strong', { class: 'repeated', 'aria-hidden': 'true' }, shown.headline.finding);
+  const status = isDone ? [el('strong', { ref: showNamedNodes }, verdict), loss, ` ${step.look}`, result] : [waitingText(progress, shown)];
   // What is new is read from its beginning, by a screen reader, too.
   const title = { key: `${lesson.name} ${at}`, tabIndex: -1, ref: focus };
   const change = changeOf(state);

@@ -2,7 +2,7 @@
 
 import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { parseRun, type VirtualRun } from '../../cluster/simulation/session-text.ts';
-import { fail, type Result } from '../../lib/result.ts';
+import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
 import { nameAddress, readHash, writeHash } from './address.ts';
@@ -31,6 +31,8 @@ export class LinkOpener {
   readonly #lessons: readonly Lesson[];
   /** True in a frame of another page. */
   #isEmbedded = false;
+  /** The words that name the step of the open lesson; null if no lesson is open. */
+  lessonWords: readonly string[] | null = null;
 
   constructor(player: Player, lessons: readonly Lesson[]) {
     this.#player = player;
@@ -41,20 +43,23 @@ export class LinkOpener {
   open(hash: string): void {
     const { text, compared, isEmbedded } = readHash(hash) ?? UNREADABLE;
     this.#isEmbedded = isEmbedded;
+    this.lessonWords = null;
     const player = this.#player;
     player.dispatch({ kind: 'leave' });
     player.dispatch({ kind: 'set', change: { frame: isEmbedded ? 'poster' : null } });
 
-    const [, name, stepNumber = '1'] = /^lesson=([^ ]*)(?: step=(\d+))?$/.exec(text) ?? [];
-    const opensOnlyLesson = text === '' && this.#lessons.length === 1;
-    const lesson = opensOnlyLesson ? this.#lessons[0] : this.#lessons.find((each) => each.name === name);
-    if (lesson !== undefined) return this.#openLesson(lesson, Number(stepNumber));
-
-    const parsed = name === undefined ? parseRun(text || DEFAULT_RUN) : this.#unknownLesson(name);
-    if (parsed.ok) return this.#openRun(parsed.value, { hasTask: text === '', compared });
-    player.dispatch({ kind: 'set', change: { failure: `This link is not valid: ${parsed.message}. The usual simulation was started.` } });
+    const parsed = this.#parse(text);
+    if (parsed.ok && 'lesson' in parsed.value) return this.#openLesson(parsed.value.lesson, parsed.value.stepNumber);
+    if (parsed.ok && 'actions' in parsed.value) return this.#openRun(parsed.value, { hasTask: text === '', compared });
+    player.dispatch({ kind: 'set', change: { failure: `${this.problemOf(hash)} The usual simulation was started.` } });
     const defaultRun = parseRun(DEFAULT_RUN);
     if (defaultRun.ok) this.#openRun(defaultRun.value, { hasTask: false, compared: null });
+  }
+
+  /** Returns a sentence about why the hash cannot be opened; null if it can. */
+  problemOf(hash: string): string | null {
+    const parsed = this.#parse((readHash(hash) ?? UNREADABLE).text);
+    return parsed.ok ? null : `This link is not valid: ${parsed.message}.`;
   }
 
   /** Brings a new cluster to where a step of the lesson begins. Time stands still while its question is open. */
@@ -62,13 +67,19 @@ export class LinkOpener {
     const { settings, actions, now } = sessionAt(lesson, at);
     const words = [`lesson=${lesson.name}`];
     if (at > 0) words.push(`step=${at + 1}`);
+    this.lessonWords = [...words];
     if (this.#isEmbedded) words.push('embed=1');
     nameAddress(writeHash(words.join(' ')));
     this.#player.dispatch({ kind: 'abandoned' });
     this.#player.goTo({ session: new PlaygroundSession(settings, actions), toMs: now, isStill: true });
   }
 
-  #unknownLesson(name: string): Result<VirtualRun> {
+  #parse(text: string): Result<VirtualRun | { readonly lesson: Lesson; readonly stepNumber: number }> {
+    const [, name, stepNumber = '1'] = /^lesson=([^ ]*)(?: step=(\d+))?$/.exec(text) ?? [];
+    const opensOnlyLesson = text === '' && this.#lessons.length === 1;
+    const lesson = opensOnlyLesson ? this.#lessons[0] : this.#lessons.find((each) => each.name === name);
+    if (lesson !== undefined) return ok({ lesson, stepNumber: Number(stepNumber) });
+    if (name === undefined) return parseRun(text || DEFAULT_RUN);
     const names = this.#lessons.map((each) => each.name).join(', ');
     return fail(`expected one of the lessons ${names}, got "${name}"`);
   }

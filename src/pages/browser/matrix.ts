@@ -6,13 +6,15 @@
 import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { epochOf } from '../../cluster/model/kept-history.ts';
+import { traitsOf } from '../../databases/traits.ts';
+import { meanOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import { changesIn, ROUNDED_MS } from './changes.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';
 
-/** `lost`: it was acknowledged, and the present leader does not have it. */
-export type Fate = 'waits' | 'acknowledged' | 'failed' | 'lost';
+/** `lost`: it was acknowledged, and the present leader does not have it. `unknown`: it may not have it. */
+export type Fate = 'waits' | 'acknowledged' | 'failed' | 'lost' | 'unknown';
 
 export interface Column {
   readonly write: ShownWrite;
@@ -61,14 +63,15 @@ export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCl
     const moment: WriteAt = { write, ageMs: nowMs - write.atMs, isInherited };
     const fate = fateOf(moment, cluster);
     const wasCollected = (): boolean => collectedFrom(clusters, cluster, write).some((node) => hasConfirmed(moment, node));
-    // A node that returns after a change of the leader rolls back what the new leader lacks.
-    const isDiscarded = isInherited && (fate === 'lost' || (fate === 'failed' && !wasCollected()));
+    // A node that returns after a change of the leader rolls back what the new leader lacks, or may lack.
+    const mayBeLacked = fate === 'lost' || hasHappened(moment, write.doubtMs);
+    const isDiscarded = isInherited && (mayBeLacked || (fate === 'failed' && !wasCollected()));
     const has = cluster.nodes.map((node, index) => {
       // Without a leader, the node itself has reported that. A leader also assumes it of a node that it has not reached yet.
       if (node.isBlank && cluster.leader === null) return false;
       const { sinceMs, epoch } = complete[index] as Completeness;
       if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node) && epoch <= epochOf(write);
-      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, sinceMs);
+      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, cluster, sinceMs);
     });
     const copies = cluster.nodes.filter(({ id }, index) => has[index] && id in write.followers).length;
     return { write, fate, has, copies };
@@ -83,6 +86,7 @@ function hasHappened({ ageMs }: WriteAt, afterMs: Ms | null | undefined): boolea
 function fateOf(moment: WriteAt, { leader }: ShownCluster): Fate {
   const { write, isInherited } = moment;
   if (hasHappened(moment, write.lostMs)) return 'lost';
+  if (write.ended === 'ok' && hasHappened(moment, write.doubtMs)) return 'unknown';
   if (hasHappened(moment, write.endedMs)) return write.ended === 'ok' ? 'acknowledged' : 'failed';
   // The client of a leader that is gone gets an error.
   return isInherited || leader === null ? 'failed' : 'waits';
@@ -96,9 +100,12 @@ function hasConfirmed(moment: WriteAt, { id }: ShownNode): boolean {
 }
 
 /** Returns true if the node has received the write together with others that it had missed, for which no ack is shown. */
-function hasCaughtUp({ write, ageMs, isInherited }: WriteAt, { id }: ShownNode, completeSinceMs: Ms): boolean {
-  const isOverdue = isInherited || ageMs > (write.followers[id]?.delayMs ?? 0) + LATE_MS;
-  return isOverdue && write.atMs <= completeSinceMs;
+function hasCaughtUp({ write, ageMs, isInherited }: WriteAt, node: ShownNode, { store }: ShownCluster, completeSinceMs: Ms): boolean {
+  if (write.atMs > completeSinceMs) return false;
+  if (!isInherited) return ageMs > (write.followers[node.id]?.delayMs ?? 0) + LATE_MS;
+  // The replica of a database follows its new primary at once, and gets the writes that it has missed only after its delay.
+  const followedMs = write.atMs + ageMs - completeSinceMs;
+  return !traitsOf(store).hasGateway || node.delay === null || node.isEqual === true || followedMs > meanOf(node.delay) + LATE_MS;
 }
 
 /** Returns the nodes whose writes the next leader after this write has collected, which are those that it reached. */

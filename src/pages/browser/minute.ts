@@ -19,7 +19,9 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
   const ago = Math.round((whole.atMs - nowMs) / 1_000);
   const isRecorded = source === 'recorded';
   const shownTime = isRecorded ? `${clock(nowMs - startMs)} of ${clock(whole.spanMs)}` : `${ago} s ago`;
-  const [begin, end] = isRecorded ? ['0:00', shownTime] : ['a minute ago', ago === 0 ? 'now: drag to go back' : shownTime];
+  // “Back to before the failure” can lead to a moment that is left of the axis.
+  const lastMinute = nowMs < startMs ? [`shown: ${shownTime}`, 'now'] : ['a minute ago', ago === 0 ? 'now: drag to go back' : shownTime];
+  const [begin, end] = isRecorded ? ['0:00', shownTime] : lastMinute;
   // Real processes cannot be slowed, but what they did can be shown slower.
   const isFixed = source === 'real' && held === null;
   return el(

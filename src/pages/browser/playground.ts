@@ -10,12 +10,13 @@ import { formatRun, parseRun } from '../../cluster/simulation/session-text.ts';
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson, LessonStep } from '../../store/api/lesson.ts';
-import { hasAddress, writeHash } from './address.ts';
+import { hasAddress, hashIn, nameAddress, writeHash } from './address.ts';
 import { nextTask, SHOWN_RUN } from './first-task.ts';
 import { responseOf, runStep, sessionAt } from './lesson-run.ts';
 import { LinkOpener } from './link-opener.ts';
 import { Player, RUN_NAME, SNAPSHOT_INTERVAL_MS } from './player.ts';
 import { simulateAgain, withQuorum } from './replay.ts';
+import type { RunLink } from './shown.ts';
 import type { Moment, PageMode } from './start.ts';
 
 /** An action that is performed while time is paused gets this much simulated time to complete. */
@@ -36,8 +37,8 @@ export function playgroundMode(): PageMode {
       player.dispatch({ kind: 'set', change: { lessons } });
       opener.open(location.hash);
       addEventListener('hashchange', () => opener.open(location.hash));
-      addEventListener('click', (event) => followLink(opener, event));
-      addEventListener('paste', (event) => openPasted(opener, event));
+      addEventListener('click', (event) => followLink(player, opener, event));
+      addEventListener('paste', (event) => openPasted(player, opener, event));
       player.prepareRewinds();
     },
     act: (action, moment) => act(player, action, moment),
@@ -46,16 +47,14 @@ export function playgroundMode(): PageMode {
       player.session.step();
       player.showCluster();
     },
-    link: (nowMs, words) => {
-      const { settings, actions } = pastOf(player, nowMs);
-      // Rounded up, so that it has all that was done.
-      const text = formatRun({ settings, actions, untilMs: Math.ceil(nowMs * 100) / 100 });
-      const [firstLine, ...others] = text.split('\n');
-      const withWords = [[firstLine, ...words].join(' '), ...others].join('\n');
-      return { hash: writeHash(withWords), clicks: actions.length };
+    link: (nowMs, words, isQuestionOpen) => {
+      const link = linkToRun(player, nowMs, words);
+      // The run of a lesson would show what its question hides.
+      const lessonWords = isQuestionOpen ? opener.lessonWords : null;
+      return lessonWords === null ? link : { ...link, hash: writeHash([...lessonWords, ...words].join(' ')) };
     },
     openLink: (text) => {
-      if (openLinkIn(opener, text)) return;
+      if (openLinkIn(player, opener, text)) return;
       player.dispatch({ kind: 'set', change: { failure: 'This text is no link to the playground, because it has nothing behind a #.' } });
     },
     replay: (quorum, _feed, nowMs) => simulateAgain(withQuorum(pastOf(player, nowMs), quorum), RUN_NAME, nowMs),
@@ -133,15 +132,36 @@ function pastOf({ session }: Player, nowMs: Ms): Pick<PlaygroundSession, 'settin
   return { settings: session.settings, actions: session.actions.filter(({ atMs }) => atMs <= nowMs) };
 }
 
-/** A link can be pasted anywhere outside a field. */
-function openPasted(opener: LinkOpener, event: ClipboardEvent): void {
-  if (!(event.target instanceof HTMLInputElement)) openLinkIn(opener, event.clipboardData?.getData('text') ?? '');
+function linkToRun(player: Player, nowMs: Ms, words: readonly string[]): RunLink {
+  const { settings, actions } = pastOf(player, nowMs);
+  // Rounded up, so that it has all that was done.
+  const text = formatRun({ settings, actions, untilMs: Math.ceil(nowMs * 100) / 100 });
+  const [firstLine, ...others] = text.split('\n');
+  const withWords = [[firstLine, ...words].join(' '), ...others].join('\n');
+  return { hash: writeHash(withWords), clicks: actions.length };
 }
 
-/** Ignores what precedes the #, which may be the address of another copy of the playground. Returns false if the text has no link. */
-function openLinkIn(opener: LinkOpener, text: string): boolean {
-  const [hash] = /#\S+/.exec(text) ?? [];
-  if (hash === undefined) return false;
+/** Call it before the page gets another address, so that the browser's Back returns to the reader's run. */
+function keepRunInHistory(player: Player, opener: LinkOpener): void {
+  const { session } = player;
+  if (opener.lessonWords === null && session.actions.length > 0) nameAddress(linkToRun(player, session.now, []).hash);
+}
+
+/** A link can be pasted anywhere outside a field. */
+function openPasted(player: Player, opener: LinkOpener, event: ClipboardEvent): void {
+  if (!(event.target instanceof HTMLInputElement)) openLinkIn(player, opener, event.clipboardData?.getData('text') ?? '');
+}
+
+/** Returns false if the text has no link. After an invalid link, the present run goes on. */
+function openLinkIn(player: Player, opener: LinkOpener, text: string): boolean {
+  const hash = hashIn(text);
+  if (hash === null) return false;
+  const failure = opener.problemOf(hash);
+  if (failure !== null) {
+    player.dispatch({ kind: 'set', change: { failure } });
+    return true;
+  }
+  if (hash !== location.hash) keepRunInHistory(player, opener);
   // The browser reports only a hash that changes.
   if (hash === location.hash || !hasAddress()) opener.open(hash);
   else location.hash = hash;
@@ -151,10 +171,11 @@ function openLinkIn(opener: LinkOpener, text: string): boolean {
 }
 
 /** In a frame without an address, a link to a lesson would lead to the page around it. */
-function followLink(opener: LinkOpener, event: MouseEvent): void {
+function followLink(player: Player, opener: LinkOpener, event: MouseEvent): void {
   const link = event.target instanceof Element ? event.target.closest('a') : null;
   const hash = link?.getAttribute('href');
-  if (hasAddress() || !hash?.startsWith('#')) return;
+  if (!hash?.startsWith('#') || link?.getAttribute('target') === '_blank') return;
+  if (hasAddress()) return keepRunInHistory(player, opener);
   event.preventDefault();
   opener.open(hash);
 }

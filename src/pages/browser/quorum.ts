@@ -33,7 +33,11 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
       el('span', {}, 'latency'),
       ...FACTS.map(([, heading]) => el('span', { class: 'fact' }, heading)),
     ),
-    el('div', { class: 'list' }, ...costs.map((cost) => quorum(shown, cost, controls))),
+    el(
+      'div',
+      { class: 'list', style: { '--label': Math.max(0, ...costs.map((cost) => priceOf(cost)?.length ?? 0)) } },
+      ...costs.map((cost) => quorum(shown, cost, controls)),
+    ),
     isQuestionOpen(shown.state)
       ? null
       : el('p', { class: 'units' }, `latency in ms${costs.some(isOnlyPredicted) ? '; ~ expected, not measured' : ''}`),
@@ -51,6 +55,12 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
     el('p', { class: 'risk' }, shown.source === 'simulated' ? riskOf(shown) : lagText(shown)),
     el('p', { class: 'why' }, whyNoMore(shown)),
   );
+}
+
+/** Returns the latency without its unit; null if it is unknown. */
+function priceOf({ measuredMs, predictedMs }: Cost): string | null {
+  if (measuredMs !== null) return ms(measuredMs);
+  return predictedMs === null ? null : `~${ms(predictedMs)}`;
 }
 
 function isOnlyPredicted({ measuredMs, predictedMs }: Cost): boolean {
@@ -92,9 +102,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     el(
       'span',
       { class: 'price' },
-      ...(shownMs === null
-        ? [isPossible ? '?' : 'fails']
-        : [`${measuredMs === null ? '~' : ''}${ms(shownMs)}`, el('span', { class: 'unit' }, ' ms')]),
+      ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [priceOf(cost), el('span', { class: 'unit' }, ' ms')]),
     ),
     ...FACTS.map(([fact]) => el('span', { class: 'fact', 'aria-hidden': 'true' }, cost[fact])),
   );

@@ -20,6 +20,7 @@ import {
   type Copied,
   type Feed,
   FIRST_STATE,
+  isQuestionOpen,
   isStepRunning,
   type PageEvent,
   type Replay,
@@ -50,7 +51,7 @@ export interface PageMode {
   readonly advance: (passedMs: Ms) => Ms;
   /** Lets time go by until the next message arrives; null if time does not depend on the page. */
   readonly step: (() => void) | null;
-  readonly link: ((nowMs: Ms, words: readonly string[]) => RunLink) | null;
+  readonly link: ((nowMs: Ms, words: readonly string[], isQuestionOpen: boolean) => RunLink) | null;
   readonly openLink: ((text: string) => void) | null;
   /** Computes the run up to this moment with another quorum. `feed` is what is known of it. */
   readonly replay: (quorum: number, feed: Feed, nowMs: Ms) => Replaying;
@@ -155,7 +156,7 @@ export function start(to: PageMode): void {
       link &&
       ((isEmbedded = false) => {
         const words = [...(state.replay === null ? [] : [`compare=${state.replay.quorum}`]), ...(isEmbedded ? ['embed=1'] : [])];
-        return link(nowMs, words);
+        return link(nowMs, words, isQuestionOpen(state));
       }),
   };
   shown = shownOf(state, nowMs, mode.source);

@@ -62,7 +62,8 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
   );
 }
 
-function reasonOf({ isAlarm, reason }: PageHeadline, { note, isNoteNext, held }: Pick<State, 'note' | 'isNoteNext' | 'held'>): string {
+function reasonOf({ isAlarm, reason }: PageHeadline, { note, isNoteNext, held, pending }: State): string {
+  if (pending?.kind === 'promote') return `Promoting ${pending.nodes}: it waits some seconds for nodes that do not respond.`;
   // What to do next is of no use in the past.
   const isOver = isNoteNext ? held !== null : isAlarm;
   return note === null || isOver ? reason : note;

@@ -85,6 +85,8 @@ async function startOwn(context: Context, wanted: Wanted): Promise<ChosenCluster
   // The owner of a cluster with that name may still need its data.
   const isNameTaken = readState(clusterPaths(clusterName)) !== null;
   const name = isNameTaken ? temporaryName('dashboard') : clusterName;
+  if (isNameTaken && lesson === null)
+    out.note(`cluster "${clusterName}" is stopped, so a temporary one is shown. ${suggest('up', nameOption(clusterName))} starts it again`);
   const spec = parseTemporarySpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
   const start = (): Promise<TemporaryCluster> => startTemporary(spec, { canBeKept: true, signal, entry: nodeEntry() });
   try {

@@ -12,6 +12,7 @@ import { perform } from './actions.ts';
 import type { ChosenCluster } from './choose-cluster.ts';
 import { LessonRunner } from './lesson-runner.ts';
 import { Load } from './load.ts';
+import { LossSearch } from './loss-search.ts';
 import { nowMs, Observer } from './observer.ts';
 import { DashboardServer } from './server.ts';
 
@@ -45,14 +46,24 @@ export class Dashboard {
     this.load = new Load(setup.rate, {
       leader: () => this.observer.leader,
       onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
-      onLost: (versions) => void this.#reportLost(versions),
+    });
+    const losses = new LossSearch({
+      feed: this.#feed,
+      load: this.load,
+      onLines: (lines) => this.#send(lines),
+      refresh: () => this.observer.refresh(),
+      signal: this.#signal,
     });
     this.observer = new Observer({
       find: setup.cluster.find,
       feed: this.#feed,
       rate: () => this.load.rate,
-      lostIn: (epoch) => this.load.lostIn(epoch),
-      onReplaced: () => this.load.forget(),
+      lostIn: (epoch) => losses.lostIn(epoch),
+      onLeader: (leader) => losses.review(leader),
+      onReplaced: () => {
+        this.load.forget();
+        losses.forget();
+      },
       onLines: (lines) => this.#send(lines),
     });
     const actions = {
@@ -93,12 +104,6 @@ export class Dashboard {
   #send(lines: readonly DashboardLine[]): void {
     this.#setup.onLines(lines);
     this.server.send(lines);
-  }
-
-  /** The page pauses as soon as it receives lost writes, so the refresh must send their number first. */
-  async #reportLost(versions: readonly string[]): Promise<void> {
-    await this.observer.refresh();
-    this.#send(this.#feed.markLost(versions, nowMs()));
   }
 
   #history(sinceMs: number): readonly DashboardLine[] {

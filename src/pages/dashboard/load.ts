@@ -28,12 +28,16 @@ export interface Leadership {
   readonly epoch: number;
 }
 
+/** The versions of the writes that a new leader has, and of the acknowledged ones that it lacks. The fate of any other write is unknown. */
+export interface WriteFates {
+  readonly kept: readonly string[];
+  readonly lost: readonly string[];
+}
+
 interface LoadHooks {
   /** Returns the node that takes writes; null if none does. */
   readonly leader: () => Leadership | null;
   readonly onRefused: (write: ShownRefusal) => void;
-  /** Receives the versions of acknowledged writes that a new leader does not have. */
-  readonly onLost: (versions: readonly string[]) => void;
 }
 
 export class Load {
@@ -44,20 +48,16 @@ export class Load {
   readonly hasBegun: Promise<void> = this.#firstWrite.promise;
   readonly #leader: () => Leadership | null;
   readonly #onRefused: (write: ShownRefusal) => void;
-  readonly #onLost: (versions: readonly string[]) => void;
   #acknowledged: Acknowledged[] = [];
-  /** Ends when the present leader was asked for the writes that the one before has acknowledged. */
-  #moving: Promise<void> = Promise.resolve();
   #url = '';
   #epoch = 0;
-  /** The result of the last search for lost writes, and the epoch whose leader was asked. */
-  #loss: { readonly epoch: number; readonly count: number } | null = null;
+  /** The last search for the acknowledged writes, and the epoch whose leader is asked. */
+  #search: { readonly epoch: number; readonly fates: Promise<WriteFates> } | null = null;
   #free: LoadConnection[] = [];
   readonly #busy = new Set<LoadConnection>();
   #count = 0;
 
-  constructor(rate: number, { leader, onRefused, onLost }: LoadHooks) {
-    this.#onLost = onLost;
+  constructor(rate: number, { leader, onRefused }: LoadHooks) {
     this.rate = rate;
     this.#leader = leader;
     this.#onRefused = onRefused;
@@ -84,11 +84,10 @@ export class Load {
       this.#free = [];
       this.#url = url;
       this.#epoch = epoch;
-      this.#moving = this.#findLost({ url, epoch });
       await Promise.all(old.map((connection) => connection.close()));
     }
     // A new write would hide that the one before is missing.
-    await this.#moving;
+    await this.fatesAt({ url, epoch });
     if (url === '' || this.#busy.size >= MAX_OPEN_LOOP_REQUESTS) return null;
     const connection = this.#free.pop() ?? new LoadConnection(url, GIVE_UP_MS);
     this.#busy.add(connection);
@@ -108,23 +107,24 @@ export class Load {
     return { key, value, answer };
   }
 
-  /** Returns how many acknowledged writes were lost when this epoch began; null if that is unknown. */
-  lostIn(epoch: number): number | null {
-    return this.#loss?.epoch === epoch ? this.#loss.count : null;
+  /** Asks the leader for the acknowledged writes of earlier epochs, once for each epoch. */
+  fatesAt(leader: Leadership): Promise<WriteFates> {
+    if (this.#search?.epoch !== leader.epoch) this.#search = { epoch: leader.epoch, fates: this.#findFates(leader) };
+    return this.#search.fates;
   }
 
   /** Drops the acknowledged writes, because they belong to a cluster that was removed. */
   forget(): void {
     this.#acknowledged = [];
-    this.#loss = null;
+    this.#search = null;
   }
 
   /** Each key has its newest version at the new leader. If that is older than an acknowledged one, the acknowledged write is lost. */
-  async #findLost({ url, epoch }: Leadership): Promise<void> {
+  async #findFates({ url, epoch }: Leadership): Promise<WriteFates> {
     // A leader with the same address takes writes before its new epoch is observed.
     const acknowledged = this.#acknowledged.filter((write) => epochOf(write) < epoch);
     this.#acknowledged = this.#acknowledged.filter((write) => epochOf(write) >= epoch);
-    if (acknowledged.length === 0) return;
+    if (acknowledged.length === 0) return { kept: [], lost: [] };
     const connection = new LoadConnection(url, GIVE_UP_MS);
     const newest = new Map<string, string | null>();
     const keys = new Set(acknowledged.map((write) => write.key));
@@ -133,9 +133,11 @@ export class Load {
       // A key that was written in the new epoch does not show what became of its earlier writes.
       if (error === null && (version === null || epochOf({ version }) < epoch)) newest.set(key, version);
     }
-    const lost = lostAmong(acknowledged, newest);
     await connection.close();
-    if (lost.length > 0 || newest.size === keys.size) this.#loss = { epoch, count: lost.length };
-    if (lost.length > 0) this.#onLost(lost);
+    const lost = new Set(lostAmong(acknowledged, newest));
+    const kept = acknowledged.filter(({ key, version }) => newest.has(key) && !lost.has(version));
+    // The next leader is asked for the kept writes again.
+    this.#acknowledged = [...kept, ...this.#acknowledged];
+    return { kept: kept.map(({ version }) => version), lost: [...lost] };
   }
 }

@@ -18,6 +18,7 @@ import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../store/api/api.ts';
+import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { type DigestSource, Digests } from './digests.ts';
 import type { Leadership } from './load.ts';
@@ -33,14 +34,22 @@ const STATUS_TTL_MS: Ms = 3_000;
 const CANDIDACY_TIMEOUT_MS: Ms = 30_000;
 const CANDIDACY_INTERVAL_MS: Ms = 5_000;
 
+export interface ObservedLeader extends Leadership {
+  readonly id: string;
+  readonly store: StoreName;
+  readonly client: Pick<KvClient, 'openDump'>;
+}
+
 export interface ObserverOptions {
   /** Returns the cluster as it is known now; null if there is none. */
   readonly find: () => Cluster | null;
   readonly feed: DashboardFeed;
   /** Writes per second that the dashboard sends. */
   readonly rate: () => number;
-  /** Returns how many of the dashboard's acknowledged writes were lost when this epoch began; null if that is unknown. */
+  /** Returns how many acknowledged writes were lost when this epoch began; null if that is unknown. */
   readonly lostIn: (epoch: number) => number | null;
+  /** Called right after the lines of each state with a leader, and of each of its traces. */
+  readonly onLeader?: (leader: ObservedLeader) => void;
   /** Called when another cluster has taken the place of the observed one. */
   readonly onReplaced?: () => void;
   /** Receives every new line, in order. */
@@ -130,7 +139,7 @@ export class Observer {
   }
 
   async #poll(): Promise<void> {
-    const { find, feed, onLines } = this.#options;
+    const { find, feed, onLines, onLeader } = this.#options;
     const cluster = find();
     const isFullPollDue = nowMs() - this.#lastFullPollMs >= FULL_POLL_INTERVAL_MS;
     if (cluster === null) this.#processes = [];
@@ -148,11 +157,14 @@ export class Observer {
     const leader = this.#leader;
     const leaderUrl = this.leaderUrl;
     if (leader === null || leaderUrl === null) return;
+    const observed = { id: leader.node, url: leaderUrl, epoch: leader.epoch, store: storeOf(cluster), client: this.#digestClient };
+    onLeader?.(observed);
     const { since, stride } = feed.traceQuery(leader, nowMs());
     const trace = await this.#client.traceSample(leaderUrl, since, stride).catch(() => null);
     // The node may no longer lead, so make the next poll a full one.
     if (trace === null) this.#lastFullPollMs = 0;
     else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
+    onLeader?.(observed);
   }
 
   async #pollFully(cluster: Cluster, running: readonly InspectedNode[]): Promise<void> {

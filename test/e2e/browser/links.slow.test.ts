@@ -159,3 +159,45 @@ test('a link with 31 followers shows its progress while it is computed, and noth
   const progress = (await page.evaluate<string[]>('seen')).filter((text) => text.startsWith('Computing'));
   expect(new Set(progress.map((text) => text.replace(/\d+/, 'N')))).toEqual(new Set(['Computing this run: N %, 0 nodes']));
 });
+
+test('a link opens from within a sentence and from the element of “Embed”, and an invalid one keeps the present run', async () => {
+  const page = await open(LOSS);
+  await says(page, /^4 writes are lost/);
+  const paste = async (text: string): Promise<void> => {
+    await page.getByLabel('Paste a link').fill(text);
+    await page.getByLabel('Paste a link').press('Enter');
+  };
+  const element = await copyWith(page, 'Embed');
+  await paste('playground.html#followers=many');
+  await page.getByText('This link is not valid').waitFor();
+  await says(page, /^4 writes are lost/);
+  await paste(`Look at playground.html${runUntil(8_000, FAILURES)}.`);
+  await says(page, /^No leader/);
+  await paste(element);
+  await says(page, /^4 writes are lost/);
+  expect(await page.locator('.framed').count()).toBe(0);
+});
+
+test('“Copy link” within a lesson names its step', async () => {
+  const page = await open('#lesson=quorum-1+step=2');
+  expect(await copyWith(page, 'Copy link')).toBe(`${FILE}#lesson=quorum-1+step=2`);
+});
+
+test('the browser’s Back returns from a lesson to the reader’s run', async () => {
+  const page = await open();
+  await button(page, 'Kill n1').click();
+  await says(page, /^No leader/);
+  await page.getByRole('link', { name: 'What a quorum of 1 loses' }).click();
+  await page.locator('.lesson').waitFor();
+  await page.goBack();
+  await says(page, /^No leader/);
+});
+
+test('on a phone, the count of lost writes is in view after the step of a lesson that loses them', async () => {
+  const page = await open('#lesson=quorum-1+step=3', PHONE);
+  await button(page, 'an older value').click();
+  const count = page.locator('.lesson').getByText(/^\d+ writes are lost/);
+  await count.waitFor();
+  const { y, height } = (await count.boundingBox()) ?? { y: -1, height: 0 };
+  expect([y >= 0, y + height <= PHONE.viewport.height]).toEqual([true, true]);
+});

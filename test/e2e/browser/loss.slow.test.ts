@@ -6,7 +6,7 @@ import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { homeOfTest } from '../home-per-test.ts';
-import { button, expectLossCounted, findNews, says, untilOlderThan, useBrowser } from './browser.ts';
+import { button, expectLossCounted, findNews, followAgain, says, untilOlderThan, useBrowser } from './browser.ts';
 import { startDashboard } from './dashboard-process.ts';
 
 const { newPage } = useBrowser();
@@ -44,6 +44,69 @@ test('a restart of the leader does not announce an earlier loss again', async ()
   await page.getByText('$ kvctl restart n3').waitFor();
   await findNews(page, /^n3 leads again|^At least/);
   await says(page, /^n3 leads again, and no acknowledged write was lost\./);
+});
+
+test('at 0 writes/s, no filled square stands where a node lacks the write', { timeout: 300_000 }, async () => {
+  const home = homeOfTest();
+  const port = await freePorts(6);
+  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: port + 1 }), { home: home.path });
+  const run = async (line: string) => expect(await runHere(home, line.split(' '))).toMatchObject({ exitCode: 0 });
+  const page = await newPage();
+  await page.goto((await startDashboard(home, ['--port', `${port}`])).url);
+  const keys: string[] = [];
+  const write = async (key: string, send: () => Promise<void>): Promise<void> => {
+    keys.push(key);
+    await send();
+    await expect.poll(() => page.locator('.column:not(.waits)').count()).toBe(keys.length);
+  };
+  const writeOnce = () => button(page, 'write once').click();
+  /** Expects the marks of the columns, and that their squares are those of `get --node all`. */
+  const expectPicture = async (marks: string): Promise<void> => {
+    await run('parity --wait 30s');
+    const stored: boolean[][] = [];
+    for (const key of keys) {
+      const { stdout } = await runHere(home, ['get', key, '--node', 'all', '-o', 'ndjson']);
+      stored.push(
+        stdout
+          .trim()
+          .split('\n')
+          .map((line) => JSON.parse(line).version !== null),
+      );
+    }
+    const squares = `[...document.querySelectorAll('.column')].map((column) => [...column.querySelectorAll('.cell')].map((cell) => cell.matches('.full')))`;
+    await expect.poll(() => page.evaluate(squares)).toEqual(stored);
+    expect((await page.locator('.column .mark').allInnerTexts()).join('')).toBe(marks);
+  };
+
+  await write('dashboard-1', writeOnce);
+  await run('parity --wait 30s');
+  await run('partition n1,n2');
+  await write('dashboard-2', writeOnce);
+  await run('kill n1,n2');
+  await run('promote n3 --force');
+  await says(page, /^At least 1 write is lost/);
+  await button(page, 'Continue').click();
+  await run('heal');
+  await run('restart n1,n2');
+  await expectPicture('✓✗');
+
+  await run('restart n3');
+  await findNews(page, /^n3 leads again/);
+  await followAgain(page);
+  await write('dashboard-3', writeOnce);
+  await expectPicture('✓✗✓');
+  expect(await page.locator('h1').innerText()).not.toContain('is lost');
+
+  await write('draft', () => run('put draft 1'));
+  await run('quorum 0');
+  await run('parity --wait 30s');
+  await run('partition n3');
+  await write('essay', () => run('put essay final'));
+  await run('promote n4 --force');
+  await says(page, /^At least 1 write is lost/);
+  await button(page, 'Continue').click();
+  await run('heal');
+  await expectPicture('✓✗✓✓✗');
 });
 
 test('each lost write has a ✗, or the picture says how many have none', async () => {
