@@ -7,6 +7,7 @@ import './wall-clock.ts';
 
 import { existsSync, readFileSync } from 'node:fs';
 import { parseEnv } from 'node:util';
+import { setFlagsFromString } from 'node:v8';
 import { setInvocation } from '../../lib/suggested-command.ts';
 import { parseEnvironment } from './config.ts';
 import { startNode } from './node.ts';
@@ -17,6 +18,10 @@ import { damageOf } from './store/store-error.ts';
 // Koa asks whether each body is a `Response`, and Node would load all of fetch to answer. Defining the property instead would
 // load it, too.
 globalThis.Response = class {} as typeof Response;
+
+// If many writes wait for their quorum during one garbage collection, V8 concludes that such objects live long, and from then on allocates
+// them in the old generation. There they keep every finished request alive until the next full collection.
+setFlagsFromString('--no-allocation-site-pretenuring');
 
 /** The variables of a container are fixed, so kvctl replaces those of the network through the file that NETWORK_FILE names. */
 function withNetworkFile(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
