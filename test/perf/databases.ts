@@ -21,9 +21,10 @@ const LOG_CHARACTERS = 1_000;
 const TRUST = 'host all,replication all 127.0.0.1/32 trust\n';
 
 export interface Database {
-  /** The port at which the primary takes clients. */
+  /** The port at which the primary takes clients. The replicas have the ports after it. */
   readonly port: number;
   readonly password: string;
+  readonly pids: readonly number[];
 }
 
 export interface DatabaseOptions {
@@ -31,13 +32,16 @@ export interface DatabaseOptions {
   readonly quorum: number;
   /** An empty one, for the data and logs. */
   readonly directory: string;
+  /** The first of twice as many ports as there are nodes; by default, the first free ones. */
+  readonly port?: number;
   /** Gets what ends the processes, as soon as there are any. */
   readonly onStarted: (stop: () => Promise<void>) => void;
 }
 
-export async function startDatabase(name: EngineName, { followers, quorum, directory, onStarted }: DatabaseOptions): Promise<Database> {
+export async function startDatabase(name: EngineName, options: DatabaseOptions): Promise<Database> {
+  const { followers, quorum, directory, onStarted } = options;
   const count = followers + 1;
-  const base = await choosePorts({ count: 2 * count, port: null, reserved: new Map() });
+  const base = await choosePorts({ count: 2 * count, port: options.port ?? null, reserved: new Map() });
   const password = 'benchmark';
   const ports = Array.from({ length: count }, (_, index) => base + index);
   const linkPorts = ports.map((port) => (name === 'etcd' ? port + count : base));
@@ -70,7 +74,7 @@ export async function startDatabase(name: EngineName, { followers, quorum, direc
   } finally {
     engine.close();
   }
-  return { port: base, password };
+  return { port: base, password, pids: servers.map(({ pid }) => pid as number) };
 }
 
 function start(log: string, command: string): ChildProcess {

@@ -12,12 +12,12 @@ import { parseArgs } from 'node:util';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { up } from '../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import { FOLLOWERS, QUORUM } from './checkout.ts';
 import { withCleanup, withRange } from './cluster.ts';
 import { startDatabase } from './databases.ts';
-import { etcdWriter, kvctlWriter, postgresWriter, redisWriter, requirePrograms, type Writer } from './writers.ts';
+import { etcdWriter, kvctlWriter, postgresWriter, redisWriter, requirePrograms } from './writers.ts';
+import type { Load } from './wrk.ts';
 
-const FOLLOWERS = 5;
-const QUORUM = 3;
 const WARM_CONNECTIONS = 64;
 /** V8 compiles a function well only after tens of thousands of calls, so kvctl is under load this long before it is measured. */
 const WARM_KVCTL_SECONDS = 20;
@@ -48,7 +48,7 @@ const end = async () => {
 };
 await withCleanup(end, async () => {
   await requirePrograms(['wrk', 'h2load', 'pgbench', 'cc']);
-  const writers = new Map<string, Writer>();
+  const writers = new Map<string, Load>();
   for (const system of options.systems.split(',')) writers.set(system, await start(system));
   for (const [system, write] of writers) {
     await write(WARM_CONNECTIONS, system === 'sqlite' || system === 'memory' ? WARM_KVCTL_SECONDS : WARM_DATABASE_SECONDS);
@@ -66,7 +66,7 @@ await withCleanup(end, async () => {
 });
 
 /** Starts a cluster, and returns the client that writes to it. */
-async function start(system: string): Promise<Writer> {
+async function start(system: string): Promise<Load> {
   const directory = join(home, `of-${system}`);
   mkdirSync(directory);
   if (system !== 'etcd' && system !== 'postgres' && system !== 'redis') {

@@ -6,18 +6,18 @@
  * All clusters run side by side and take turns, and each ratio is the median over the rounds. Linux only, because it reads /proc.
  * Options: --store sqlite, --connections 10,64,256, --rounds 6, --seconds 2.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type * as Autocannon from 'autocannon';
-import { execa } from 'execa';
 import { packageRoot } from '#entry';
 import { autocannon } from './autocannon.ts';
 import { startBareCluster } from './bare.ts';
+import { FOLLOWERS, startCheckout } from './checkout.ts';
 import { median, withCleanup } from './cluster.ts';
+import { type Usage, usage } from './usage.ts';
 
-const FOLLOWERS = 5;
 /** Before it is measured, each cluster takes this many writes. V8 has compiled the code of the followers well only then. */
 const WARM_WRITES = 200_000;
 
@@ -102,31 +102,8 @@ async function measure({ url, pids }: Cluster, connections: number): Promise<Cos
   };
 }
 
-interface Usage {
-  /** CPU time, user and system, in microseconds. */
-  readonly us: number;
-  /** Number of system calls that read or wrote a file or socket. */
-  readonly calls: number;
-}
-
-function usage(pid: number): Usage {
-  // The first field is the time on a processor in nanoseconds. The times in /proc/PID/stat are multiples of 10 ms.
-  const threads = readdirSync(`/proc/${pid}/task`).map((id) => readFileSync(`/proc/${pid}/task/${id}/schedstat`, 'utf8'));
-  const us = threads.reduce((sum, text) => sum + Number.parseInt(text, 10), 0) / 1_000;
-  const io = readFileSync(`/proc/${pid}/io`, 'utf8');
-  const calls = [...io.matchAll(/^sysc[rw]: (\d+)$/gm)].reduce((sum, [, count]) => sum + Number(count), 0);
-  return { us, calls };
-}
-
 async function startKvctl(directory: string): Promise<Cluster> {
-  const environment = { KVCTL_HOME: mkdtempSync(join(home, 'kvctl-')) };
-  const kvctl = (...args: string[]) =>
-    execa(process.execPath, [join(directory, 'bin/kvctl'), ...args, '--name', 'cpu'], { env: environment });
-  const plan = ['--followers', `${FOLLOWERS}`, '--quorum', '3', '--delay', '0', '--store', options.store];
-  // This comes first, because `down` waits for an `up` that is under way.
-  stops.push(() => kvctl('down', '--purge'));
-  const { stdout } = await kvctl('up', ...plan, '-o', 'json');
-  const { nodes } = JSON.parse(stdout) as { nodes: { url: string; pid: number }[] };
+  const nodes = await startCheckout(directory, { home, options: ['--store', options.store], onStarted: (stop) => stops.push(stop) });
   return { name: directory === packageRoot ? 'kvctl' : directory, url: nodes[0]?.url ?? '', pids: nodes.map(({ pid }) => pid) };
 }
 
