@@ -25,7 +25,8 @@ const TRACE: Readonly<Record<TraceField, string>> = {
 
 const STALE_READ: Readonly<Record<keyof StaleRead, string>> = {
   version: 'the version of the acknowledged write',
-  follower: 'the node that was read',
+  follower: 'the follower whose value, or whose failure, the read returned',
+  asked: 'all followers that the read asked; absent with a read quorum of 1',
   afterMs: 'when the read was due',
   sentMs: 'when the read was sent',
   isStale: 'whether the read was stale; null if it failed',

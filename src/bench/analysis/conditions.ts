@@ -83,6 +83,7 @@ const ENTRIES = {
     // If the caption has a read fraction, the phrase of `read_share` already names the place.
     phrase: (value, { read_share: share }) => (Number(share) > 0 ? null : readsAt(value)),
   },
+  read_quorum: { of: 'load', noun: 'read quorum', isNumber: true, default: '1', phrase: (value) => `read quorum ${value}` },
   warmup: { of: 'load', noun: 'warm-up writes', isNumber: true, default: '0', phrase: (value) => count(Number(value), 'warm-up write') },
   // Tables and charts show each action at its time.
   actions: { of: 'load', noun: 'actions during the load', phrase: () => null },

@@ -147,7 +147,9 @@ export function poolReads(rows: readonly Row[]): ReadResult | null {
   if (all.length === 0) return null;
   const pooled = poolRequests(all);
   if (all.every(({ stale }) => stale === undefined)) return pooled;
-  return { ...pooled, stale: sum(all, ({ stale }) => stale), unjudged: sum(all, ({ unjudged }) => unjudged) };
+  const judged = { ...pooled, stale: sum(all, ({ stale }) => stale), unjudged: sum(all, ({ unjudged }) => unjudged) };
+  const isCounted = all.every(({ successes, backwards }) => backwards !== undefined || successes === 0);
+  return isCounted ? { ...judged, backwards: sum(all, ({ backwards }) => backwards) } : judged;
 }
 
 /** The upper end allows for the reads that could not be judged. */

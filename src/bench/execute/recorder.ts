@@ -194,7 +194,13 @@ export class Recorder {
       stepsAfter(this.#plan, step)
         .map(({ title }) => title)
         .join('; ') || null;
-    const ofLoad = { ...workloadConditions(workloadOf(load)), stages: describeStages(load), actions: actionsCondition(during), after };
+    const ofLoad = {
+      ...workloadConditions(workloadOf(load)),
+      read_quorum: `${load.readQuorum}`,
+      stages: describeStages(load),
+      actions: actionsCondition(during),
+      after,
+    };
     const planned = { ...ofLoad, quorum: `${row.quorum}`, seed: `${seed}` };
     return { ...planned, ...clusterConditions(cluster), ...this.#testbedConditions(testbed, row), ...cluster.conditions };
   }

@@ -27,7 +27,7 @@ import { expectedLoss, PROMOTION_MODES } from '../analysis/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
 import { maxNodesDown, planSchedule } from './chaos-schedule.ts';
-import { checkLoad, describeLoad, type LoadOptions } from './load.ts';
+import { checkLoad, checkReadQuorum, describeLoad, type LoadOptions } from './load.ts';
 import {
   type ChaosStep,
   type ClusterChoice,
@@ -146,12 +146,14 @@ export function planSizes(spec: ClusterSpec, sizes: readonly number[], load: Loa
 }
 
 /**
- * Checks the nodes of `--read-from`. A success has an empty list, because `prepare` must return the actions during a load, and `bench` has
+ * Checks `--read-from` and `--read-quorum`. A success has an empty list, because `prepare` must return the actions during a load, and `bench` has
  * none.
  */
-function checkReads(planner: Planner, { readFrom }: LoadOptions): Result<[]> {
-  const checked = planner.checkReadNodes(readFrom);
-  return checked.ok ? ok([]) : fail(`--read-from: ${checked.message}`);
+function checkReads(planner: Planner, { readFrom, readQuorum }: LoadOptions): Result<[]> {
+  const nodes = planner.checkReadNodes(readFrom);
+  if (!nodes.ok) return fail(`--read-from: ${nodes.message}`);
+  const checked = checkReadQuorum(readQuorum, nodes.value, '--read-from');
+  return checked.ok ? ok([]) : fail(`--read-quorum: ${checked.message}`);
 }
 
 const BENCH_IDENTITY = { kind: 'bench', name: 'bench', why: '' } as const;

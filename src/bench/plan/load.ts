@@ -6,7 +6,7 @@
  */
 
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { count } from '../../lib/text.ts';
+import { count, list } from '../../lib/text.ts';
 import { exactPercent, formatMs, type Ms } from '../../lib/units.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { type Ramp, rampDuration, rampPeak } from './pacer.ts';
@@ -44,8 +44,10 @@ export interface LoadOptions extends Ramp {
   readonly valueBytes: number;
   /** The probability that a request is a read, from 0 to 1. */
   readonly readShare: number;
-  /** A selector of the nodes that get the reads in turn. Only `leader` follows a change of the leader during the load. */
+  /** A selector of the nodes that get the reads. Only `leader` follows a change of the leader during the load. */
   readonly readFrom: string;
+  /** How many of these nodes each read asks. */
+  readonly readQuorum: number;
   /** Requests per second of `constant-arrival-rate`; null for all other executors. */
   readonly rate: number | null;
   /** Number of writes before the row that are not measured. */
@@ -62,6 +64,7 @@ export const LAB_LOAD: LoadOptions = {
   valueBytes: 16,
   readShare: 0,
   readFrom: AT_LEADER,
+  readQuorum: 1,
   rate: null,
   stages: [],
   start: 0,
@@ -147,6 +150,12 @@ export function checkLoad(
   return ok(load);
 }
 
+/** Fails if a read would have to ask more nodes than it may. `setting` is the name of the setting that selects them. */
+export function checkReadQuorum(readQuorum: number, nodes: readonly string[], setting: string): Result<null> {
+  if (readQuorum <= nodes.length) return ok(null);
+  return fail(`a read cannot ask ${readQuorum} different nodes, because ${setting} selects only ${list(nodes)}`);
+}
+
 /** Returns the number of writes of the whole row, or null if only the duration limits it. */
 export function totalWrites({ executor, writes, concurrency }: LoadOptions): number | null {
   return writes !== null && executor === 'per-vu-iterations' ? writes * concurrency : writes;
@@ -221,6 +230,7 @@ export function describeLoad(load: LoadOptions): string {
   parts.push(`${load.keys} keys`, `values of ${load.valueBytes} bytes`, loop);
   const place = load.readFrom === AT_LEADER ? '' : ` at ${load.readFrom}`;
   if (load.readShare !== 0) parts.push(`reads ${exactPercent(load.readShare)}${place}`);
+  if (load.readQuorum !== 1) parts.push(`read quorum ${load.readQuorum}`);
   if (load.warmup !== 0) parts.push(`after ${count(load.warmup, 'unmeasured write')}`);
   return parts.join(', ');
 }

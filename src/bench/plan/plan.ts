@@ -216,12 +216,14 @@ export interface MeasureStep extends RowStep {
  */
 export interface StaleStep extends RowStep {
   readonly kind: 'stale-reads';
-  /** The name of the step in the scenario file, to which `step` may add a quorum. */
+  /** The name of the step in the scenario file, to which `step` may add the quorums. */
   readonly scenarioStep: string;
   readonly writes: number;
   readonly keys: number;
-  /** Selects the followers to read from; they take turns. */
+  /** Selects the followers to read from. */
   readonly nodes: string;
+  /** How many of them each read asks. */
+  readonly readQuorum: number;
   /** Times from the acknowledgement of a write to its reads, ascending and at least 0. */
   readonly afterMs: readonly Ms[];
   /** The quorum of these writes; null means the one in force. */

@@ -400,7 +400,7 @@ export class Planner {
     return fail(`expected followers, got ${JSON.stringify(selector)}, which matches none of them`);
   }
 
-  checkReadNodes(selector: string): Result<unknown> {
+  checkReadNodes(selector: string): Result<string[]> {
     const selected = this.select(selector);
     if (!selected.ok || selected.value.length > 0) return selected;
     return fail(`expected at least one node, got ${JSON.stringify(selector)}, which matches none`);

@@ -43,6 +43,8 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
   writes: { ...CONDITIONS.writes, axis: 'writes of the load', isCount: true },
   value_bytes: { ...CONDITIONS.value_bytes, axis: 'bytes of each value' },
   read_share: { ...CONDITIONS.read_share, axis: 'fraction of the requests that are reads' },
+  read_from: { ...CONDITIONS.read_from, axis: 'nodes that get the reads' },
+  read_quorum: { ...CONDITIONS.read_quorum, axis: 'read quorum: nodes that one read asks' },
   failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
   from: { noun: 'time', axis: 'time since the load began' },
 };

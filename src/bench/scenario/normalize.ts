@@ -12,6 +12,7 @@ const NUMBER_FIELDS: ReadonlySet<string> = new Set([
   'keys',
   'value_bytes',
   'read_share',
+  'read_quorum',
   'rate',
   'start',
   'target',

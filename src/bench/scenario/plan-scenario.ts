@@ -18,8 +18,16 @@ import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
+import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { type ClusterCondition, kindsBetween } from '../plan/condition.ts';
-import { isOpenLoop, type LoadOptions, sharedClientWarnings, unreachedConcurrencyWarnings, WHY_NO_CONCURRENCY } from '../plan/load.ts';
+import {
+  checkReadQuorum,
+  isOpenLoop,
+  type LoadOptions,
+  sharedClientWarnings,
+  unreachedConcurrencyWarnings,
+  WHY_NO_CONCURRENCY,
+} from '../plan/load.ts';
 import {
   type ClusterExperiment,
   changesSettings,
@@ -33,7 +41,7 @@ import { EarlierSteps } from './earlier-steps.ts';
 import type { LoadedScenario } from './loader.ts';
 import { freeName, stepNames } from './overrides.ts';
 import { ACTION_KINDS, type ActionKind, type Scenario, type ScenarioLoad, type SweepParameter } from './schema.ts';
-import { tablesOf, valuesOf } from './sweep-rows.ts';
+import { combinationsOf, tablesOf } from './sweep-rows.ts';
 import {
   ALL_ROWS,
   actionOf,
@@ -213,7 +221,7 @@ class ScenarioPlanner {
     }
     const { quorum } = this.#planner.unsweptCondition.settings;
     const row = { step: name, value: `${quorum}`, label: `${name}, quorum ${quorum}`, load: this.#loadOf(step.load, path) };
-    this.#checkReadNodes(step.load, path);
+    this.#checkReads(step.load, path);
     const during = this.#timedActions(step.during, path);
     const changes = during.filter(({ action }) => changesSettings(action));
     // If settings change during the load, its table has a row for each period between two changes. The swept parameter is then `from`,
@@ -280,7 +288,7 @@ class ScenarioPlanner {
       this.#requireOk(path, this.#planner.undo(`${row} undo`));
     sweep.previous = values;
     this.#checkSettings(values, [...path, 'sweep']);
-    this.#checkReadNodes(config.load, path, values);
+    this.#checkReads(config.load, path, values);
     return this.#timedActions(config.during, path);
   }
 
@@ -295,13 +303,16 @@ class ScenarioPlanner {
     return load;
   }
 
-  /** `read_from` needs reads, except in a sweep of `read_share`, which may begin with 0. */
-  #checkReadNodes({ read_from: selector, read_share: share }: ScenarioLoad, stepPath: Path, swept: SweptValues = {}): void {
-    if (selector === undefined) return;
-    const path = [...stepPath, 'load', 'read_from'];
-    if (!share && swept.read_share === undefined)
-      throw new ScenarioMistake(path, 'the load has no reads: add `read_share: 0.5`, for example');
-    this.#requireOk(path, this.#planner.checkReadNodes(selector));
+  /** `read_from` and `read_quorum` need reads, except in a sweep of `read_share`, which may begin with 0. */
+  #checkReads(written: ScenarioLoad, stepPath: Path, swept: SweptValues = {}): void {
+    const load = withParameters(written, swept);
+    const pathOf = (field: SweepParameter): Path => [...stepPath, field in swept ? 'sweep' : 'load', field];
+    const field = (['read_from', 'read_quorum'] as const).find((each) => load[each] !== undefined);
+    if (field === undefined) return;
+    if (!load.read_share && swept.read_share === undefined)
+      throw new ScenarioMistake(pathOf(field), 'the load has no reads: add `read_share: 0.5`, for example');
+    const nodes = this.#requireOk(pathOf('read_from'), this.#planner.checkReadNodes(load.read_from ?? AT_LEADER));
+    this.#requireOk(pathOf('read_quorum'), checkReadQuorum(load.read_quorum ?? 1, nodes, '`read_from`'));
   }
 
   /** Checks each swept setting against the cluster of its row, so that a mistake names its own parameter. */
@@ -349,24 +360,44 @@ class ScenarioPlanner {
     if (!this.#warnings.includes(warning)) this.#warnings.push(warning);
   }
 
-  /** Plans one step for each quorum, where null keeps the one in force. A list or a range adds it to the names, as in `quorum=2`. */
+  /** Plans one step for each quorum and read quorum. A list or a range adds its value to the names, as in `quorum=2`. */
   #planStaleReads(config: ConfigOf<'stale-reads'>, name: string, path: Path): void {
     const { writes, keys = STALE_KEYS, nodes = 'followers', after = ['0ms'] } = config;
     const afterMs = after.map(msOf).sort((a, b) => a - b);
     const duplicateMs = afterMs.find((ms, index) => afterMs[index - 1] === ms);
     if (duplicateMs !== undefined) throw new ScenarioMistake([...path, 'after'], `expected every time once, got ${duplicateMs}ms twice`);
-    this.#requireOk(path, this.#planner.selectFollowers(nodes));
-    const quorums = config.quorum === undefined ? [null] : valuesOf('quorum', config.quorum, [...path, 'quorum']).map(Number);
-    const isSwept = config.quorum !== undefined && typeof config.quorum !== 'number';
-    for (const quorum of quorums) {
+    const selected = this.#requireOk(path, this.#planner.selectFollowers(nodes));
+    const followers = selected.filter((id) => this.#planner.followers.includes(id));
+    const given = (['quorum', 'read_quorum'] as const).flatMap((field) =>
+      config[field] === undefined ? [] : [[field, config[field]] as const],
+    );
+    for (const values of combinationsOf(given, path)) {
+      // Null keeps the quorum in force.
+      const quorum = values.quorum === undefined ? null : Number(values.quorum);
+      const readQuorum = Number(values.read_quorum ?? 1);
       if (quorum !== null) this.#requireOk(path, this.#planner.checkQuorum(quorum));
-      const selectors = isSwept ? [`quorum=${quorum}`] : [];
+      this.#requireOk([...path, 'read_quorum'], checkReadQuorum(readQuorum, followers, '`nodes`'));
+      const swept = given.filter(([, input]) => typeof input !== 'number').map(([field]) => field);
+      const selectors = swept.map((field) => `${field}=${Number(values[field])}`);
       const step = [name, ...selectors].join(' ');
-      const title = `${writes} writes${isSwept ? ` at quorum ${quorum}` : ''}, each read at a follower ${afterMs.join(', ')} ms after its answer`;
+      const place = readQuorum === 1 ? 'a follower' : `${readQuorum} followers`;
+      const title = `${writes} writes${swept.includes('quorum') ? ` at quorum ${quorum}` : ''}, each read at ${place} ${afterMs.join(', ')} ms after its answer`;
       const restores = this.#planner.restoreSettings();
       const writesPerWriter = writes / Math.min(STALE_WRITERS, keys, writes);
       const expectedMs = writesPerWriter * (this.#planner.latencyMs(quorum ?? this.#planner.quorum) + Math.max(...afterMs));
-      const reading = { kind: 'stale-reads', step, scenarioStep: name, title, writes, keys, nodes, afterMs, quorum, expectedMs } as const;
+      const reading = {
+        kind: 'stale-reads',
+        step,
+        scenarioStep: name,
+        title,
+        writes,
+        keys,
+        nodes,
+        readQuorum,
+        afterMs,
+        quorum,
+        expectedMs,
+      } as const;
       this.#requireOk(path, this.#planner.add({ ...reading, ...restores }));
       for (const time of afterMs.map((ms) => `after=${ms}ms`))
         this.#addTarget({ subject: `${step} ${time}`, step: name, kind: 'stale', valueSelectors: [...selectors, time] }, path);
@@ -445,8 +476,9 @@ class ScenarioPlanner {
   }
 
   /** Throws a failure of the planner as a mistake at this place in the file. */
-  #requireOk(path: Path, result: Result<unknown>): void {
+  #requireOk<Value>(path: Path, result: Result<Value>): Value {
     if (!result.ok) throw new ScenarioMistake(path, result.message);
+    return result.value;
   }
 }
 

@@ -91,6 +91,7 @@ const share = z.union([z.number().min(0).max(1), percentage]);
 /** As with `--failover`, off and 0 mean that only a step promotes. */
 const failover = z.union([duration, z.literal(['off', 0]).transform(() => '0ms')]);
 const quorum = z.int().min(0).describe('The write quorum: the number of followers that must store a write.');
+const readQuorum = z.int().min(1);
 const count = z.int().min(1).max(MAX_REQUESTS);
 
 const stage = z.strictObject({ duration, target: z.number().min(0).max(MAX_RATE).describe('At the end of the stage.') });
@@ -111,7 +112,8 @@ const load = z
     read_share: share
       .optional()
       .describe('The fraction of all requests that are reads (default 0). The reads are sent in addition to `writes`.'),
-    read_from: nodes.optional().describe('The nodes that get the reads in turn (default: leader).'),
+    read_from: nodes.optional().describe('The nodes that get the reads (default: leader).'),
+    read_quorum: readQuorum.optional().describe('How many of these nodes each read asks (default 1). It returns the newest version.'),
     rate: z.number().gt(0).max(MAX_RATE).optional().describe('Requests per second.'),
     duration: duration.optional().describe('How long the load runs.'),
     start: z
@@ -188,9 +190,9 @@ const during = z
 
 const value = z.union([z.string(), z.number()]);
 const values = z.union([z.string(), z.number(), z.array(value).min(1).max(MAX_ENTRIES)]);
-const { concurrency, rate, writes, keys, value_bytes, read_share } = load.shape;
+const { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } = load.shape;
 /** The parameters that a sweep can vary, each with the schema of its values: first those of the load, then all others. */
-const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share } as const;
+const LOAD_PARAMETERS = { concurrency, rate, writes, keys, value_bytes, read_share, read_from, read_quorum } as const;
 export const SWEPT_VALUES = { quorum, delay, loss: share, down: followers, followers, store, failover, ...LOAD_PARAMETERS } as const;
 export type SweepParameter = keyof typeof SWEPT_VALUES;
 export const SWEEP_PARAMETERS = Object.keys(SWEPT_VALUES) as SweepParameter[];
@@ -242,7 +244,7 @@ const get = z.strictObject({
 const staleReads = z.strictObject({
   writes: count.describe('The number of writes.'),
   keys: count.optional().describe('The number of keys (default 50).'),
-  nodes: nodes.optional().describe('The followers that are read in turn (default: all).'),
+  nodes: nodes.optional().describe('The followers that are read (default: all).'),
   after: z
     .array(duration)
     .min(1)
@@ -253,6 +255,10 @@ const staleReads = z.strictObject({
     .union([quorum, z.string(), z.array(value).min(1).max(MAX_ENTRIES)])
     .optional()
     .describe('The write quorum of these writes. A range or a list, such as 1-5, gives a row for each quorum.'),
+  read_quorum: z
+    .union([readQuorum, z.string(), z.array(value).min(1).max(MAX_ENTRIES)])
+    .optional()
+    .describe('How many of these followers each read asks (default 1). A range or a list gives a row for each combination with `quorum`.'),
 });
 
 const wait = z.union([

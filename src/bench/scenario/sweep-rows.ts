@@ -43,7 +43,12 @@ export function tablesOf(given: GivenSweep, cluster: PresentCluster, path: Path)
     .filter((table) => table.values.length > 0);
 }
 
-export function valuesOf(parameter: SweepParameter, given: SweepInput, path: Path): string[] {
+/** Returns the rows of a step that has no tables. Without parameters, that is one row. */
+export function combinationsOf(given: GivenSweep, path: Path): SweptValues[] {
+  return combinations(given.map(([name, input]) => [name, valuesOf(name, input, [...path, name])]));
+}
+
+function valuesOf(parameter: SweepParameter, given: SweepInput, path: Path): string[] {
   const values = sweepValues(parameter, given);
   if (!values.ok) throw new ScenarioMistake(path, values.message);
   return values.value;

@@ -141,6 +141,7 @@ export function loadOf(config: ScenarioLoad, path: Path): LoadOptions {
     valueBytes: config.value_bytes ?? LAB_LOAD.valueBytes,
     readShare: config.read_share ?? 0,
     readFrom: config.read_from?.trim() ?? LAB_LOAD.readFrom,
+    readQuorum: config.read_quorum ?? LAB_LOAD.readQuorum,
     rate: config.rate ?? null,
     stages: (config.stages ?? []).map(({ duration, target }) => ({ durationMs: msOf(duration), target })),
     start: config.start ?? 0,
@@ -206,8 +207,8 @@ export type SweepInput = string | number | readonly (string | number)[];
 
 /** Returns the values of a sweep in their order, with ranges like `1-5` written out. Fails if a value is wrong or occurs twice. */
 export function sweepValues(parameter: SweepParameter, given: SweepInput): Result<string[]> {
-  // A delay such as `0-100` is one value, and not a range of values.
-  const isOneValue = parameter === 'delay' || parameter === 'failover';
+  // A delay such as `0-100` is one value, and not a range of values. So is a selector such as `n2,n3`.
+  const isOneValue = parameter === 'delay' || parameter === 'failover' || parameter === 'read_from';
   const expand = (text: string) => (isOneValue ? [text] : expandValues(text));
   const values = Array.isArray(given) ? given.map(String) : expand(`${given}`);
   if (values === null) return fail(`expected values like 1-5 or [1, 3, 5], got ${JSON.stringify(given)}`);
@@ -229,7 +230,7 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
 /** Returns the load with those of the swept values that belong to a load. */
 export function withParameters(load: ScenarioLoad, values: SweptValues): ScenarioLoad {
   const sweptFields = SWEPT_LOAD.filter((field) => field in values);
-  return { ...load, ...Object.fromEntries(sweptFields.map((field) => [field, Number(values[field])])) };
+  return { ...load, ...Object.fromEntries(sweptFields.map((field) => [field, numberOrText(values[field] as string)])) };
 }
 
 /** Expands numbers and ranges like `1,3-5`, or splits another comma list; null if the text is neither. */

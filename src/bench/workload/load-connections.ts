@@ -5,7 +5,7 @@ import { ReadNode } from './read-node.ts';
 
 export class LoadConnections {
   readonly leader: ConnectionPool;
-  /** They get the reads in turn. Without any, the reads go to the leader. */
+  /** They get the reads. Without any, the reads go to the leader. */
   readonly readNodes: readonly ReadNode[];
   /** How many connections to the leader `open` makes. */
   readonly count: number;

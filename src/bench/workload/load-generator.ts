@@ -27,7 +27,9 @@ import { RequestMix } from '../plan/mix.ts';
 import { type Pace, Pacer, type Ramp, rampAt } from '../plan/pacer.ts';
 import type { RequestLimit } from '../plan/request-limit.ts';
 import type { Connect } from './connect.ts';
+import type { Ask } from './connection-pool.ts';
 import { closingAfter, LoadConnections } from './load-connections.ts';
+import { combineResponses, ReadChoice } from './quorum-read.ts';
 import type { ReadNode } from './read-node.ts';
 
 export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
@@ -61,8 +63,10 @@ export interface LoadSpec extends Pick<LoadOptions, 'keys' | 'valueBytes'> {
    * its number of writes.
    */
   readonly readShare?: number;
-  /** The nodes that get the reads in turn. Without any, the reads go where the writes go. */
+  /** The nodes that get the reads. Without any, the reads go where the writes go. */
   readonly readNodes?: readonly Connect[];
+  /** How many of these nodes each read asks. */
+  readonly readQuorum?: number;
   /** The seed of keys and operations. The same seed makes the same requests. */
   readonly seed: number;
 }
@@ -109,6 +113,7 @@ const DEFAULTS = {
   inFlight: null,
   hasEqualWritesPerConnection: false,
   readShare: 0,
+  readQuorum: 1,
 } as const;
 
 /** A load on connections that are open already. It may be a closed loop or an open loop. */
@@ -134,6 +139,7 @@ class LoadGenerator {
   readonly #hooks: LoadHooks;
   readonly #mix: RequestMix;
   readonly #pacer: Pacer;
+  readonly #readChoice: ReadChoice<ReadNode>;
   readonly #samples: Sample[] = [];
   #originMs = 0;
   /** Time spent polling for the next due time while nothing else happened. */
@@ -153,6 +159,7 @@ class LoadGenerator {
     // The label becomes part of each value, so that the values of a load at quorum 3 (`q3`) differ from those of its warm-up (`w3`).
     const label = `${spec.phase === 'warmup' ? 'w' : 'q'}${spec.quorum}`;
     this.#mix = new RequestMix({ label, keyPrefix, firstKey, keys, valueBytes, readShare }, prng);
+    this.#readChoice = new ReadChoice(connections.readNodes, this.#spec.readQuorum, prng);
     this.#pacer = new Pacer({
       rate,
       writes: spec.writes,
@@ -265,9 +272,8 @@ class LoadGenerator {
     return this.#connections.readNodes.length === 0 || this.#mix.isWrite(index);
   }
 
-  #nextReadNode(): ReadNode {
-    const { readNodes } = this.#connections;
-    return readNodes[this.#reads++ % readNodes.length] as ReadNode;
+  async #readAtNodes(ask: Ask): Promise<LoadResponse> {
+    return combineResponses(await Promise.all(this.#readChoice.at(this.#reads++).map((node) => node.send(ask))));
   }
 
   async #send(pace: Extract<Pace, { kind: 'send' }>): Promise<LoadResponse> {
@@ -275,7 +281,7 @@ class LoadGenerator {
     const request = this.#mix.at(pace.index);
     const ask = (connection: LoadClient): Promise<LoadResponse> =>
       request.op === 'put' ? connection.put(request.key, request.valueText, this.#spec.requestQuorum) : connection.get(request.key);
-    const response = await (this.#isForLeader(pace.index) ? this.#connections.leader : this.#nextReadNode()).send(ask);
+    const response = await (this.#isForLeader(pace.index) ? this.#connections.leader.send(ask) : this.#readAtNodes(ask));
     if (this.#hooks.signal.aborted) return response;
     const startMs = response.startMs - this.#originMs;
     this.#samples.push({

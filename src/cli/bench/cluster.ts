@@ -46,7 +46,7 @@ interface ClusterRequest extends ExperimentOptions {
 
 export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
   selectedBy: 'a cluster of kvctl',
-  options: [...LATENCY_OPTIONS, ...CLUSTER_OPTIONS, 'zones', 'initialWarmup', 'readFrom'],
+  options: [...LATENCY_OPTIONS, ...CLUSTER_OPTIONS, 'zones', 'initialWarmup', 'readFrom', 'readQuorum'],
   prepare,
   run,
 };

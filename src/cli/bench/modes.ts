@@ -30,7 +30,8 @@ export function chooseMode(context: Context, options: BenchOptions, directory: s
   }
   // `failOn` also has the limits of --expect.
   const flag = (rejected === 'failOn' ? options.failOn[0]?.option : undefined) ?? flagOf(rejected);
-  const reason = rejected === 'readFrom' ? ', because only a load on a cluster of kvctl can tell which reads are stale' : '';
+  const needsVersions = rejected === 'readFrom' || rejected === 'readQuorum';
+  const reason = needsVersions ? ', because only the reads of a load on a cluster of kvctl have versions to compare' : '';
   if (mode !== CLUSTER_MODE) throw usage(`${flag} cannot be used with ${mode.selectedBy}${reason}`);
   const selectors = MODES.filter((other) => other.options.includes(rejected)).map((other) => other.selectedBy);
   throw usage(`${flag} requires ${selectors.join(' or ')}`);

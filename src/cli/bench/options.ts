@@ -30,6 +30,7 @@ export interface BenchOptions {
   readonly valueBytes: number;
   readonly readShare: number;
   readonly readFrom: string;
+  readonly readQuorum: number;
   readonly warmup: number;
   readonly initialWarmup?: number;
   readonly runs?: number;
@@ -124,7 +125,8 @@ export function addBenchOptions(command: Command): void {
     .option('--keys <n>', 'number of keys', integer(1), LAB_LOAD.keys)
     .option('--value-bytes <n>', 'size of each value in bytes', integer(0, MAX_VALUE_BYTES), LAB_LOAD.valueBytes)
     .option('--read-share <fraction>', 'additional reads, as a fraction of all requests, for example 0.5', share, LAB_LOAD.readShare)
-    .option('--read-from <nodes>', 'nodes that get the reads in turn, for example followers', (text) => text.trim(), LAB_LOAD.readFrom)
+    .option('--read-from <nodes>', 'nodes that get the reads, for example followers', (text) => text.trim(), LAB_LOAD.readFrom)
+    .option('--read-quorum <n>', 'how many of these nodes each read asks, for example 2', integer(1), LAB_LOAD.readQuorum)
     .addOption(initialWarmUpOption())
     .option('--warmup <n>', 'further unmeasured writes before each quorum', integer(0), LAB_LOAD.warmup)
     .option('--runs <n>', 'repeat the whole benchmark n times and show the spread between runs', integer(1, MAX_RUNS))
@@ -191,6 +193,7 @@ const DEFAULTS: Partial<BenchOptions> = {
   valueBytes: LAB_LOAD.valueBytes,
   readShare: LAB_LOAD.readShare,
   readFrom: LAB_LOAD.readFrom,
+  readQuorum: LAB_LOAD.readQuorum,
   warmup: LAB_LOAD.warmup,
   runs: 1,
 };
@@ -206,7 +209,7 @@ export function givenOptions(options: BenchOptions): BenchOption[] {
 
 /** Returns the workload with which each quorum is measured. Throws `usage`. */
 export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.concurrency): LoadOptions {
-  const { concurrency = defaultConcurrency, keys, valueBytes, readShare, readFrom, warmup } = options;
+  const { concurrency = defaultConcurrency, keys, valueBytes, readShare, readFrom, readQuorum, warmup } = options;
   if (readFrom !== LAB_LOAD.readFrom && readShare === 0) throw usage('--read-from requires reads: add --read-share 0.5, for example');
   const durationMs = options.duration ?? null;
   const writes = options.writes ?? (durationMs === null ? LAB_LOAD.writes : null);
@@ -215,7 +218,7 @@ export function loadOf(options: BenchOptions, defaultConcurrency = LAB_LOAD.conc
   }
   const rate = options.rate ?? null;
   const executor = executorOf({ rate, writes });
-  return { ...LAB_LOAD, executor, writes, durationMs, concurrency, keys, valueBytes, readShare, readFrom, rate, warmup };
+  return { ...LAB_LOAD, executor, writes, durationMs, concurrency, keys, valueBytes, readShare, readFrom, readQuorum, rate, warmup };
 }
 
 /** Parses requests per second. Fractions are allowed, for one request every ten seconds. */

@@ -35,12 +35,13 @@ export const sampleSchema = z.object({
   storeMs: z.number().nullable().describe('how long the leader took to store the write'),
   quorumMs: z.number().nullable().describe('how long the write took to reach its quorum'),
   floorMs: z.number().nullable().describe('the shortest latency that the simulated delays allowed'),
-  node: z.string().optional().describe('the node that got the request, in a load on a cluster of kvctl'),
+  node: z.string().optional().describe('the node whose response was returned, in a load on a cluster of kvctl'),
   isStale: z.boolean().optional().describe('whether a successful read of such a load was stale'),
   isUnjudged: z
     .literal(true)
     .optional()
     .describe('present if the read is not counted as stale because the write that it missed may be lost'),
+  isBackwards: z.literal(true).optional().describe('present if such a read went back in time'),
 });
 
 export type Sample = Document<z.infer<typeof sampleSchema>>;

@@ -26,6 +26,7 @@ const VALUES: Readonly<Record<ConditionName, readonly [string | null, string]>> 
   value_bytes: ['16', '1000'],
   read_share: ['0.5', '0.501'],
   read_from: ['leader', 'n3'],
+  read_quorum: ['1', '2'],
   warmup: ['0', '200'],
   actions: [null, 'kill n3 at 1 s'],
   after: [null, 'kill n1; promote n2'],

@@ -5,6 +5,7 @@
  * The prediction for one read: with quorum k a write is acknowledged after the k-th smallest of its delays. A follower still lacks it at
  * time t after that if its own delay is longer than the k-th smallest plus t. The delays are those that were drawn for the very writes
  * that were read, and t is the time at which the read was really sent, so measurement and prediction differ only by what the software adds.
+ * A read that asks several followers is stale if each of them lacks the write.
  * Source: P. Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB 2012 (t-visibility).
  */
 
@@ -17,7 +18,10 @@ import type { StalePoint } from '../schemas/result-schema.ts';
 export interface StaleRead {
   /** Version of the acknowledged write that the read should see, `epoch.seq`. */
   readonly version: string;
+  /** The follower whose value, or whose failure, the read returned. */
   readonly follower: string;
+  /** All followers that it asked; absent with a read quorum of 1. */
+  readonly asked?: readonly string[];
   /** When the read should have been sent and when it was sent, counted from the moment at which the client got the answer to the write. */
   readonly afterMs: Ms;
   readonly sentMs: Ms;
@@ -57,15 +61,15 @@ export function stalePoints(
 }
 
 /** Returns `[1]` if the delays predict a stale read, `[0]` for a fresh one, and `[]` if the trace does not allow a prediction. */
-function predictStale({ follower, sentMs }: StaleRead, write: WriteTrace | undefined): number[] {
-  const atFollower = write?.followers[follower];
-  if (write === undefined || atFollower === undefined) return [];
+function predictStale({ follower, asked = [follower], sentMs }: StaleRead, write: WriteTrace | undefined): number[] {
+  const delaysOfAsked = asked.flatMap((id) => write?.followers[id]?.delayMs ?? []);
+  if (write === undefined || delaysOfAsked.length < asked.length) return [];
   // A follower that has not acknowledged was down or late: a delay was drawn for it, but the write did not wait for it.
   const delays = Object.values(write.followers).flatMap(({ delayMs, ackedMs }) => (ackedMs === null ? [] : [delayMs]));
   delays.sort((a, b) => a - b);
   // `need` is the quorum of the write, so this is the time after which it was acknowledged.
   const floorMs = write.need === 0 ? 0 : delays[write.need - 1];
   if (floorMs === undefined) return [];
-  const arrivesAfterRead = atFollower.delayMs > floorMs + sentMs;
+  const arrivesAfterRead = delaysOfAsked.every((delayMs) => delayMs > floorMs + sentMs);
   return [arrivesAfterRead ? 1 : 0];
 }

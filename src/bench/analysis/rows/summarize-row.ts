@@ -265,8 +265,9 @@ function summarizeReads(reads: readonly Sample[]): ReadResult {
   const unjudged = countUnjudged(reads);
   // These reads rightly found no value: they were judged, and missed no write.
   const withoutValue = reads.filter(({ version, isStale, isUnjudged }) => version === null && isStale === false && !isUnjudged).length;
+  const backwards = reads.filter(({ isBackwards }) => isBackwards).length;
   let result: ReadResult = { ...requestCounts(reads), ...latencyFields(latency) };
-  if (stale !== undefined) result = { ...result, stale, span_ms: spanMs, without_value: withoutValue };
+  if (stale !== undefined) result = { ...result, stale, backwards, span_ms: spanMs, without_value: withoutValue };
   if (unjudged > 0) result = { ...result, unjudged };
   return result;
 }

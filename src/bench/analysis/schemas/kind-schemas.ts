@@ -16,9 +16,11 @@ const interval = z.tuple([number, number]);
 /** How often a read at a follower, some time after the acknowledgement of a write, did not see that write. */
 export const staleReadsSchema = z.object({
   name: z.string(),
-  /** The name of the step in the scenario file. If that step sweeps the quorum, `name` adds it. */
+  /** The name of the step in the scenario file. If that step sweeps a quorum, `name` adds it. */
   step: z.string(),
   quorum: count,
+  /** How many followers each read asked; absent for 1. */
+  read_quorum: count.optional(),
   followers: count,
   delay: z.string(),
   /** The followers that were read; absent if all were. */

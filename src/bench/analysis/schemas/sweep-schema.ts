@@ -39,6 +39,8 @@ const reads = requests.extend({
   unjudged: count.optional(),
   /** The reads that rightly found no value. Absent if no read was judged, or if they were not counted. */
   without_value: count.optional(),
+  /** The reads that went back in time (followers/backward-reads.ts). Absent if they were not counted. */
+  backwards: count.optional(),
   /** From the beginning of the row until its last read was due; absent if no read was judged. */
   span_ms: number.optional(),
 });
@@ -293,6 +295,8 @@ const PARAMETERS = [
   'keys',
   'value_bytes',
   'read_share',
+  'read_from',
+  'read_quorum',
   'failover',
   /** The segments of a split load, by the time from which their settings were in force. */
   'from',

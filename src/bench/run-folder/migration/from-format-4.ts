@@ -4,7 +4,7 @@ import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 
 export const FORMAT_4 = 4;
 
-const IMPLIED: Conditions = { after: null };
+const IMPLIED: Conditions = { after: null, read_quorum: '1' };
 
 export function migrateFormat4(result: RunResult): RunResult {
   const sweeps = result.sweeps.map((sweep) => ({

@@ -1,11 +1,12 @@
 /**
- * Runs after a load on a cluster: judges whether each read was stale, and computes the replication lag of the followers from the polls of
+ * Runs after a load on a cluster: judges whether each read was stale or went back in time, and computes the replication lag of the followers from the polls of
  * the leader, the stale reads and the trace of the writes.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { backwardReads } from '../../analysis/followers/backward-reads.ts';
 import { type LagSample, thinLag } from '../../analysis/followers/lag.ts';
 import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/followers/proven-lag.ts';
 import { type AcknowledgedWrite, ReadJudge } from '../../analysis/followers/staleness.ts';
@@ -51,8 +52,11 @@ function judgeReads(
   const missed: MissedWrite[] = [];
   if (!requests.some(({ op }) => op === 'get')) return { samples: requests, missed };
   const judge = new ReadJudge(writes);
-  const samples = requests.map((sample): Sample => {
-    if (sample.op !== 'get' || !sample.ok) return sample;
+  const isJudged = ({ op, ok }: Sample): boolean => op === 'get' && ok;
+  const backwards = backwardReads(requests.filter(isJudged));
+  const samples = requests.map((request): Sample => {
+    if (!isJudged(request)) return request;
+    const sample: Sample = backwards.has(request) ? { ...request, isBackwards: true } : request;
     const freshness = judge.judge(sample);
     if (freshness.kind === 'unjudged') return { ...sample, isStale: false, isUnjudged: true };
     if (freshness.kind !== 'stale') return { ...sample, isStale: false };

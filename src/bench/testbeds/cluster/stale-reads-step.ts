@@ -12,6 +12,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { sleepUntil } from '../../../io/clock.ts';
 import { formatDelayMap } from '../../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
+import { Prng } from '../../../lib/prng.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
 import { type StaleRead, stalePoints } from '../../analysis/followers/stale-reads.ts';
 import { ReadJudge } from '../../analysis/followers/staleness.ts';
@@ -19,6 +20,7 @@ import { staleFindings } from '../../analysis/verdict/stale-findings.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { StaleStep } from '../../plan/plan.ts';
 import { closingAfter } from '../../workload/load-connections.ts';
+import { combineResponses, ReadChoice } from '../../workload/quorum-read.ts';
 import { prepareRow } from './prepare-row.ts';
 import { readWhenInSync } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
@@ -79,6 +81,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     name: step.step,
     step: step.scenarioStep,
     quorum,
+    ...(step.readQuorum > 1 && { read_quorum: step.readQuorum }),
     followers: facts.followers,
     delay: formatDelayMap(settingsBefore.delays),
     ...(nodes.length < cluster.followers.length && { nodes }),
@@ -107,7 +110,7 @@ function constantTrace(version: string, need: number, up: ReadonlyMap<string, Di
 interface StaleClient {
   open(): Promise<void>;
   /**
-   * Makes write number `index` of the step and returns its reads, all at one follower, which `index` determines. Returns null if the
+   * Makes write number `index` of the step and returns its reads, all at the same followers, which `index` determines. Returns null if the
    * write failed.
    */
   writeAndRead(index: number): Promise<StaleRead[] | null>;
@@ -127,6 +130,7 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
     id,
     connections: step.afterMs.map(() => new LoadConnection(url, REQUEST_TIMEOUT_MS, { readsLocally: true })),
   }));
+  const choice = new ReadChoice(followers, step.readQuorum, new Prng(context.plan.seed));
   let writesSent = 0;
   return {
     open: async (): Promise<void> => {
@@ -138,7 +142,6 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
       const key = `stale${ownKeys[writesSent++ % ownKeys.length]}`;
       const sentMs = context.nowMs();
       const written = await leader.put(key, `${index}`, quorum);
-      const follower = followers[index % followers.length];
       const { ok, version, isUnreplicated, endMs } = written;
       // A write that failed has a version only if a database has reported it as successful.
       if (version !== null)
@@ -152,13 +155,19 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
           kind: 'put',
         });
       if (!ok) return null;
-      if (version === null || follower === undefined) return [];
+      if (version === null || followers.length === 0) return [];
+      const asked = choice.at(index);
       const judge = new ReadJudge([{ key, version: versionOf(version), acknowledgedMs: endMs }]);
       const reads = step.afterMs.map(async (afterMs, timeIndex): Promise<StaleRead> => {
         await sleepUntil(endMs + afterMs, signal);
-        const read = await (follower.connections[timeIndex] as LoadConnection).get(key);
+        const responses = asked.map(async ({ id, connections }) => ({
+          ...(await (connections[timeIndex] as LoadConnection).get(key)),
+          id,
+        }));
+        const read = combineResponses(await Promise.all(responses));
         const isStale = read.ok && !signal.aborted ? judge.judge({ ...read, key }).kind === 'stale' : null;
-        return { version, follower: follower.id, afterMs, sentMs: read.startMs - endMs, isStale };
+        const nodes = asked.length === 1 ? {} : { asked: asked.map(({ id }) => id) };
+        return { version, follower: read.id, ...nodes, afterMs, sentMs: read.startMs - endMs, isStale };
       });
       return Promise.all(reads);
     },

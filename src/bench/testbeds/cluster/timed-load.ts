@@ -117,6 +117,7 @@ export async function runTimedLoad(
     keys: load.keys,
     valueBytes: load.valueBytes,
     readShare: load.readShare,
+    readQuorum: load.readQuorum,
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
