@@ -1,5 +1,4 @@
 /** What each kind of step does. A new kind does not compile until it has its entry, so no decision can overlook it. */
-import type { Step } from '../plan/plan.ts';
 
 interface StepTraits {
   /** `rows` for a step that is measured, and writes any keys. `one` for a step that writes its own key. */
@@ -15,7 +14,7 @@ interface StepTraits {
 const LOOKS: StepTraits = { writes: 'none', changes: 'nothing', mayLoseWrites: false, preparesRow: false };
 const FAULT: StepTraits = { ...LOOKS, changes: 'fault' };
 
-const STEP_TRAITS: Readonly<Record<Step['kind'], StepTraits>> = {
+const STEP_TRAITS = {
   measure: { ...LOOKS, writes: 'rows' },
   'stale-reads': { ...LOOKS, writes: 'rows' },
   put: { ...LOOKS, writes: 'one' },
@@ -43,13 +42,18 @@ const STEP_TRAITS: Readonly<Record<Step['kind'], StepTraits>> = {
   // These two count their lost writes themselves, and are the only step of their plan that writes.
   durability: FAULT,
   chaos: FAULT,
-};
+} as const satisfies Readonly<Record<string, StepTraits>>;
+
+type StepKind = keyof typeof STEP_TRAITS;
+
+/** The steps `T`, each of whose kinds must have an entry. */
+export type WithTraits<T extends { readonly kind: StepKind }> = T;
 
 const UNKNOWN: StepTraits = { writes: 'rows', changes: 'fault', mayLoseWrites: true, preparesRow: false };
 
 /** A stored run has its kinds as texts. A kind that this version lacks may have done anything. */
 export function traitsOfStep({ kind }: { readonly kind: string }): StepTraits {
-  return Object.hasOwn(STEP_TRAITS, kind) ? STEP_TRAITS[kind as Step['kind']] : UNKNOWN;
+  return Object.hasOwn(STEP_TRAITS, kind) ? STEP_TRAITS[kind as StepKind] : UNKNOWN;
 }
 
 /** Returns true if replicas that were in sync before the step still are afterwards. */

@@ -18,6 +18,7 @@ import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityTrial } from '../analysis/durability.ts';
 import type { Threshold } from '../analysis/metrics/threshold.ts';
 import type { Parameter, RunResult } from '../analysis/schemas/result-schema.ts';
+import type { WithTraits } from '../analysis/step-kinds.ts';
 import type { Accepted } from '../analysis/verdict/run-verdict.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';
 import type { ChaosSchedule } from './chaos-schedule.ts';
@@ -331,8 +332,9 @@ export interface ChaosStep extends StepBase {
   readonly judgeTimeoutMs: Ms;
 }
 
-export type Step =
-  MeasureStep | StaleStep | ActStep | UndoStep | ParityStep | DataStep | WaitStep | RebuildStep | DurabilityStep | ChaosStep;
+export type Step = WithTraits<
+  MeasureStep | StaleStep | ActStep | UndoStep | ParityStep | DataStep | WaitStep | RebuildStep | DurabilityStep | ChaosStep
+>;
 
 /** A condition that the results of a run have to meet. */
 export interface Expectation {
