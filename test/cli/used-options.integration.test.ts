@@ -39,6 +39,7 @@ const OF_BENCH: Readonly<Record<string, readonly string[]>> = {
   '--value-bytes': ['99'],
   '--read-share': ['0.5'],
   '--read-from': ['followers'],
+  '--read-quorum': ['2'],
   '--initial-warmup': ['0'],
   '--warmup': ['3'],
   '--followers': ['2', '2,4'],
