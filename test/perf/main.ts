@@ -4,7 +4,7 @@ import { execaNode } from 'execa';
 
 const OF_PAGES = ['page', 'playground'];
 const NAMES = [
-  ...'alarm catchup check compare delay disk etcd exec existing failover first-row gateway import in-use ledger overhead parity peers profile promotion reading reconnect redis-list refill requests scale semi-sync space start sweep tables warm-up write'.split(
+  ...'after alarm catchup check compare delay disk etcd exec existing failover first-row gateway import in-use ledger overhead parity peers profile promotion reading reconnect redis-list refill requests scale semi-sync space start sweep tables warm-up write'.split(
     ' ',
   ),
   ...OF_PAGES,
