@@ -35,7 +35,7 @@ x-environment: &environment
   DIALECT: "${DIALECT:-}"
   PORT: "8000"
   # The first start fixes the members, and an added follower gets no data. Before you edit them or the services below, read
-  # docs/recovery.md#add-or-remove-followers.
+  # docs/backups.md#add-or-remove-followers.
   NODES: "n1=http://n1:8000,n2=http://n2:8000,n3=http://n3:8000,n4=http://n4:8000,n5=http://n5:8000,n6=http://n6:8000"
   PUBLIC_URLS: "n1=http://127.0.0.1:${PORT_PREFIX:-800}0,n2=http://127.0.0.1:${PORT_PREFIX:-800}1,n3=http://127.0.0.1:${PORT_PREFIX:-800}2,n4=http://127.0.0.1:${PORT_PREFIX:-800}3,n5=http://127.0.0.1:${PORT_PREFIX:-800}4,n6=http://127.0.0.1:${PORT_PREFIX:-800}5"
 

@@ -47,7 +47,7 @@ interface Layout {
 
 /** Returns the statements of the manual that create the user `bench`, for this machine and the database `app`. */
 function statementsOfManual(title: string): string {
-  const manual = readFileSync(join(import.meta.dirname, '../../docs/choose-a-quorum.md'), 'utf8');
+  const manual = readFileSync(join(import.meta.dirname, '../../docs/existing-database.md'), 'utf8');
   const [, block = ''] = /```sql\n(CREATE USER [^`]*)```/.exec(manual) ?? [];
   const own = block.split('\n').filter((line) => !line.includes('--') || line.endsWith(`-- ${title}`));
   return own

@@ -8,7 +8,7 @@ import { runHere } from '../cli/here.ts';
 import { Home } from '../cli/kvctl.ts';
 import { NodesHere } from '../support/nodes-here.ts';
 
-const BEGIN_HERE = ['installation.md', 'first-cluster.md', 'sweep.md', 'scenarios.md', 'containers.md'];
+const BEGIN_HERE = ['installation.md', 'first-cluster.md', 'sweep.md', 'parity.md', 'scenarios.md', 'containers.md'];
 const PAGES = ['README.md', ...[...BEGIN_HERE, 'choose-a-quorum.md'].map((page) => `docs/${page}`)];
 
 /** The summaries that `ping` prints for two hosts. */

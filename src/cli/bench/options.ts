@@ -172,7 +172,10 @@ export function addBenchOptions(command: Command): void {
     .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
   command
     .optionsGroup('An existing database:')
-    .option('--database <url>', 'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/choose-a-quorum.md)')
+    .option(
+      '--database <url>',
+      'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)',
+    )
     .option('--separate-loads', 'write separately for each quorum of an SQL database');
   command
     .optionsGroup('Your own program, as a directory or with --leader URL:')

@@ -69,9 +69,9 @@ export function describe(command: Command): void {
       'after',
       `${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}
 
-Other clients may write meanwhile. docs/sweep.md explains each status and column, and how to repair a mismatch.
+Other clients may write meanwhile. docs/parity.md explains each status and column, and how to repair a mismatch.
 Your own program first gets 200 writes of 10 keys, because kvctl can compare only keys that it knows.
-${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1: 'a replica could not be compared', 3: 'a replica is wrong, or lags behind a cut; with --wait, if it still lags' })}`,
+${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1: 'a replica could not be compared', 3: 'a replica is wrong, or lags behind a cut; with --wait, if it still lags', 5: 'the followers of your own program could not be read' })}`,
     );
 }
 
