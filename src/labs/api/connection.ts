@@ -80,7 +80,7 @@ async function answerTo(
     signal,
   });
   const bytes = await getStreamAsBuffer(response.body, { maxBuffer: MAX_BYTES }).catch((error: unknown) => {
-    throw error instanceof MaxBufferError ? new Error(`more than ${MAX_BYTES / 2 ** 20} MB`) : error;
+    throw error instanceof MaxBufferError ? new Error(`more than ${MAX_BYTES / 2 ** 20} MiB`) : error;
   });
   const decode = DECODERS[response.headers['content-encoding']?.toLowerCase() ?? ''];
   const text = decode === undefined || bytes.length === 0 ? bytes : await decode(bytes, { maxOutputLength: MAX_BYTES });

@@ -78,7 +78,7 @@ export function limited(service: YamlMapping, { memory, processes, processors }:
 export function limitsReached(name: string, usage: Usage, { memory, processes, processors }: Limits): ReadonlyMap<keyof Limits, string> {
   const { isOutOfMemory = false, output = '' } = usage;
   const reached = new Map<keyof Limits, string>();
-  if (isOutOfMemory) reached.set('memory', `${name} reached its memory limit of ${Math.floor(memory / 2 ** 20)} MB`);
+  if (isOutOfMemory) reached.set('memory', `${name} reached its memory limit of ${Math.floor(memory / 2 ** 20)} MiB`);
   if ((usage.processes ?? 0) >= NEAR * processes || NO_PROCESS.test(output))
     reached.set('processes', `${name} reached its limit of ${processes} processes and threads`);
   if ((usage.processors ?? 0) >= NEAR * processors) reached.set('processors', `${name} reached its limit of ${processors} processors`);

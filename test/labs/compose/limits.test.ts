@@ -32,7 +32,7 @@ test('a file with too many containers is refused with the limit', () => {
 });
 
 test.each([
-  [{ isOutOfMemory: true }, 'leader reached its memory limit of 512 MB'],
+  [{ isOutOfMemory: true }, 'leader reached its memory limit of 512 MiB'],
   [{ processes: 999 }, 'leader reached its limit of 1000 processes and threads'],
   [{ output: "RuntimeError: can't start new thread" }, 'leader reached its limit of 1000 processes and threads'],
   [{ output: 'java.lang.OutOfMemoryError: unable to create native thread' }, 'leader reached its limit of 1000 processes and threads'],
