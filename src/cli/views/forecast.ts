@@ -34,7 +34,7 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
     most && Math.round(most),
   ]);
   const tables = forecastTradeoffs(plan);
-  const [first] = tables.map((tradeoffs) => {
+  const answers = tables.map((tradeoffs) => {
     const { text: sentence, reason } = explainRecommendation(tradeoffs);
     return { sentence, reason, ...tradeoffs };
   });
@@ -49,7 +49,9 @@ export function showForecast(out: Output, plan: ClusterExperiment, description: 
       ].join('\n'),
     json: {
       forecast: rows,
-      ...(first === undefined ? {} : { answer: first }),
+      // Several engines have an answer each, which names its `store`.
+      ...(answers.length > 1 && { answers }),
+      ...(answers.length === 1 && { answer: answers[0] }),
       expected_ms: runs * plan.expectedMs,
       ...(plan.testbed.kind === 'running' && { cluster_settings: plan.testbed.view.settings }),
     },
