@@ -157,8 +157,7 @@ function endingOf({ step, text, result }: Extract<ExperimentEvent, { kind: 'fini
   }
   const ended = result.steps.find((each) => each.step === step.step);
   const remark = ended === undefined ? '' : remarkOn(ended, result);
-  const title = text === '' || text === step.title ? step.title : withOutcome(step, text) + remark;
-  return { title, status: ended?.status === 'failed' ? 'failed' : 'done' };
+  return { title: withOutcome(step, text) + remark, status: ended?.status === 'failed' ? 'failed' : 'done' };
 }
 
 /** In a scenario, a wait for the followers changes what the next step finds, so the line of the row keeps it. */

@@ -44,15 +44,12 @@ function describeCount(requests: number, writes: number, step: PlannedStep | und
   return `${requests}/${Math.ceil((rate * durationMs) / 1000)} requests`;
 }
 
-/** Joins the title of a step and its outcome. An outcome is a whole sentence, so it may repeat the title or its nodes. */
+/** The outcome of these steps is their title with more detail, as `quorum 3 → 2` is for `quorum 2`. */
+const NAMED_BY_OUTCOME: readonly PlannedStep['kind'][] = ['cluster', 'quorum', 'network', 'partition', 'heal', 'slow-disk', 'mend-disk'];
+
 export function withOutcome({ kind, title }: Pick<PlannedStep, 'kind' | 'title'>, outcome: string): string {
-  const isChangeOfQuorum = kind === 'quorum' && outcome.startsWith('quorum ');
-  if (isChangeOfQuorum || outcome.startsWith(title)) return outcome;
-  const named = title.split(/[ ,]/).slice(1);
-  const parts = outcome.split(', ').map((part) => part.split(' '));
-  const isAboutNamed = parts.every(([subject = '']) => /^n\d+$/.test(subject) && named.includes(subject));
-  const predicates = new Set(parts.map((words) => words.slice(1).join(' ')).filter((predicate) => predicate !== ''));
-  return `${title}: ${isAboutNamed && predicates.size === 1 ? [...predicates].join() : outcome}`;
+  if (outcome === '') return title;
+  return NAMED_BY_OUTCOME.includes(kind) ? outcome : `${title}: ${outcome}`;
 }
 
 export function summaryOf(label: string, row: Row): string {

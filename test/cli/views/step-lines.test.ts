@@ -15,11 +15,11 @@ const loadsOf = ({ steps }: ExperimentPlan) => steps.filter((step) => step.kind 
 test.each<[Step['kind'], string, string, string]>([
   ['heal', 'heal all', 'heal all: the partition had blocked 32 messages', 'heal all: the partition had blocked 32 messages'],
   ['quorum', 'quorum 2', 'quorum 3 → 2', 'quorum 3 → 2'],
-  ['kill', 'kill n4,n5', 'n4 running → down, n5 running → down', 'kill n4,n5: running → down'],
-  ['restart', 'restart n4,n5', 'n4, n5 ready again after 9 ms', 'restart n4,n5: ready again after 9 ms'],
-  ['kill', 'kill n4,n5', 'n4 running → down, n5 paused → down', 'kill n4,n5: n4 running → down, n5 paused → down'],
+  ['kill', 'kill n4,n5', 'n4 running → down, n5 running → down', 'kill n4,n5: n4 running → down, n5 running → down'],
+  ['restart', 'restart n4,n5', 'n4, n5 ready again after 9 ms', 'restart n4,n5: n4, n5 ready again after 9 ms'],
+  ['wait', 'wait 1 s', '', 'wait 1 s'],
   ['kill', 'kill leader', 'n1 running → down', 'kill leader: n1 running → down'],
-])('the line of a %s step joins "%s" and "%s" without repeating or losing anything', (kind, title, outcome, line) => {
+])('the line of a %s step joins "%s" and "%s" by its kind alone', (kind, title, outcome, line) => {
   expect(withOutcome({ kind, title }, outcome)).toBe(line);
 });
 
