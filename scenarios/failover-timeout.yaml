@@ -1,8 +1,9 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: failover-timeout
 description: >-
-  How long should a failover wait? The leader crashes under load, and no write succeeds until the other nodes have elected a new one. A short timeout makes this outage
+  How does the timeout of a failover change the outage? The leader crashes under load, and no write succeeds until the other nodes have elected a new one. A short timeout makes this outage
   short, but on a busy machine it also replaces a leader that only pauses for a moment.
+metrics: [gap, failed, lost]
 cluster:
   followers: 3
   quorum: 2

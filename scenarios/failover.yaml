@@ -6,6 +6,7 @@ description: >-
 shows: >-
   A failover loses no acknowledged write. Without the leader, writes resume after an outage at quorums 1 to 4; without the leader and a
   follower, only at quorums 2 and 3. At the other quorums, the outage lasts until the nodes restart.
+metrics: [gap, lost]
 cluster:
   followers: 5
   quorum: 1

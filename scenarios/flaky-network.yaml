@@ -6,6 +6,7 @@ description: >-
 shows: >-
   Although messages are lost, no write fails, and every replica catches up. At quorum 1, half of the writes take less than 120 ms;
   at quorum 5, a quarter take more than 200 ms.
+metrics: [median, p(75), failed, parity]
 cluster:
   followers: 5
   quorum: 3

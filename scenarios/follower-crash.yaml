@@ -5,6 +5,7 @@ description: >-
   missed, even if there is no new write.
 shows: >-
   At quorum 3, no write fails while one of five followers is down, and the follower catches up after its restart.
+metrics: [failed, mean, lag_max]
 cluster:
   followers: 5
   quorum: 3

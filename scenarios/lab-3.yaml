@@ -3,6 +3,7 @@ name: lab-3
 description: >-
   Quorums 1 to 5, with delays of 10 to 150 ms. It makes 120 writes on 15 keys from 12 clients at every quorum, then 150 writes on 25 keys from 8.
   A leader that waits only for its quorum needs 33, 57, 80, 103 and 127 ms. One that always waits for all followers has a flat curve.
+metrics: [mean, median, p(95), model, parity]
 cluster:
   followers: 5
   quorum: 5

@@ -5,6 +5,7 @@ description: >-
   saturate the processors, so the latency is mostly their queue, and the curve is nearly flat. The second sweep sends 2,000 writes, one at a
   time, so it shows the 0.6 ms by which quorum 5 waits longer than quorum 1. Both depend on the machine, and the verdict reports this. kvctl
   does not round the delays.
+metrics: [mean, median, p(95), rate, parity]
 cluster:
   followers: 5
   store: memory

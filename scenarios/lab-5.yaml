@@ -7,6 +7,7 @@ description: >-
 shows: >-
   A restart keeps the data. At quorum 3, writes succeed with one follower down, and fail with three down. Without the leader, a
   follower serves a read, and a write fails.
+metrics: [mean, p(95), failed, rate, parity]
 cluster:
   followers: 5
   quorum: 3

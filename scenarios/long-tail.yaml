@@ -3,6 +3,7 @@ name: long-tail
 description: >-
   Delays with a long tail (lognormal, median 30 ms). The mean says little about them. The quorum decides how much of the tail affects a write:
   at quorum 1 the fastest of five messages counts, and at quorum 5 the slowest one.
+metrics: [mean, median, p(95), p(99)]
 cluster:
   followers: 5
   quorum: 3

@@ -3,6 +3,7 @@ name: lost-writes
 description: >-
   How many acknowledged writes does a crash lose? The leader and its nearest follower n2 crash together, and the other followers are two seconds
   away. At quorums 0 and 1, the last writes are only on the two nodes that crash. At quorum 2, another follower has them, too.
+metrics: [lost, mean]
 cluster:
   followers: 4
   delay: 2000,n2=50

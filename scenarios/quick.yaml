@@ -4,6 +4,7 @@ description: >-
   Three quorums, and a follower that crashes. It catches up after its restart, and the replicas are compared.
 shows: >-
   No write fails when a follower crashes, and it catches up after its restart.
+metrics: [mean, p(95), failed, parity]
 cluster:
   followers: 3
   store: memory

@@ -3,8 +3,7 @@ name: quorum-lost
 description: >-
   Which quorums work while followers are down? With d of 5 followers down, a write succeeds if k is at most 5 - d. Otherwise it fails after a quarter of a second, because too
   few followers acked it. The scenario tests every k with all five followers, with one down, and with three down.
-shows: >-
-  Writes succeed at quorums 1 to 4 with one follower down, and at quorums 1 and 2 with three down. At higher quorums, every write fails.
+metrics: [failed]
 cluster:
   followers: 5
   quorum: 1

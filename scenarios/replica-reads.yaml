@@ -1,11 +1,12 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: replica-reads
 description: >-
-  Can the followers serve the reads? The scenario shows how many of their reads are stale at each quorum, what a follower returns during
+  How many reads at the followers are stale at each quorum? The scenario also shows what a follower returns during
   and after a partition, and whether reads go on without a leader.
 shows: >-
   Followers serve all reads, even during a partition and without a leader. Some reads are stale at quorum 1 and with a partition,
   and none at quorum 3.
+metrics: [reads_stale_share, reads_failed]
 cluster:
   followers: 3
   network: { delay: 0-400 }

@@ -4,6 +4,7 @@ description: >-
   A disk takes 300 ms longer for every write. If it belongs to a follower, only the quorum that needs this follower waits for it. If it belongs to the leader, every
   write waits for it, at any quorum: the leader acknowledges a write only after it has stored it.
 shows: A slow disk of a follower delays only the quorum that needs this follower, and a slow disk of the leader delays every quorum.
+metrics: [mean, min]
 cluster:
   followers: 3
   quorum: 2

@@ -3,6 +3,7 @@ name: slow-follower
 description: >-
   One of five followers is slow. Only at quorum 5 do writes wait for it. It receives every write late, but loses none,
   and in the end it is in sync with the leader.
+metrics: [mean, model, lag_max]
 cluster:
   followers: 5
   quorum: 3

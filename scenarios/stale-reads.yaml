@@ -5,6 +5,7 @@ description: >-
   prediction from the sampled delays. Immediately after the acknowledgement, (N - k)/N of the followers lack the write: 80 %, 40 %, none.
 shows: >-
   Right after the acknowledgement, most reads at a follower miss the write at quorum 1, fewer at quorum 3, and none at quorum 5.
+metrics: [share]
 cluster:
   followers: 5
   quorum: 1

@@ -41,6 +41,7 @@ export function parseDuration(text: string): Result<Ms> {
 /** Returns a duration for people, with three significant digits and a suitable unit: `0.42 ms`, `12.3 ms`, `1.23 s`, `2 min 5 s`. */
 export function formatMs(ms: Ms): string {
   if (!Number.isFinite(ms)) return 'n/a';
+  if (Math.abs(ms) < 0.0005) return '0 ms';
   if (ms < 0) return `-${formatMs(-ms)}`;
   if (ms < 999.5) return `${significant(ms)} ms`;
   if (ms < 59_950) return `${significant(ms / 1000)} s`;

@@ -16,11 +16,11 @@ async function run(steps: readonly string[], more = '', exitCode = 0) {
   const ran = await runHere(home, ['run', file, '--out', folder, '--initial-warmup', '0', '--no-report']);
   expect(ran.exitCode, ran.stderr).toBe(exitCode);
   const result: RunResult = JSON.parse(readFileSync(join(folder, 'summary.json'), 'utf8'));
-  return { home, folder, result, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
+  return { home, folder, result, stderr: ran.stderr, warnings: runWarnings(result).join('\n'), screen: ran.stdout.replace(/\s+/g, ' ') };
 }
 
 test('writes that later steps lose are the headline, even if a load overwrites them', async () => {
-  const { result, warnings, screen } = await run(
+  const { result, warnings, screen, stderr } = await run(
     [
       'put: { key: a, value: 1, quorum: 2 }',
       'partition: n1',
@@ -41,11 +41,23 @@ test('writes that later steps lose are the headline, even if a load overwrites t
   const loss = '27 of 48 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
   expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended. 2 of 2 `get` steps missed an acknowledged write.' });
   expect(warnings).toContain(loss);
+  expect(stderr).not.toContain('were lost');
+  // The load and its warm-up have lost 25 consecutive versions.
+  const [first, second] = result.sweeps.map(({ results: [row] }) => row);
+  expect([first?.lost_versions?.map(([epoch, from, to]) => [epoch, to - from + 1]), second?.lost_versions]).toEqual([[[1, 25]], undefined]);
   expect(result.steps.flatMap(({ contradiction }) => contradiction ?? [])).toEqual(['deleted', 'lost']);
   expect(screen).toContain('(get a at n2): 1 (stale: the key was deleted)');
   expect(screen).toContain('key_not_found (the acknowledged write is lost)');
   expect(warnings).toContain('not checked: parity: the step leaves out the data of n1, which kvctl could not compare');
 }, 60_000);
+
+test('a scenario shows the metrics that it names, also those that need the single requests', async () => {
+  const { result, screen } = await run(['load: { writes: 3, concurrency: 1 }'], 'metrics: [lost, min, p(100), max]');
+  const [row] = result.sweeps[0]?.results ?? [];
+  expect(row?.metrics?.['p100']).toBe(row?.max_latency_ms);
+  expect(row?.metrics?.['min']).toBeLessThan(row?.median_latency_ms ?? 0);
+  expect(screen).toMatch(/^Lost writes: 3 writes, .* load lost min ms p100 ms max ms load 0 [\d.]+ ([\d.]+) \1 Lost writes: none\. ok/);
+});
 
 const RESTART_WITHOUT_DATA = ['put: { key: a, value: 1, quorum: 1 }', 'kill: all', 'restart: all'];
 

@@ -88,7 +88,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   // There is not even a warning that figures differ: all of them are the same, also in the row with the crash.
   expect([again.exitCode, again.stderr]).toEqual([0, '']);
   expect(JSON.parse(again.stdout, (name, value) => (name === 'plot' ? null : value))).toEqual(result);
-  const charts = ['time', 'overview', 'crash-latency-distribution', 'late-stale-reads'].map((name) => `${name}.png`);
+  const charts = ['time', 'overview', 'crash-latency-distribution', 'share-vs-after'].map((name) => `${name}.png`);
   expect(readdirSync(join(folder, 'charts'))).toEqual(expect.arrayContaining(charts));
 });
 
@@ -101,7 +101,7 @@ test('a sweep without a majority shows which quorums fail, and a later load has 
   const words = ['run', file, '--initial-warmup', '0', '--no-report', '--out', join(home.path, 'run')];
   const { stdout, stderr } = await runHere(home, words);
   expect(stderr).toContain('warning: quorum 1 is set without a majority');
-  expect(stdout).toContain('10 of 15 writes failed.');
+  expect(stdout).toContain('Failed writes in "sweep": none at quorum 1, 5 of 5 at quorum 2; 5 of 5 in "after".');
   expect(stdout).toMatch(/^after +3 +5 /m);
   expect(stdout).toContain('\ninconclusive: sweep quorum=2: 5 of 5 writes failed, and 1 similar finding; to expect that');
   const [, advised] = /add\n +expect: (.*)/.exec(stdout) ?? [];

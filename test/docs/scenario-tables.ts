@@ -85,10 +85,10 @@ export function scenarioTables(): Readonly<Record<string, readonly string[]>> {
 }
 
 export function metricTable(metrics: readonly Metric[]): string[] {
-  const hasHeadings = metrics.some(({ headings }) => headings !== undefined);
-  const rows = metrics.map(({ names, hasArgument, headings = [], words, meaning }) => [
+  const hasHeadings = metrics.some(({ heading }) => heading !== undefined);
+  const rows = metrics.map(({ names, hasArgument, heading = '', words, meaning }) => [
     codeList(hasArgument ? [`${names[0]}(N)`] : names),
-    ...(hasHeadings ? [codeList(headings)] : []),
+    ...(hasHeadings ? [codeList([heading])] : []),
     words === undefined ? meaning : `${meaning}: ${codeList(words)}`,
   ]);
   return table(['name', ...(hasHeadings ? ['column in the output'] : []), 'meaning'], rows);

@@ -23,7 +23,7 @@ test.each(['', '30', 's', '-5s', '1e3s', '5 minutes', '30s1m', '1m30', '1s2s', '
 
 test('people read three digits in the unit that suits the size', () => {
   expect([0, 0.4236, 0.9999, 1.234, 12.34, 99.96, 999.4].map(formatMs).join(', ')).toBe(
-    '0.000 ms, 0.424 ms, 1.00 ms, 1.23 ms, 12.3 ms, 100 ms, 999 ms',
+    '0 ms, 0.424 ms, 1.00 ms, 1.23 ms, 12.3 ms, 100 ms, 999 ms',
   );
   expect([999.5, 1234, 59_940, 59_960, 125_000, -5, Number.NaN].map(formatMs).join(', ')).toBe(
     '1.00 s, 1.23 s, 59.9 s, 1 min, 2 min 5 s, -5.00 ms, n/a',

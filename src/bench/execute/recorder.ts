@@ -16,7 +16,7 @@ import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';
 import { type RowEvidence, withoutSuspension } from '../analysis/metrics/row-metric.ts';
-import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
+import { namedRowMetrics, ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { judge, termsIn } from '../analysis/metrics/threshold.ts';
 import { counterfactual } from '../analysis/programs/counterfactual.ts';
@@ -168,7 +168,8 @@ export class Recorder {
     sweep.cluster ??= cluster;
     const wholeLoad = { ...measurements, value: sweptValue(step, sweep.plan, rowResult) };
     for (const part of segments.length > 0 ? segments : [wholeLoad]) {
-      sweep.rows.push({ ...tableRow(step, measurements, part, settingPlaceOf(this.#plan)), conditions: this.#conditionsOf(step, part) });
+      const row = tableRow(step, measurements, part, settingPlaceOf(this.#plan));
+      sweep.rows.push({ ...row, ...valuesOfRequests(this.#plan, part), conditions: this.#conditionsOf(step, part) });
     }
     const loop = isOpenLoop(step.load) ? 'open' : 'closed';
     // A *counterfactual* is what the other quorums would have cost the same writes.
@@ -298,7 +299,7 @@ export class Recorder {
   /** Returns the document of the run, as of `nowMs`. Expectations about something that was not measured count as not met. */
   result(nowMs: Ms, ending: Ending = { isInterrupted: true, error: null }, ofTestbed: readonly Finding[] = [], audit?: Audit): RunResult {
     // `shows` is the conclusion to report if all expectations are met. `accepted` says which failures the verdict tolerates.
-    const { kind, name, why, shows, testbed, seed, accepted } = this.#plan;
+    const { kind, name, why, shows, metrics, testbed, seed, accepted } = this.#plan;
     const losses = audit === undefined ? new Map() : lossesByStep(audit);
     const judged = this.#expectations.map((each) => (typeof each === 'function' ? each(losses) : each));
     const measured = {
@@ -307,6 +308,7 @@ export class Recorder {
       scenario: name,
       why,
       ...(shows === undefined ? {} : { shows }),
+      ...(metrics && { metrics }),
       ...(this.#plan.isChanged && { is_changed: true as const }),
       ...(this.#plan.comparesEngines && { compares_engines: true }),
       target: testbed.kind === 'temporary' ? testbed.spec.target : 'running',
@@ -432,6 +434,15 @@ export class Recorder {
 
 function identityOf({ step, kind, title, afterRow }: Step): Pick<StepResult, 'step' | 'kind' | 'title' | 'after_row'> {
   return { step, kind, title, ...(afterRow !== undefined && { after_row: afterRow }) };
+}
+
+/** A report has no single requests, so the row keeps the values that the scenario names and that need them. */
+function valuesOfRequests(plan: ExperimentPlan, evidence: RowEvidence): Pick<Row, 'metrics'> {
+  const values = namedRowMetrics(plan).flatMap(({ names: [name], needsRequests, value }) => {
+    const found = needsRequests && value(evidence, 0);
+    return typeof found === 'number' ? [[name, found] as const] : [];
+  });
+  return values.length === 0 ? {} : { metrics: Object.fromEntries(values) };
 }
 
 /** Returns the row of a load or of one of its segments, with the record of the load. */

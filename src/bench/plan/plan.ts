@@ -79,6 +79,8 @@ export interface ExperimentPlan {
   readonly why: string;
   /** What the run has shown if all expectations are met. */
   readonly shows?: string;
+  /** The names of the metrics that the scenario is about. */
+  readonly metrics?: readonly string[];
   /** True if `--set` has changed the experiment that `shows` describes. */
   readonly isChanged?: true;
   /** True for `bench` with several engines, which is stored as a scenario. */

@@ -90,6 +90,23 @@ export function clusterNote(rows: readonly Conditioned[]): string {
   return describeConditions(ofCluster).join(', ');
 }
 
+const MOMENTS = { actions: 'During', after: 'After' } as const;
+
+/** Returns lines like `During each row: kill n3 at 1 s`. They name the steps, unless the `step` of the rows is empty. */
+export function actionLines(
+  rows: readonly (Conditioned & { readonly step?: string })[],
+  names: readonly (keyof typeof MOMENTS)[] = ['actions', 'after'],
+): string[] {
+  return names.flatMap((name) =>
+    [...Map.groupBy(rows, ({ conditions }) => conditions[name])].flatMap(([actions, same]) => {
+      const steps = [...new Set(same.flatMap(({ step }) => (step ? `"${step}"` : [])))];
+      const ofRows = steps.length === 0 ? 'each row' : `each row of ${list(steps)}`;
+      const place = same.length > Math.max(1, steps.length) ? ofRows : list(steps) || 'the load';
+      return actions == null ? [] : `${MOMENTS[name]} ${place}: ${actions}`;
+    }),
+  );
+}
+
 export function conditionColumn<Row>(name: ConditionName, valueIn: (row: Row) => string | null | undefined): ColumnDefinition<Row> {
   const { noun, unit = '', isNumber = false } = CONDITIONS[name];
   return { heading: name === 'quorum' ? name : noun, unit, isNumber, isLabel: true, value: (row) => valueIn(row) ?? null };

@@ -10,7 +10,7 @@ import type { LimitResult } from '../analysis/compare/limits.ts';
 import { OBSERVED_METRICS, type ObservedDifference, type ObservedValue } from '../analysis/compare/observations.ts';
 import type { FollowerCounts, ParityChange } from '../analysis/compare/parity.ts';
 import { COMPARED_FRACTIONS, type MetricComparison } from '../analysis/compare/runs.ts';
-import type { ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
+import type { RowMetric } from '../analysis/metrics/row-metric.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { decimalsFor, msRange, signed } from './format.ts';
 import { valueText } from './metric-text.ts';
@@ -159,17 +159,16 @@ function whyNotJudged({ a, b, ci95_low: low, doubted_run: run }: MetricCompariso
 export function observationSentences(differences: readonly ObservedDifference[]): string[] {
   const distance = ({ a, b }: ObservedDifference): number => Math.abs((b?.value ?? 0) - (a?.value ?? 0));
   return OBSERVED_METRICS.flatMap((metric) => {
-    const noun = metric.unit === 'share' ? metric.noun : metric.subject;
     const ofMetric = differences.filter((each) => each.figure === metric.observedAs);
     const [largest, ...others] = ofMetric.toSorted((x, y) => distance(y) - distance(x));
     if (largest === undefined) return [];
     const further = others.length === 0 ? '' : ` (the largest difference of ${others.length + 1} rows)`;
     const place = largest.row === WHOLE_RUN ? 'of all steps' : `at ${largest.row}`;
-    return `${capitalised(noun)} ${place}: ${observedText(largest.a, metric)} in a, ${observedText(largest.b, metric)} in b${further}.`;
+    return `${metric.title} ${place}: ${observedText(largest.a, metric)} in a, ${observedText(largest.b, metric)} in b${further}.`;
   });
 }
 
-function observedText(observed: ObservedValue | null, metric: ReportedMetric): string {
+function observedText(observed: ObservedValue | null, metric: RowMetric): string {
   if (observed === null) return 'not measured';
 
   const bound = observed.bound && { side: observed.bound };

@@ -81,6 +81,7 @@ interface TableBlock {
   readonly kind: 'table';
   readonly table: Table;
   readonly title: string;
+  readonly subtitle?: readonly string[];
   readonly isTitleShown: boolean;
   /** True if a narrow terminal splits the table instead of leaving out columns. */
   readonly isWhole?: boolean;
@@ -103,10 +104,10 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
   return [...blocks, ...summary];
 }
 
-/** Returns all charts, the main one first. */
+/** Returns all charts that get files, the main one first. */
 export function chartsOf(document: ReportDocument): readonly Chart[] {
   // Only the charts above the sections need `large`, their variant for wide screens.
-  const inSections = document.sections.flatMap(({ blocks }) => chartsIn(blocks));
+  const inSections = document.sections.flatMap(({ blocks }) => chartsIn(blocks)).flatMap((chart) => [chart, ...(chart.panels ?? [])]);
   return [...chartsIn(mainBlocks(document)), ...inSections.map(({ large: _, ...chart }) => chart)];
 }
 

@@ -4,7 +4,7 @@ import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
 import { lagBound, type PeakLag } from '../analysis/followers/lag.ts';
 import { staleBound } from '../analysis/followers/staleness.ts';
-import { BOUND_MARKS, withBound } from '../analysis/metrics/bound.ts';
+import { withBound } from '../analysis/metrics/bound.ts';
 import type { LossCount } from '../analysis/schemas/result-schema.ts';
 
 /** Formats a number with three significant digits and no unit. */
@@ -20,10 +20,7 @@ export function decimalsFor(largest: number): number {
   return largest >= 0.9995 ? 2 : 3;
 }
 
-/** Formats a duration, like `18 ms`. A negative value that rounds to zero has no sign. */
-export function ms(value: number): string {
-  return formatMs(Math.abs(value) < 0.0005 ? 0 : value);
-}
+export { formatMs as ms };
 
 /** Formats a latency for a table. It has the same digits as in a plot and in `latencyText`, whatever else its column contains. */
 export function latencyCell(value: number | null | undefined): string | null {
@@ -34,17 +31,9 @@ export function latencyText(value: number): string {
   return `${numberText(value)} ms`;
 }
 
-export const BOUND_MARK = BOUND_MARKS.lower;
-export const BOUND_NOTE = `${BOUND_MARK} marks what the run can prove; the true value may be greater.`;
-
 /** Formats the greatest lag of a follower. */
 export function lagText(peak: PeakLag): string | null {
-  return peak.max_ms === null ? null : withBound(durationText(peak.max_ms), lagBound(peak));
-}
-
-/** Formats a lag or an outage. */
-export function durationText(timeMs: number): string {
-  return timeMs < 1000 ? `${Math.round(timeMs)} ms` : `${secondsText(timeMs)} s`;
+  return peak.max_ms === null ? null : withBound(formatMs(peak.max_ms), lagBound(peak));
 }
 
 /** Formats a number of stale reads. It is a lower bound if there are `unjudged` reads, which missed a write that may have been lost. */
@@ -88,17 +77,12 @@ export function withSeparators(value: number): string {
   return value.toLocaleString('en-US');
 }
 
-/** Returns a range like `1.70 to 1.94 ms`, or one value if both ends look the same. */
+/** Returns a range like `1.70 to 1.94 ms` or `900 ms to 1.20 s`, or one value if both ends look the same. */
 export function msRange(values: readonly number[]): string {
-  return rangeText(ms(Math.min(...values)), ms(Math.max(...values)));
-}
-
-/** Joins two values like `2.8 s` and `3.2 s` to `2.8 to 3.2 s`. Equal texts are given once. */
-export function rangeText(low: string, high: string): string {
+  const [low, high] = [formatMs(Math.min(...values)), formatMs(Math.max(...values))];
   if (low === high) return high;
-  const [lowNumber, lowUnit] = low.split(' ');
-  const [, highUnit] = high.split(' ');
-  return `${lowUnit === highUnit ? lowNumber : low} to ${high}`;
+  const [lowNumber, ...lowUnit] = low.split(' ');
+  return `${high.endsWith(` ${lowUnit.join(' ')}`) && lowUnit.length === 1 ? lowNumber : low} to ${high}`;
 }
 
 /** Turns a text into a part of a file name, with lower-case letters, digits and hyphens. The result is never empty. */

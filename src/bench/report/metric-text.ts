@@ -1,34 +1,49 @@
-/** Formats the value of a metric for tables and sentences. */
+/** Formats the value of a metric for tables, charts and sentences. Its `unit` decides how. */
 import { percent } from '../../lib/units.ts';
-import { type Bound, withBound } from '../analysis/metrics/bound.ts';
-import { type Measurement, NO_REQUESTS, readCounts } from '../analysis/metrics/measurement.ts';
-import { REPORTED_METRICS, type ReportedMetric } from '../analysis/metrics/reported-metrics.ts';
-import type { ReadResult } from '../analysis/schemas/result-schema.ts';
-import { durationText, latencyText, numberText } from './format.ts';
-
-interface ShownValue {
-  readonly value: number;
-  readonly bound: Pick<Bound, 'side'> | null;
-}
+import { withBound } from '../analysis/metrics/bound.ts';
+import type { Measurement, MetricValue } from '../analysis/metrics/measurement.ts';
+import type { ShownMetric } from '../analysis/metrics/metric.ts';
+import { type RowMetric, readMetric } from '../analysis/metrics/row-metric.ts';
+import { latencyText, ms, numberText } from './format.ts';
+import type { ColumnDefinition } from './tables/table.ts';
 
 /** `percent` would round a smaller fraction to 0, and so hide that 1 of 10,000 reads was stale. */
 const SMALLEST_SHOWN_FRACTION = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
-export function valueText({ unit, isLatency }: ReportedMetric, { value, bound }: ShownValue): string {
-  // The unit `share` is a fraction from 0 to 1. A bound is a lower one, so for a tiny fraction only "more than 0" is known.
-  if (unit === 'share' && value > 0 && value < SMALLEST_SHOWN_FRACTION) return bound === null ? '<0.1 %' : '>0 %';
-  if (unit === 'share') return withBound(percent(value), bound);
-  if (unit === 'ms') return withBound(isLatency ? latencyText(value) : durationText(value), bound);
-  return withBound(unit === 'count' ? `${value}` : `${numberText(value)} ${unit}`, bound);
+export function valueText(metric: ShownMetric, found: MetricValue): string {
+  return withBound(unmarkedText(metric, found), found.bound ?? null);
 }
 
-/** Returns null if the measurement has no value of the metric. */
-export function metricCell(metric: ReportedMetric, measurement: Measurement): string | null {
-  const measured = metric.read(measurement);
-  return measured === null ? null : valueText(metric, measured);
+function unmarkedText({ unit, isLatency }: ShownMetric, { value, bound }: MetricValue): string {
+  if (typeof value === 'string' || unit === 'count') return `${value}`;
+  if (unit === 'ms') return isLatency ? latencyText(value) : ms(value);
+  if (unit === 'per second') return `${numberText(value)}/s`;
+  if (value === 0 || value >= SMALLEST_SHOWN_FRACTION) return percent(value);
+  return bound ? percent(value, { digits: 1 }) : '<0.1 %';
 }
 
-export function stalePercentageCell(reads: ReadResult): string | null {
-  return metricCell(REPORTED_METRICS.stale, { ...NO_REQUESTS, ...readCounts(reads) });
+/** Returns the column of a metric. The unit of a latency or a rate is in its heading, and any other unit in its cells. */
+export function shownColumn<Row>(metric: ShownMetric, read: (row: Row) => MetricValue | null): ColumnDefinition<Row> {
+  const { heading, unit, isLatency = false, isClientFailure } = metric;
+  return {
+    heading,
+    unit: isLatency ? 'ms' : '',
+    isNumber: unit !== 'word',
+    wrapAt: 6,
+    value: (row) => {
+      const found = read(row);
+      if (found === null || unit === 'per second') return found?.value ?? null;
+      return isLatency ? numberText(Number(found.value)) : unmarkedText(metric, found);
+    },
+    bound: (row) => read(row)?.bound,
+    isThin: (row) => read(row)?.isThin === true,
+    // A note explains an unreliable rate.
+    isUnreliable: (row) => isLatency && read(row)?.isUnreliable === true,
+    ...(isClientFailure && unit === 'count' && { isBad: (row) => Boolean(read(row)?.value) }),
+  };
+}
+
+export function metricColumn<Row>(metric: RowMetric, measurementOf: (row: Row) => Measurement): ColumnDefinition<Row> {
+  return shownColumn(metric, (row) => readMetric(metric, measurementOf(row)));
 }

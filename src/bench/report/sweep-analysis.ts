@@ -45,8 +45,8 @@ export interface SweepFacts {
   readonly name: (rows: readonly SweptRow[]) => string;
   readonly trend: Trend;
   /**
-   * Two neighbouring rows of `compared` that contradict the trend the most; for a flat trend, those with the largest notable change. Null
-   * if there are none, for an undecided trend, and for values without an order.
+   * Two neighbouring rows of `compared` that contradict the trend the most, and by more than noise. Null if there are
+   * none, for an undecided trend, and for values without an order.
    */
   readonly exception: readonly [from: MeasuredRow, to: MeasuredRow] | null;
   /** Mean latency of the second of `ends` minus that of the first; 0 without ends. */
@@ -131,12 +131,8 @@ function findException(trend: Trend, rows: readonly MeasuredRow[]): SweepFacts['
 
 function contradictsTrend([from, to]: RowPair, trend: Trend): boolean {
   const changeMs = to.avg_latency_ms - from.avg_latency_ms;
-  if (Math.abs(changeMs) <= MIN_EXCEPTION * from.avg_latency_ms) return false;
-  // A step against a rise or a fall is visible in the table, so it is an exception even if it may be noise.
-  if (trend === 'rising') return changeMs < 0;
-  if (trend === 'falling') return changeMs > 0;
-  if (trend !== 'flat') return false;
-  return Math.abs(changeMs) > noiseBetween(from, to);
+  if (Math.abs(changeMs) <= Math.max(MIN_EXCEPTION * from.avg_latency_ms, noiseBetween(from, to))) return false;
+  return trend === 'flat' || trend === (changeMs < 0 ? 'rising' : 'falling');
 }
 
 function noiseBetween(first: Row, last: Row): number {

@@ -30,7 +30,7 @@ interface ParameterWords {
 }
 
 /** How texts and axes name what was swept. */
-export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
+export const PARAMETERS: Readonly<Record<Parameter | 'load', ParameterWords>> = {
   quorum: { ...CONDITIONS.quorum, axis: 'write quorum k: followers that must hold a write before it is acknowledged' },
   delay: { ...CONDITIONS.delay, axis: 'simulated delay of replication, ms' },
   loss: { ...CONDITIONS.loss, axis: 'probability that a replication message is lost' },
@@ -47,6 +47,8 @@ export const PARAMETERS: Readonly<Record<Parameter, ParameterWords>> = {
   read_quorum: { ...CONDITIONS.read_quorum, axis: 'read quorum: nodes that one read asks' },
   failover: { ...CONDITIONS.failover, axis: 'how long the leader must be silent before another node takes over' },
   from: { noun: 'time', axis: 'time since the load began' },
+  // Charts compare the loads that belong to no sweep by their names.
+  load: { noun: 'load', axis: 'load' },
 };
 
 const NUMBER = /^[+-]?\d+(?:\.\d+)?(?:e[+-]?\d+)?$/i;
@@ -86,12 +88,12 @@ export function rowsInAxisOrder(result: BenchResult): readonly SweptRow[] {
 
 /** Names rows in a sentence, like `quorums 1 to 3 and 5`, `delay 0-10 and 0-100 ms` or `1 and 3 followers`. */
 export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): string {
-  if (parameter === 'quorum' && rows.every((row) => typeof row.x === 'number')) return quorums(rows.map((row) => row.quorum));
   const values = rows.map((row) => row.value);
   return nameValues(parameter, values);
 }
 
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
+  if (parameter === 'quorum' && texts.every((text) => NUMBER.test(text))) return quorums(texts.map(Number));
   const { noun, unit = '', isCount } = PARAMETERS[parameter];
   const values = list(texts.map((text) => withoutUnit(parameter, text)));
   if (isCount) return values === '1' ? `1 ${noun.replace(/s\b/, '')}` : `${values} ${noun}`;

@@ -5,7 +5,7 @@
  * the user has not accepted.
  */
 import { count, list } from '../../lib/text.ts';
-import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
+import { coveringMetric } from '../analysis/metrics/row-metrics.ts';
 import type { ExpectationResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
 import { describeFinding, type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
@@ -130,8 +130,7 @@ function expectLine({ sweeps }: RunResult, findings: readonly Finding[]): string
     if (step === '') return `${WHOLE_RUN}: [lost_total>0]`;
     const selector = wholeSweeps.find(({ results }) => results.some(({ row }) => row === step))?.name ?? step;
     const key = /^[\w .=-]+$/.test(selector) ? selector : JSON.stringify(selector);
-    const metric = ROW_METRICS.find(({ covers }) => covers === kind);
-    return `${key}: [${metric?.names[0]}>0]`;
+    return `${key}: [${coveringMetric(kind)?.names[0]}>0]`;
   });
   return `expect: { ${[...new Set(entries)].join(', ')} }`;
 }

@@ -8,7 +8,7 @@ import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { Row, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
-import { mainChartName } from '../report/charts/sweep.ts';
+import { chartName } from '../report/charts/metric-panels.ts';
 import { chartsOf } from '../report/document.ts';
 import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
@@ -48,7 +48,7 @@ export async function writeReport(
   const { sweeps, durability } = about.result;
   const result: RunResult = {
     ...about.result,
-    sweeps: sweeps.map((sweep) => ({ ...sweep, plot: hasCurve(sweep) ? pathOf(mainChartName(sweep)) : null })),
+    sweeps: sweeps.map((sweep) => ({ ...sweep, plot: hasCurve(sweep) ? pathOf(chartName(sweep.sweep.parameter)) : null })),
     durability: durability === null ? null : { ...durability, plot: pathOf(DURABILITY_CHART) },
   };
   for (const { file, text } of reportFiles(document, { ...input, result }, pictures, isWide)) await run.write(file, text);
@@ -71,12 +71,12 @@ export async function paintCharts(
   const failures = hasPng
     ? []
     : ['the pictures are SVG, not PNG: @resvg/resvg-js lacks its part for this machine, which npm installs with --include=optional'];
-  // Besides its file, a chart has variants for the web page: small pictures (`onPage`), and a `large` one.
-  const paint = async ({ name, spec, onPage = [], large }: Chart): Promise<(readonly [name: string, svg: string])[]> => {
+  // Besides its file, a chart has variants for the web page: `onPage`, and a `large` one.
+  const paint = async ({ name, spec, onPage, large }: Chart): Promise<(readonly [name: string, svg: string])[]> => {
     const svg = await renderSvg(spec);
     if (hasPng) await run.write(`charts/${name}.png`, await renderPng(svg));
     else await run.write(`charts/${name}.svg`, svg);
-    const variants = large === undefined ? onPage : [...onPage, large];
+    const variants = [onPage, large].filter((picture) => picture !== undefined);
     const others = await Promise.all(variants.map(async (picture) => [picture.name, await renderSvg(picture.spec)] as const));
     return [[name, svg], ...others];
   };

@@ -49,6 +49,7 @@ import {
   type ExpectationTarget,
   expectationOf,
   loadOf,
+  metricMistake,
   msOf,
   networkOf,
   ScenarioMistake,
@@ -138,6 +139,11 @@ class ScenarioPlanner {
     const bound = bindExpectations(this.#file, this.#expectationTargets);
     if (!bound.ok) throw new ScenarioMistake(bound.path, bound.message);
     for (const warning of bound.warnings) this.#warn(['expect', ALL_ROWS], warning);
+    const { metrics } = this.#scenario;
+    for (const [index, name] of metrics?.entries() ?? []) {
+      const mistake = metricMistake(name, this.#expectationTargets);
+      if (mistake !== null) throw new ScenarioMistake(['metrics', index], mistake);
+    }
     this.#planner.decideWaits(bound.expectations);
     return {
       ...this.#planner.finish(this.#spec.seed),
@@ -145,6 +151,7 @@ class ScenarioPlanner {
       name: this.#scenario.name,
       why: this.#scenario.description.trim(),
       ...(this.#scenario.shows === undefined ? {} : { shows: this.#scenario.shows.trim() }),
+      ...(metrics && { metrics }),
       expectations: bound.expectations,
       ...(this.#warnings.length > 0 && { warnings: this.#warnings }),
       accepted: {

@@ -343,6 +343,13 @@ export const scenarioSchema = z
       .describe(
         'The headline of the report if the run passes, unless `--set` has changed the experiment. An unreliable mean does not prevent it.',
       ),
+    metrics: z
+      .array(z.string())
+      .min(1)
+      .optional()
+      .describe(
+        'The metrics that answer the question, such as `[lost, mean]`. They are the columns, and the first one has the headline and the plot.',
+      ),
     target: z.enum(['local', 'compose']).default('local').describe('Where the nodes run (default local).'),
     seed: z
       .int()

@@ -10,12 +10,13 @@ import { parseDelays } from '../../lib/delay-plan.ts';
 import { parseDistribution } from '../../lib/distribution.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
-import { list, listItems, plainTyped } from '../../lib/text.ts';
+import { jsonStart, list, listItems, plainTyped } from '../../lib/text.ts';
 import { type Ms, parseDuration } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
-import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
+import { metricSuggestion } from '../analysis/metrics/intended-metric.ts';
+import { findRowMetric, ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
-import type { Vocabulary } from '../analysis/metrics/threshold.ts';
+import { termNamed, type Vocabulary } from '../analysis/metrics/threshold.ts';
 import { parseThresholdWithUnits, scaleWarnings } from '../analysis/metrics/threshold-units.ts';
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
@@ -283,6 +284,22 @@ const VOCABULARIES: Readonly<Record<ExpectationTarget['kind'], Vocabulary>> = {
   parity: PARITY_METRICS,
   lossTotal: LOSS_TOTAL_METRICS,
 };
+
+/** Returns why the field `metrics` cannot have this name; null if it is a metric of a load or of a `stale-reads` step of the file. */
+export function metricMistake(name: string, targets: readonly ExpectationTarget[]): string | null {
+  const kinds = [
+    { step: 'a load', vocabulary: ROW_METRICS, isMetric: findRowMetric(name) !== undefined },
+    { step: 'a `stale-reads` step', vocabulary: STALE_METRICS, isMetric: termNamed(STALE_METRICS, name) !== undefined },
+  ];
+  const inFile = kinds.filter(({ vocabulary }) => targets.some(({ kind }) => VOCABULARIES[kind] === vocabulary));
+  if (inFile.some(({ isMetric }) => isMetric)) return null;
+  if (inFile.length === 0) return '`metrics` needs a load or a `stale-reads` step, and the file has neither: remove the field';
+  const vocabulary: Vocabulary = inFile.flatMap((kind): Vocabulary => kind.vocabulary);
+  const other = kinds.find(({ isMetric }) => isMetric);
+  const remark = other === undefined ? metricSuggestion(name, vocabulary) : `, which needs ${other.step}`;
+  const names = new Set(vocabulary.map(({ names: [first], hasArgument }) => (hasArgument ? `${first}(N)` : first)));
+  return `expected the name of a metric, without a limit or a formula (${[...names].join(', ')}), got ${jsonStart(name)}${remark}`;
+}
 
 /** A threshold counts once for each row that it selects. */
 const MAX_CHECKS = 20_000;

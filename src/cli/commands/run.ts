@@ -102,7 +102,7 @@ function planOf(file: ScenarioFile, { target, port, seed }: RunOptions): Cluster
 /** The `shows` of a file does not describe an experiment that `--set` has changed, unless it is set, too. */
 function markChanged(plan: ClusterExperiment, overrides: readonly string[]): ClusterExperiment {
   const fields = overrides.map((override) => /\w+/.exec(override)?.[0] ?? '');
-  const isChanged = fields.some((field) => !['name', 'description', 'why', 'seed', 'target'].includes(field));
+  const isChanged = fields.some((field) => !['name', 'description', 'why', 'metrics', 'seed', 'target'].includes(field));
   return plan.shows !== undefined && isChanged && !fields.includes('shows') ? { ...plan, isChanged } : plan;
 }
 

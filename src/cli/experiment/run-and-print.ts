@@ -46,7 +46,7 @@ async function runAndPrintResult(context: Context, options: ExperimentOptions, r
   await noteKeptKeys(context, options.plan);
   // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
-  if (!isListed) for (const warning of runWarnings(view.result)) out.warn(warning);
+  if (!isListed) for (const warning of runWarnings(view.result, out.format === 'table' || out.format === 'md')) out.warn(warning);
   // The result has the cause of a diagnosis, but not its next step.
   if (error !== null && (error.isDiagnosed || !(isListed && view.result.verdict === 'failed'))) out.failure(error);
   // Writes may have failed, or the leader may have ended during the last load, without an error that has ended the run.

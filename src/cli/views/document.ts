@@ -46,7 +46,7 @@ export function blockText(out: Output, block: Block): string | null {
       if (block.line !== undefined && !out.isWide) return block.line;
       return titled(
         block.isTitleShown ? block.title : undefined,
-        block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table),
+        [...(block.subtitle ?? []), block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table)].join('\n'),
       );
     case 'chart':
     case 'terms':

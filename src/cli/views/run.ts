@@ -40,12 +40,15 @@ export function showRun(out: Output, view: RunView): CommandResult {
   };
 }
 
-/** Returns the lost writes, the missed thresholds and what was not checked, for a reader who does not see the report. */
-export function runWarnings(result: RunResult): string[] {
+/**
+ * Returns the lost writes, the missed thresholds and what was not checked, for a reader who does not see the report.
+ * @param hasHeadline true if the output has the headline, which names the lost writes
+ */
+export function runWarnings(result: RunResult, hasHeadline = false): string[] {
   const { findings = [] } = result;
   if (findings.some(({ kind }) => kind === 'interrupted')) return [];
   const missed = findings.filter(({ kind }) => kind === 'missed_threshold');
-  const losses = describeLosses(result);
+  const losses = hasHeadline ? null : describeLosses(result);
   return [
     ...(losses === null ? [] : [losses]),
     ...missed.map((each) => `threshold failed: ${describeFinding(each)}`),

@@ -24,7 +24,7 @@ test.each<[string, Figures[], Figures[], string]>([
   ['equal shares of other counts', [reads(10, 0, 1)], [reads(100, 0, 10)], ''],
   ['nearly equal shares', [reads(1000, 0, 310)], [reads(1000, 0, 320)], ''],
   ['a smaller share', [reads(1000, 0, 310)], [reads(1000, 0, 200)], 'Stale reads at quorum=1: 31 % in a, 20 % in b.'],
-  ['a greater lag', [lag(300)], [lag(2100, true)], 'The greatest lag at quorum=1: 300 ms in a, ≥2.1 s in b.'],
+  ['a greater lag', [lag(300)], [lag(2100, true)], 'Greatest lag at quorum=1: 300 ms in a, ≥2.10 s in b.'],
   ['nearly equal lags', [lag(1000)], [lag(1100)], ''],
   ['tiny lags', [lag(2)], [lag(20)], ''],
 ])('the remark of compare on %s', (_, a, b, sentence) => {

@@ -83,10 +83,15 @@ describe('the interval of what a quorum costs more', () => {
 describe('a difference', () => {
   const [one, two] = measuredCosts(100, new Prng(1)) as [MeasuredCost, MeasuredCost];
 
-  test('counts only writes that succeeded at both quorums', () => {
-    const some = { ...two, latencies: two.latencies.map((latency, i) => (i < 50 ? null : latency)) };
-    const rest = { quorum: 1, latencies: one.latencies.slice(50) };
-    expect(moreOf(one, some).ms).toBeCloseTo(moreOf(rest, { quorum: 2, latencies: two.latencies.slice(50) }).ms, 9);
+  test('is that of the two means even if some writes have no partner, and its interval contains it', () => {
+    const [fast, slow] = [Array(100).fill(10).fill(500, 0, 50), Array(100).fill(30).fill(null, 0, 50)];
+    const more = moreOf({ quorum: 1, latencies: fast }, { quorum: 2, latencies: slow });
+    expect(more).toMatchObject({ ms: 30 - 255, ci95_ms: [30 - 255, 20], verdict: 'undecided' });
+  });
+
+  test.each([0, 1])('does not exist if load %i had actions', (disturbed) => {
+    const costs = [one, two].map((cost, index) => ({ ...cost, isDisturbed: index === disturbed }));
+    expect(computeTradeoffs({ source: 'measured', followers: 5, costs })?.quorums.map(({ more }) => more)).toEqual([null, null]);
   });
 
   test('caused by a busy machine is not certain, because the delays do not explain it', () => {

@@ -68,17 +68,28 @@ const CLAIMS: Readonly<Record<string, readonly [pattern: string, check: Check]>>
     ([k, down], { followers }) => Number(down ?? 0) === followers - Number(k ?? followers),
   ],
   slowFollower: [
-    String.raw`At quorum (\d+), a write usually waits for (n\d+)\.`,
-    ([k, id], experiment) => {
+    String.raw`At quorum (\d+), (a write usually|every write) waits for (n\d+)\.`,
+    ([k, subject, id], experiment) => {
       const { writes } = loadAt(experiment, Number(k));
+      if ((subject === 'every write') !== (Number(k) === experiment.followers)) return false;
       return writes.filter((write) => kthFollower(write, Number(k)) === id).length > 0.8 * writes.length;
     },
   ],
   noSuccess: [String.raw`No write succeeded at any quorum\.?`, (_, experiment) => measured(experiment).length === 0],
   failedInEach: [
-    String.raw`(\d+) of (\d+) writes failed\.`,
-    ([failed, all], { loads }) =>
-      loads.flatMap(({ writes }) => writes).length === Number(all) && loads.flatMap(successes).length === Number(all) - Number(failed),
+    String.raw`Failed writes: (.*)\.`,
+    ([text = ''], { loads }) =>
+      [...text.matchAll(/(?:none|(\d+) of (\d+))(?: at quorums? ((?:\d+(?! of)\b(?:, | and | to )?)+))?/g)].every(
+        ([, failed = '0', all, named]) => {
+          const quorums = [...(named ?? '').matchAll(/(\d+)(?: to (\d+))?/g)].flatMap(([, from, to = from]) =>
+            range(Number(from), Number(to)),
+          );
+          const own = loads.filter(({ quorum }) => named === undefined || quorums.includes(quorum));
+          const isTrue = (load: SeenLoad): boolean =>
+            load.writes.length - successes(load).length === Number(failed) && load.writes.length === Number(all ?? load.writes.length);
+          return own.length === Math.max(1, quorums.length) && own.every(isTrue);
+        },
+      ),
   ],
   replication: [
     String.raw`Replication to a follower took (${RANGE}) on average at every quorum\.`,

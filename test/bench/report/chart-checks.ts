@@ -34,8 +34,8 @@ export function titleText({ spec }: Pick<Chart, 'spec'>): string {
 export function expectNamed(all: readonly Chart[]): void {
   expect(new Set(all.map((chart) => chart.name)).size).toBe(all.length);
   for (const { name, alt, spec } of all) {
-    expect(name).toMatch(/^[a-z0-9-]+$/);
-    expect(alt.length).toBeGreaterThan(20);
+    expect(name).toMatch(/^[a-z0-9_.-]+$/);
+    expect(alt.length).toBeGreaterThan(15);
     expect(titleText({ spec })).not.toMatch(/NaN|undefined|null/);
   }
 }

@@ -2,9 +2,10 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
-import type { Mark } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { STALE_SHARE } from '../../../src/bench/analysis/metrics/step-metrics.ts';
+import type { Mark, StaleReads } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
-import { staleReadsChart } from '../../../src/bench/report/charts/stale-reads.ts';
+import { staleCurvesChart } from '../../../src/bench/report/charts/stale-reads.ts';
 import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
 import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
 import { assignLanes, type Span } from '../../../src/bench/report/charts/time-marks.ts';
@@ -130,7 +131,7 @@ describe('the time chart', () => {
     expect(shown.length).toBeGreaterThan(500);
     expect(shown.length).toBeLessThanOrEqual(2_500);
     expect(shown).toContainEqual({ s: outlier.at_ms / 1000, ms: 400 });
-    expect((spec['title'] as { subtitle: string }).subtitle).toContain('of points that cover each other one is drawn');
+    expect((spec['title'] as { subtitle: string[] }).subtitle.join(' ')).toContain('of points that cover each other one is drawn');
   });
 });
 
@@ -196,10 +197,9 @@ describe('thinning', () => {
 });
 
 test('the title of stale reads is the finding', () => {
-  expect(titleText(staleReadsChart(makeStale({ quorum: 5 }).stale, '')!)).toBe('No read at a follower missed the write');
-  expect(titleText(staleReadsChart(makeStale({ afterMs: [0, 10] }).stale, '')!)).toMatch(
-    /right after its ack, and still \d+\.\d % after 10\.0 ms$/,
-  );
+  const titleOf = (reads: StaleReads) => titleText(staleCurvesChart('', [{ reads, label: '' }], { metric: STALE_SHARE, cluster: '' })!);
+  expect(titleOf(makeStale({ quorum: 5 }).stale)).toBe('No read at a follower missed the write');
+  expect(titleOf(makeStale({ afterMs: [0, 10] }).stale)).toMatch(/right after its ack, and still \d+ % after 10\.0 ms$/);
 });
 
 test('the quorum axis is linear with 31 followers, and has room for its labels', () => {

@@ -33,7 +33,16 @@ describe('a comparison of databases', () => {
 
   test('has no column for the delays of each engine, which would displace the percentiles, and draws their common model', () => {
     const { table, chart } = reportOf(storyOf({ delay: 'n2=167,n3=333,n4=500,n5=667,n6=833' }, {}));
-    expect(table.columns.map(({ heading }) => heading)).toEqual(['store', 'quorum', 'mean', 'median', 'p95', 'p99', 'writes', 'increase']);
+    expect(table.columns.map(({ heading }) => heading)).toEqual([
+      'store',
+      'quorum',
+      'mean',
+      'median',
+      'p95',
+      'p99',
+      'writes/s',
+      'increase',
+    ]);
     expect(JSON.stringify(chart.spec)).toContain('model: 833');
   });
 

@@ -18,7 +18,7 @@ const steps = [stepOf('a', 'put', 0, 1)];
 
 const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: RunResult])[] = [
   [/^Violation: n2 had other data than the leader\.$/, violation(), { ...violation(), verdict: 'ok' }],
-  [/^330 of 840 reads were stale\.$/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
+  [/^Stale reads: from 79 % after 0 ms to none after 400 ms\.$/, run({ sweeps: [], staleReads: [makeStale().stale] }), run({})],
   [/^The scenario ran to its end\.$/, run({ sweeps: [], steps, expectations: [met] }), run({ steps })],
   [
     /^Expectation not met: mean<9 at a, which got 12\.$/,
@@ -28,7 +28,7 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
   [/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, run({}), run({ sweeps: [singleLoad('a')] })],
   [/^It holds\.$/, { ...run({}), shows: 'It holds.' }, { ...run({}), shows: 'It holds.', is_changed: true }],
   [
-    /^10 of 110 writes failed\.$/,
+    /^Failed writes: none in "before", 10 of 10 in "after"\.$/,
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10 })] }),
   ],

@@ -60,7 +60,7 @@ function drawOutcome(prng: Prng): Lab {
   };
 }
 
-test('two runs of one plan have the same columns and charts, apart from the columns of failures', () => {
+test('two runs of one plan have the same columns and charts, apart from those of failures', () => {
   const prng = new Prng(FIRST_SEED).fork('layout');
   for (let round = 0; round < fewOrAll(20, 200); round++) {
     const plan = Array.from({ length: 1 + prng.int(3) }, () => prng.int(STEPS.length));
@@ -71,7 +71,9 @@ test('two runs of one plan have the same columns and charts, apart from the colu
       const withOneSeed = (row: Row): Row => ({ ...row, conditions: { ...row.conditions, seed: '1' } });
       const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withOneSeed) }));
       const run: ReportInput = { ...input, result: { ...input.result, sweeps, kind: isBench ? 'bench' : 'run' } };
-      return { columns: headingsOf(firstTable(run)).filter((heading) => !FAILURE_COLUMNS.includes(heading)), charts: chartNames(run) };
+      // A sweep in which no write succeeded has no drawn delays, and so has its latency in place of the model.
+      const charts = chartNames(run).filter((name) => !/^failed_share-|(?:model|latency)$/.test(name));
+      return { columns: headingsOf(firstTable(run)).filter((heading) => !FAILURE_COLUMNS.includes(heading)), charts };
     };
     const first = layOut();
     expect(layOut(), `the steps ${plan}`).toEqual(first);
@@ -84,24 +86,25 @@ test('the table, the first chart and the headline have both of two sweeps', () =
   expect(cellsOf(firstTable(input), 'load')).toEqual(['healthy', 'healthy', 'healthy', 'slow', 'slow', 'slow']);
   const [chart] = chartsOf(documentOf(input));
   expect(chart!.name).toBe('latency-vs-quorum');
-  for (const title of ['Mean', 'Median', 'p95', 'p99'])
-    expect(chart!.alt).toMatch(new RegExp(`${title} latency of a write: healthy [^;]+; slow `));
+  expect(chart!.alt).toMatch(/^Mean latency of a write: healthy [^;]+; slow /);
+  expect(JSON.stringify(chart!.spec)).not.toMatch(/median|p9\d/i);
   expect(headlineText(input.result)).toMatch(
     /^In "healthy", the mean latency rises from \S+ ms at quorum 1 to \d{3} ms at quorum 3\. In "slow", .* to 200\d ms at quorum 3\./,
   );
 });
 
-test('the increase begins anew with each sweep, and is ~ within the noise', () => {
+test('the increase begins anew with each sweep, and is marked with ~ within the noise', () => {
   const table = firstTable(inputOf({ sweeps: [quorums('a', { delay: 'n2=100,n3=100,n4=400' }), quorums('b', { delay: '100' })] }));
-  expect(cellsOf(table, 'increase')).toEqual(['', '~', '+300', '', '~', '~']);
+  expect(cellsOf(table, 'increase')).toEqual(['', '−0.4~', '+300', '', '−0.4~', '+0.1~']);
 });
 
 test('chance gives at most 1 of 20 equal loads an increase', () => {
   const prng = new Prng(FIRST_SEED).fork('increase');
-  const sweeps = Array.from({ length: 301 }, (_, index) => singleLoad(`load-${index}`, { ...SMALL, seed: prng.int(1e6) }));
+  const values = Array.from({ length: 301 }, (_, index) => `${index + 1}`);
+  const sweeps = [sweepOf('equal', 'value_bytes', values, () => ({ seed: prng.int(1e6) }))];
   const { table } = loadTable(withLoads(makeRun({ sweeps }).result), ['increase'])!;
   const increases = cellsOf(table, 'increase').slice(1);
-  expect(increases.filter((cell) => cell === '~').length).toBeGreaterThanOrEqual(285);
+  expect(increases.filter((cell) => cell.endsWith('~')).length).toBeGreaterThanOrEqual(285);
 });
 
 /** A sweep, and then a load in which a follower is killed after a second. */
@@ -125,17 +128,20 @@ test('a narrow terminal leaves out the median, p99, the increase and the through
   expect(headingsOf(fitTable(table, 1, 2))).toEqual(['load', 'quorum', 'failed', 'write outage', 'mean', 'p95']);
 });
 
-test('a phase has its percentiles, and only the whole load has a throughput', () => {
+test('a phase is indented below its load, and has its percentiles, but no throughput and no increase', () => {
   const table = firstTable(crashInput());
-  expect(cellsOf(table, 'load').slice(3)).toEqual(['crash', '+1.0 s kill n4', 'whole load']);
+  expect(cellsOf(table, 'load').slice(3)).toEqual(['crash', '  at first', '  +1.0 s kill n4']);
   for (const heading of ['median', 'p95', 'p99']) expect(cellsOf(table, heading).join(' ')).toMatch(/^(?:[\d.]+\*? ?){6}$/);
-  expect(cellsOf(table, 'writes/s').slice(3)).toEqual(['', '', expect.stringMatching(/^\d/)]);
+  expect(cellsOf(table, 'writes/s').slice(3)).toEqual([expect.stringMatching(/^\d/), '', '']);
+  expect(cellsOf(table, 'increase').slice(3)).toEqual(['', '', '']);
 });
 
 test('a load that only reads has its throughput and its latency beside a load that writes', () => {
   const input = inputOf({ sweeps: [singleLoad('writing', SMALL), singleLoad('reading', { ...SMALL, readShare: 1 })] });
   expect(cellsOf(firstTable(input), 'requests/s')).toEqual(Array(2).fill(expect.stringMatching(/^[1-9]/)));
-  expect(chartsOf(documentOf(input))[0]!.alt).toMatch(/reading[^:]*: no writes\. Mean latency of a read\. [^.]*reading[^:]*: \d/);
+  const [writes, reads] = chartsOf(documentOf(input));
+  expect(writes!.alt).toMatch(/^Mean latency of a write: [\d.]+ ms at writing\.$/);
+  expect(reads!.alt).toMatch(/^Mean latency of a read: [\d.]+ ms at reading\.$/);
 });
 
 test('the charts begin with the first sweep, or else with the timeline', () => {
@@ -143,23 +149,28 @@ test('the charts begin with the first sweep, or else with the timeline', () => {
   expect(chartNames(inputOf({ sweeps: [singleLoad('alone')] }))[0]).toBe('timeline');
   const clients = sweepOf('clients', 'concurrency', ['1', '5'], (value) => ({ concurrency: Number(value) }));
   const sweeps = [singleLoad('a'), clients, quorums('quorums'), singleLoad('b')];
-  expect(chartNames(inputOf({ sweeps })).slice(0, 3)).toEqual(['changes-by-concurrency', 'latency-vs-quorum', 'changes-by-load']);
+  expect(chartNames(inputOf({ sweeps })).slice(0, 4)).toEqual([
+    'changes-by-concurrency',
+    'rate-vs-concurrency',
+    'latency-vs-quorum',
+    'changes-by-load',
+  ]);
 });
 
 test.for<[string, SweptLab, string]>([
-  ['a parameter of the load', sweepOf('a', 'keys', ['1', '5'], (keys) => ({ keys: Number(keys) })), 'Latency and throughput by keys'],
-  ['a parameter of the cluster', sweepOf('a', 'delay', ['1', '5'], (delay) => ({ delay })), 'Latency by delay'],
-  ['a follower that is down', quorums('a', { down: ['n4'] }), 'Latency and failed writes by write quorum'],
-])('the panels of a sweep with %s', ([, sweep, title]) => {
-  expect(titleText(chartsOf(documentOf(inputOf({ sweeps: [sweep] })))[0]!)).toBe(title);
+  ['a parameter of the load', sweepOf('a', 'keys', ['1', '5'], (keys) => ({ keys: Number(keys) })), 'changes-by-keys rate-vs-keys'],
+  ['a parameter of the cluster', sweepOf('a', 'delay', ['1', '5'], (delay) => ({ delay })), 'changes-by-delay'],
+  ['a follower that is down', quorums('a', { down: ['n4'] }), 'latency-vs-quorum failed_share-vs-quorum'],
+])('the charts of a sweep with %s', ([, sweep, names]) => {
+  expect(chartNames(inputOf({ sweeps: [sweep] })).join(' ')).toMatch(new RegExp(`^${names} time `));
 });
 
-test('the headline has the totals of failed requests, and otherwise the result of a parity step', () => {
+test('the headline has the failed requests, and otherwise the result of a parity step', () => {
   const headlineWith = (failShare: number, parity: Story['parity']): string =>
     headlineText(inputOf({ sweeps: [singleLoad('load', { ...SMALL, failShare: () => failShare })], ...(parity && { parity }) }).result);
   const step = [lookOf('check', 'looked', 9000, ['match', 'lag', 'unreachable'])];
-  expect(headlineWith(0, undefined)).toBe('0 of 30 writes failed.');
-  expect(headlineWith(1, step)).toBe('30 of 30 writes failed.');
+  expect(headlineWith(0, undefined)).toBe('No write failed.');
+  expect(headlineWith(1, step)).toBe('Failed writes: 30 of 30.');
   expect(headlineWith(0, step)).toBe('At step "check", 1 of 3 followers matched the leader, and 1 could not be compared.');
 });
 

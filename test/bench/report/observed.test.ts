@@ -9,8 +9,8 @@ import { documentText } from '../../../src/cli/views/document.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 import { parityRow } from '../../support/parity-row.ts';
 import { recorder } from '../../support/recorder.ts';
-import type { Lab, SweptLab } from './bench-fixture.ts';
-import { makeRun, markOf, quorumSweep, singleLoad } from './run-fixture.ts';
+import type { Lab } from './bench-fixture.ts';
+import { makeRun, markOf, quorumSweep } from './run-fixture.ts';
 
 interface Story {
   /** The texts of the events of each load, by their times in ms. */
@@ -66,7 +66,7 @@ function failing(endMs: number): Partial<Sample> {
 test('a sweep with actions has a line for each row, and its phases with --wide', () => {
   const result = runOf({ events: { 2000: 'network delay 300' }, request: (dueMs) => taking(dueMs < 2000 ? 25 : 300, dueMs), rows: 2 });
   expect(screen(result)).not.toContain('+2.0 s');
-  expect(screen(result, { isWide: true, width: 200 }).match(/^\+2\.0 s network delay 300 .* 300 +300 +300 /gm)).toHaveLength(2);
+  expect(screen(result, { isWide: true, width: 200 }).match(/^ {2}\+2\.0 s network delay 300 .* 300 +300 +300 /gm)).toHaveLength(2);
 });
 
 test.each([
@@ -74,19 +74,19 @@ test.each([
   ['n2=100,n3=104', true],
   ['n2=100,n3=100', false],
   ['n2=0-400,n3=0-400', true],
-])('with the delays %s, quorums 1 and 2 differ alike as a sweep and as two steps: %s', (delay, differs) => {
+])('with the delays %s, quorums 1 and 2 differ alike in the headline and in the table: %s', (delay, differs) => {
   const lab = (quorum: string): Lab => ({ followers: 2, delay, quorums: [Number(quorum)] });
   const asSweep = [quorumSweep({ followers: 2, delay, values: ['1', '2'], each: lab })];
-  const asSteps = ['1', '2'].map((quorum): SweptLab => ({ ...singleLoad(`q${quorum}`), followers: 2, delay, each: () => lab(quorum) }));
-  const [ofSweep, ofSteps] = [asSweep, asSteps].map((sweeps) => makeRun({ sweeps, expectations: [] }).result);
-  expect([headline(ofSweep!).includes(' rises '), / \+[\d.]+$/m.test(screen(ofSteps!))]).toEqual([differs, differs]);
+  const { result } = makeRun({ sweeps: asSweep, expectations: [] });
+  expect([headline(result).includes(' rises '), / \+[\d.]+$/m.test(screen(result))]).toEqual([differs, differs]);
 });
 
-test('on a database, a phase whose mean is mostly overhead is marked, and its drift is noise', () => {
+test('on a database, a phase whose mean is mostly overhead is marked, and has no increase', () => {
   const request = (dueMs: number): Partial<Sample> => ({ endMs: dueMs + (dueMs < 2000 ? 140 : 100), floorMs: null });
   const result = runOf({ events: { 2000: 'kill n3' }, request, lab: { store: 'redis', delay: '50' } });
   expect(result.timelines?.[0]?.phases.map((phase) => phase.is_unreliable)).toEqual([true, true]);
-  expect(screen(result, { width: 200 })).toMatch(/kill n3 .* ~/);
+  expect(screen(result, { width: 200 })).toMatch(/kill n3 .* 100\?/);
+  expect(screen(result, { width: 200 })).not.toContain('increase');
 });
 
 test('on PostgreSQL, the waits for one row do not mark a phase', () => {
@@ -121,9 +121,9 @@ test('the table says where the reads went', () => {
 
 test('a narrow terminal leaves out the note on the lag together with its column', () => {
   const result = runOf({ events: { 1000: 'kill n3' } });
-  const lag = { node: 'n3', max_ms: 2600, has_gaps: false, away: 'down' } as const;
+  const lag = { node: 'n3', max_ms: 0, has_gaps: false, poll_ms: 100 } as const;
   const timelines = result.timelines?.map((each) => ({ ...each, phases: each.phases.map((phase) => ({ ...phase, lag })) }));
-  const shown = [80, 30].map((width) => screen({ ...result, timelines }, { width }).match(/2\.6 s/g)?.length ?? 0);
+  const shown = [80, 30].map((width) => screen({ ...result, timelines }, { width }).match(/≥0 ms/g)?.length ?? 0);
   expect(shown).toEqual([3, 0]);
 });
 

@@ -115,11 +115,7 @@ test.each(Object.entries({ ...STORIES, 'only reads': { sweeps: [singleLoad('read
 test('the page of a benchmark', async () => {
   const input = await inputOf('bench');
   const document = documentOf(input);
-  const pictures = chartsOf(document).flatMap(({ name, onPage = [], large }) => [
-    name,
-    ...onPage.map((each) => each.name),
-    large?.name ?? name,
-  ]);
+  const pictures = chartsOf(document).flatMap(({ name, onPage, large }) => [name, onPage?.name ?? name, large?.name ?? name]);
   const html = reportHtml(document, input, new Map(pictures.map((name) => [name, `<svg id="${name}"></svg>`])));
   const shown = html.replace(/<style>.*<\/style>/s, '<style></style>').replace(/(?<=charset=utf-8,)[^"]*/, '…');
   await expect(shown.replace(/(?<=<\/(?:tr|p|dd|li|h\d|table|figure)>)(?!\n)/g, '\n')).toMatchFileSnapshot(goldenOf('bench.html'));
@@ -157,6 +153,8 @@ test('a chart of each kind', async () => {
     inputs
       .toReversed()
       .flatMap((input) => chartsOf(documentOf(input)))
+      // The panels of an overview are drawn as in the overview, and all fractions and durations alike.
+      .filter(({ name }) => !/(?:throughput|parity|latency-distribution|-model|gap-vs-quorum)$/.test(name))
       .map((chart) => [chart.name.replace(/^(?:calm|kvctl|redis)-/, ''), chart]),
   );
   const mixed = singleLoad('mixed', { delay: '0-400', writes: 60, readShare: 0.4, failShare: () => 0.2 });

@@ -128,7 +128,7 @@ test('several sweeps of the quorum, and several steps of stale reads, have chart
   const sweeps = ['a', 'b'].map((name) => quorumSweep({ name, values: ['1', '2'] }));
   const staleReads = [makeStale({ name: 'once', afterMs: [0] }).stale, makeStale({ name: 'twice', afterMs: [0, 200] }).stale];
   const names = chartsOf(documentOf(makeRun({ sweeps, staleReads }).input)).map(({ name }) => name);
-  expect(names).toEqual(expect.arrayContaining(['latency-vs-quorum', 'stale-reads', 'twice-stale-reads']));
+  expect(names).toEqual(expect.arrayContaining(['latency-vs-quorum', 'share-vs-after', 'twice-stale-reads']));
   expect(names).toEqual([...new Set(names)]);
 });
 
@@ -138,8 +138,8 @@ test('the description of a chart of several sweeps names unreliable means, and r
     quorumSweep({ name: 'a', values, override: ({ quorum }) => ({ verdict: quorum === 1 ? 'inconclusive' : 'ok' }) }),
     quorumSweep({ name: 'b', values, failShare: (quorum) => quorum - 1 }),
   ];
-  const [chart] = chartsOf(documentOf(makeRun({ sweeps }).input));
-  expect(chart?.alt).toMatch(
+  const [latency, failed] = chartsOf(documentOf(makeRun({ sweeps }).input));
+  expect(`${latency?.alt} ${failed?.alt}`).toMatch(
     /: a \d+ ms\? at 1 and \d+ ms at 2; b \d+ ms at 1\. Failed writes: a 0 % at 1 and 0 % at 2; b 0 % at 1 and 100 % at 2\./,
   );
 });
@@ -161,7 +161,11 @@ test('a sweep with actions has its chart and its timelines, and a title that hol
   const sweeps = [quorumSweep({ parameter: 'rate', values: ['10', '20'], each: (rate) => ({ rate: Number(rate), readShare: 0.5 }) })];
   const marks = makeRun({ sweeps }).result.sweeps[0]!.results.map((row) => markOf('heal', 'heal all', row.began_ms + 2000));
   const { input } = makeRun({ sweeps, marks });
-  expect(chartsOf(documentOf(input)).map(({ name }) => name)).toEqual(['changes-by-rate', 'timeline', 'time', 'overview']);
+  expect(
+    chartsOf(documentOf(input))
+      .map(({ name }) => name)
+      .slice(0, 5),
+  ).toEqual(['changes-by-rate', 'rate-vs-rate', 'timeline', 'time', 'overview']);
   expect(/^## .*/m.exec(markdownOf(input))?.[0]).toBe(
     '## Latency in ms: 100 writes per row, on 10 keys, 50 % reads at the leader, quorum 3, 5 followers, delay 0-1000 ms, sqlite',
   );
@@ -218,13 +222,13 @@ test('a timeline draws at most ten loads, and says so', () => {
   const values = Array.from({ length: 12 }, (_, index) => `${index + 1}`);
   const sweeps = [quorumSweep({ parameter: 'keys', values, each: (keys) => ({ keys: Number(keys), writes: 10 }) })];
   const { input } = makeRun({ sweeps, marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] });
-  const [, timeline] = chartsOf(documentOf(input));
+  const timeline = chartsOf(documentOf(input)).find(({ name }) => name === 'timeline');
   // Each strip has a second view for its heading.
   expect(timeline?.spec['vconcat']).toHaveLength(20);
   expect(JSON.stringify(timeline?.spec['title'])).toContain('Only 10 of 12 loads are drawn.');
 });
 
-test('a sweep with stale reads has their total in its headline, and their percentage in its first table and its first chart', () => {
+test('a sweep with stale reads has their percentage of each row in its headline, in its first table, and in a chart', () => {
   // Quorum 1 has fewer stale reads, but a greater share.
   const countsAt = (quorum: number) =>
     quorum === 1 ? { requests: 20, successes: 20, stale: 10 } : { requests: 200, successes: 200, stale: 20 };
@@ -234,8 +238,8 @@ test('a sweep with stale reads has their total in its headline, and their percen
     override: (row) => ({ reads: { ...row.reads!, ...countsAt(row.quorum) } }),
   });
   const document = documentOf(input);
-  expect(document.headline.reason).toBe('30 of 220 reads were stale.');
+  expect(document.headline.reason).toBe('Stale reads: 50 % at quorum 1, 10 % at quorum 3.');
   expect(/^\| 1 \|.*/m.exec(markdownOf(input))?.[0]).toContain('| 50 % |');
-  expect(chartsOf(document)[0]?.alt).toMatch(/^Mean write latency .* Stale reads: 50\.0 % at 1 and 10\.0 % at 3\.$/);
+  expect(chartsOf(document)[1]).toMatchObject({ name: 'reads_stale_share-vs-quorum', alt: 'Stale reads: 50 % at 1 and 10 % at 3.' });
   expect(chartsOf(document)[0]?.name).toBe('latency-vs-quorum');
 });

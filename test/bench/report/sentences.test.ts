@@ -2,6 +2,7 @@
 
 import { expect } from 'vitest';
 import { z } from 'zod';
+import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { addSweepTradeoffs, addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
 import type { BenchResult, DatabaseResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
@@ -12,7 +13,7 @@ import { explainFailures } from '../../../src/bench/report/explain/load.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
 import { recommendationLines } from '../../../src/bench/report/explain/recommendation.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
-import { explainTotals } from '../../../src/bench/report/headline/totals.ts';
+import { explainRequests } from '../../../src/bench/report/headline/requests.ts';
 import { headlineOf } from '../../../src/bench/report/report.ts';
 import { analyseSweep, type SweepFacts } from '../../../src/bench/report/sweep-analysis.ts';
 import { candidatesTable, linesText, settingChanges } from '../../../src/bench/report/tables/advice-tables.ts';
@@ -282,16 +283,17 @@ function chartTitle(name: string, options: Experiment): string {
   return titleText(chart);
 }
 
-const PANELS = { distribution: 1, throughput: 2, parity: 3 } as const;
+const PANELS = { distribution: 'latency-distribution', throughput: 'throughput', parity: 'parity' } as const;
 
 /** Returns the title of a panel of the overview. */
 function panelTitle(name: keyof typeof PANELS, options: Experiment): string {
   const { result, distributions } = sweepOf(options);
-  return sweepCharts(result, distributions).at(-1)!.onPage![PANELS[name]]!.title;
+  return sweepCharts(result, distributions).find((chart) => chart.name === PANELS[name])!.onPage!.title;
 }
 
 const TEXTS: Readonly<Record<string, (facts: SweepFacts) => string | null>> = {
-  conclusion: (facts) => [...explainConclusion(facts), ...explainTotals({ sweeps: [facts.result] })].join(' '),
+  conclusion: (facts) =>
+    [...explainConclusion(facts), ...explainRequests(withLoads({ ...NOTHING, kind: 'bench', sweeps: [facts.result] }))].join(' '),
   rise: explainRise,
   replication: explainReplication,
   'quorum-zero': explainQuorumZero,

@@ -80,7 +80,7 @@ describe('an invalid scenario is refused', () => {
     expect([error.code, error.exitCode, error.detail]).toEqual(['invalid_scenario', 104, { file: path }]);
     expect(error.message.split('\n')).toEqual([
       expect.stringMatching(/^.*wrong\.yaml: steps\.0 \(line 4\): expected one of load, sweep, .*, got \{"kil":"n2"\}$/),
-      `${path}: extra (line 5): unknown field "extra": the fields here are name, description, why, shows, target, seed, cluster, steps, expect, accept_slow_machine, accept_inconclusive`,
+      `${path}: extra (line 5): unknown field "extra": the fields here are name, description, why, shows, metrics, target, seed, cluster, steps, expect, accept_slow_machine, accept_inconclusive`,
     ]);
     expect(inFile('f', 'a\nb')).toBe('f: a\nf: b');
     expect(inFile('f', '--set: a\nb')).toBe('--set: a\nf: b');

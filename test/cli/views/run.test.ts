@@ -211,7 +211,7 @@ test('the failed writes of a step that counts stale reads are below its table, a
   const { result } = makeRun({ sweeps: [], staleReads: [{ ...makeStale().stale, writes: 150, failed: 30 }] });
   const text = printed(result, 'table', 80);
   expect(text).toContain('30 of 150 writes failed at quorum 1 in "stale-1".');
-  expect(text).toContain('\n30 of 150 writes failed.');
+  expect(text).toContain('\n\n30 of 150 writes failed at quorum 1 in "stale-1".\nStale reads: ');
 });
 
 test('a scenario whose loads all ended without a leader says that no replica was compared', () => {

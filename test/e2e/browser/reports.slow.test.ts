@@ -39,8 +39,8 @@ const pageOf = (input: ReportInput, title: string): Page => {
   const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
     if (block.kind !== 'chart') return [];
-    const { onPage, large, ...chart } = block.chart;
-    return mainBlocks(document).includes(block) && large !== undefined ? [large] : (onPage ?? [chart]);
+    const { panels = [block.chart], large } = block.chart;
+    return mainBlocks(document).includes(block) && large !== undefined ? [large] : panels.flatMap(({ onPage }) => onPage ?? []);
   });
   const forPhones = mainBlocks(document).flatMap((block) => (block.kind === 'chart' ? (block.chart.onPage ?? []) : []));
   return { charts, forPhones, html: (pictures) => reportHtml(document, input, pictures), title };
@@ -52,7 +52,7 @@ const PAGES: Readonly<Record<string, () => Page>> = {
   'a run with faults, reads, sweeps and stale reads': () => {
     const { marks = [] } = RUNS['faults, reads and a sweep of delays'] ?? {};
     const sweeps = [quorumSweep({ name: 'sweep', values: ['1', '3', '5'] }), singleLoad('crash', { readShare: 0.3 })];
-    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'reads were stale');
+    return pageOf(makeRun({ marks, sweeps, staleReads: [makeStale().stale] }).input, 'Stale reads');
   },
   'a judged history': () => {
     const file = new URL('../../history/testdata/split-brain-bad.ndjson', import.meta.url);

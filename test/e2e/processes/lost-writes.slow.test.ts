@@ -96,7 +96,7 @@ expect: { all: [lost_total>0] }`;
   const { result, screen } = await run('1', scenario);
   const losses = result.sweeps[0]?.results.map((row) => row.lost_writes?.own.lost);
   expect(losses).toEqual([4, 4]);
-  expect(screen).toMatch(/Lost: 4 of 4 writes at .*16.*, 4 of 4 at .*32/);
+  expect(screen).toMatch(/Lost: 4 of 4 writes at value size 16 and 32/);
 }, 120_000);
 
 test('`lost_total` under the name of a step is refused', async () => {

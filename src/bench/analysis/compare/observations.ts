@@ -6,16 +6,17 @@ import { Z95 } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { lostIn } from '../loads.ts';
 import type { Bound } from '../metrics/bound.ts';
-import type { MetricValue } from '../metrics/measurement.ts';
 import { type Measurement, NO_REQUESTS, readCounts } from '../metrics/measurement.ts';
-import { REPORTED_METRICS, type ReportedMetric, readMetricValues } from '../metrics/reported-metrics.ts';
+import type { Observation } from '../metrics/noise.ts';
+import { type RowMetric, readMetric } from '../metrics/row-metric.ts';
+import { ROW_METRICS, rowMetric } from '../metrics/row-metrics.ts';
 import { poolReads } from '../pool-runs.ts';
 import type { LossCount, Row, RunResult } from '../schemas/result-schema.ts';
 import { WHOLE_RUN } from '../verdict/finding.ts';
 
-const LOST_TOTAL: ReportedMetric = { ...REPORTED_METRICS.lost, observedAs: 'lost_total' };
-const OBSERVED_ROW_METRICS = Object.values(REPORTED_METRICS).filter(({ observedAs }) => observedAs !== undefined);
-export const OBSERVED_METRICS: readonly ReportedMetric[] = [LOST_TOTAL, ...OBSERVED_ROW_METRICS];
+const LOST_TOTAL: RowMetric = { ...rowMetric('lost'), observedAs: 'lost_total' };
+const OBSERVED_ROW_METRICS = ROW_METRICS.filter(({ observedAs }) => observedAs !== undefined);
+export const OBSERVED_METRICS: readonly RowMetric[] = [LOST_TOTAL, ...OBSERVED_ROW_METRICS];
 
 export interface ObservedValue {
   readonly value: number;
@@ -24,8 +25,8 @@ export interface ObservedValue {
 
 export interface ObservedDifference {
   readonly row: string;
-  readonly figure: ReportedMetric['observedAs'];
-  readonly unit: ReportedMetric['unit'];
+  readonly figure: RowMetric['observedAs'];
+  readonly unit: RowMetric['unit'];
   /** Null if the run did not measure it. */
   readonly a: ObservedValue | null;
   readonly b: ObservedValue | null;
@@ -40,8 +41,8 @@ export function compareObservations(a: readonly Row[], b: readonly Row[]): Obser
     for (const [row, runsOfA] of rowsOfA) {
       const runsOfB = rowsOfB.get(row);
       if (runsOfB === undefined) continue;
-      const [before] = readMetricValues(metric, [pooledMeasurement(runsOfA)]);
-      const [after] = readMetricValues(metric, [pooledMeasurement(runsOfB)]);
+      const before = observe(metric, pooledMeasurement(runsOfA));
+      const after = observe(metric, pooledMeasurement(runsOfB));
       if (isNotable(metric, before, after)) differences.push(toObservedDifference(row, metric, before, after));
     }
   }
@@ -55,13 +56,17 @@ export function compareLossTotals(a: readonly RunResult[], b: readonly RunResult
   return isAboveZero(before) || isAboveZero(after) ? [toObservedDifference(WHOLE_RUN, LOST_TOTAL, before, after)] : [];
 }
 
-function greatestLossTotal(runs: readonly RunResult[]): MetricValue | undefined {
+function greatestLossTotal(runs: readonly RunResult[]): Observation | undefined {
   const lost = greatestLoss(runs.map((run) => run.lost_writes));
-  const [total] = readMetricValues(LOST_TOTAL, [{ ...NO_REQUESTS, lost }]);
-  return total;
+  return observe(LOST_TOTAL, { ...NO_REQUESTS, lost });
 }
 
-function isAboveZero(measured: MetricValue | undefined): boolean {
+function observe(metric: RowMetric, measurement: Measurement): Observation | undefined {
+  const found = readMetric(metric, measurement);
+  return found === null ? undefined : { ...found, value: Number(found.value), measurement };
+}
+
+function isAboveZero(measured: Observation | undefined): boolean {
   return measured !== undefined && measured.value > 0;
 }
 
@@ -87,9 +92,9 @@ function greatestLoss(counts: readonly (LossCount | undefined)[]): LossCount | u
  * side has any. Every other difference must exceed the noise, at a confidence of 95 %.
  */
 function isNotable(
-  { isClientFailure, isBeyondNoise = () => true }: ReportedMetric,
-  a: MetricValue | undefined,
-  b: MetricValue | undefined,
+  { isClientFailure, isBeyondNoise = () => true }: RowMetric,
+  a: Observation | undefined,
+  b: Observation | undefined,
 ): boolean {
   if (isClientFailure && isAboveZero(a) !== isAboveZero(b)) return true;
   if (a === undefined || b === undefined || a.value === b.value) return false;
@@ -98,14 +103,14 @@ function isNotable(
 
 function toObservedDifference(
   row: string,
-  { observedAs, unit }: ReportedMetric,
-  a: MetricValue | undefined,
-  b: MetricValue | undefined,
+  { observedAs, unit }: RowMetric,
+  a: Observation | undefined,
+  b: Observation | undefined,
 ): ObservedDifference {
   return { row, figure: observedAs, unit, a: toObservedValue(a), b: toObservedValue(b) };
 }
 
-function toObservedValue(measured: MetricValue | undefined): ObservedValue | null {
+function toObservedValue(measured: Observation | undefined): ObservedValue | null {
   if (measured === undefined) return null;
   return { value: measured.value, bound: measured.bound?.side ?? null };
 }

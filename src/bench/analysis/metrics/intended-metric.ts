@@ -22,10 +22,10 @@ function isValueIn(threshold: string, name: string, values: readonly string[]): 
 /** Prefers a heading that has exactly these words, so `in_sync` finds `in sync`, and not also `all in sync after`. */
 function termsWithHeading(name: string, vocabulary: Vocabulary): ThresholdTerm[] {
   const typed = wordsOf(name);
-  const hasAllWords = (heading: string): boolean => typed.every((word) => wordsOf(heading).includes(word));
-  const hasSameWords = (heading: string): boolean => hasAllWords(heading) && wordsOf(heading).length === typed.length;
-  const exact = vocabulary.filter(({ headings = [] }) => headings.some(hasSameWords));
-  return exact.length > 0 ? exact : vocabulary.filter(({ headings = [] }) => headings.some(hasAllWords));
+  const hasAllWords = ({ heading = '' }: ThresholdTerm): boolean => typed.every((word) => wordsOf(heading).includes(word));
+  const similar = vocabulary.filter(hasAllWords);
+  const exact = similar.filter(({ heading = '' }) => wordsOf(heading).length === typed.length);
+  return exact.length > 0 ? exact : similar;
 }
 
 function wordsOf(text: string): string[] {

@@ -1,33 +1,37 @@
 /** The measurements from which metrics are read. Reports treat all of them alike. A field that is absent was not measured. */
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
-import { lostIn } from '../loads.ts';
+import { type Load, lostIn } from '../loads.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
-import type { LossCount, Phase, RowValues } from '../schemas/result-schema.ts';
+import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
+import type { LossCount, Phase, Row, RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
 
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
+type OfPhase = Pick<Phase, 'quorum' | 'unreplicated' | 'mean_ms' | 'ci95_ms' | 'median_ms' | 'p95_ms' | 'p99_ms' | 'lag'>;
 
-export interface Measurement extends RequestCounts, Partial<Pick<Phase, 'quorum' | 'mean_ms' | 'ci95_ms' | 'lag'>> {
+export interface Measurement extends RequestCounts, Partial<OfPhase> {
   /** The mean latency beyond the simulated delays, without waits for row locks; absent if it is not known. */
   readonly overheadMs?: number | undefined;
   readonly isMeanUnreliable?: boolean;
-  /** The longest time without an acknowledged write, or the one that had not ended. */
-  readonly outage?: { readonly ms: number; readonly is_over: boolean } | null | undefined;
   readonly lost?: LossCount | undefined;
-  /** For the metrics that only a whole row has, such as its rate. */
-  readonly wholeRow?: RowValues | undefined;
+  readonly writesPerS?: number | null;
+  readonly requestsPerS?: number | null;
+  /** For the metrics that only a whole row has. */
+  readonly wholeRow?: (RowValues & Partial<Row>) | undefined;
+  readonly load?: Pick<Load, 'atLastAck' | 'settled'>;
 }
 
 /** The value of a metric in one measurement. */
-export interface MetricValue<Of extends Measurement = Measurement> {
-  readonly measurement: Of;
-  readonly value: number;
-  /** Null if the value is exact. */
-  readonly bound: Bound | null;
-  /** The requests behind a fraction. */
+export interface MetricValue {
+  readonly value: number | string;
+  /** Absent or null if the value is exact. */
+  readonly bound?: Pick<Bound, 'side'> | null | undefined;
+  /** The requests behind a count or a fraction. */
   readonly counts?: Trials;
   readonly isUnreliable?: boolean | undefined;
+  /** True for a percentile of so few requests that it is the slowest one. */
+  readonly isThin?: boolean | undefined;
 }
 
 export const NO_REQUESTS: Measurement = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
@@ -37,7 +41,11 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     quorum: row.quorum,
     writes: row.requests,
     failed: row.fails,
+    unreplicated: row.unreplicated,
     mean_ms: row.avg_latency_ms,
+    median_ms: row.median_latency_ms,
+    p95_ms: row.p95_latency_ms,
+    p99_ms: row.p99_latency_ms,
     // A row with correlated latencies has no `ci95_ms`, and without an interval it would never count as slower than another row. So the
     // interval of its batch means is used.
     ci95_ms: withBatchInterval(row).ci95_ms,
@@ -45,7 +53,8 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     isMeanUnreliable: row.verdict !== 'ok',
     ...readCounts(row.reads),
     lag: greatestLag(row.lag),
-    outage: row.gap,
+    writesPerS: throughputIn(row),
+    requestsPerS: requestsPerSecond(row),
     lost: lostIn(row),
     wholeRow: row,
   };

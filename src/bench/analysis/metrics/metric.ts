@@ -1,6 +1,6 @@
 /**
- * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, `compare`, the CSV files and the tables of
- * docs/scenario-reference.md read that entry, and have no list of their own.
+ * A metric is one entry in row-metrics.ts or step-metrics.ts. Thresholds, the verdict, the tables, the charts, the headline, `compare`,
+ * the CSV files and docs/scenario-reference.md read that entry.
  */
 
 import type { ParityColumn, Row } from '../schemas/result-schema.ts';
@@ -41,6 +41,19 @@ export interface Metric<Data = never> extends ThresholdTerm {
   readonly whenSlow?: 'higher' | 'lower';
   /** The value on a machine that takes no time, if it is known. */
   readonly ideal?: (data: Data, argument: number) => number | null;
+}
+
+/** A metric that the field `metrics` of a scenario can name. */
+export interface ShownMetric<Data = never> extends Metric<Data> {
+  readonly heading: string;
+  /** Begins the title of its table, the title of its chart, and its sentence in the headline. */
+  readonly title: string;
+  /** The label of its axis, without the unit; by default its title. */
+  readonly axis?: string;
+  /** Decides how its values are written and drawn. A `share` is a fraction from 0 to 1, and a `word` has no chart. */
+  readonly unit: 'count' | 'share' | 'ms' | 'per second' | 'word';
+  /** True if any value above 0 is a failure for the clients, as for lost writes. */
+  readonly isClientFailure?: true;
 }
 
 /** What a threshold was judged on. */

@@ -7,6 +7,9 @@ import { newcombe, Z95 } from '../../stats/confidence-intervals.ts';
 import { BATCHES } from '../../stats/statistics.ts';
 import type { Measurement, MetricValue } from './measurement.ts';
 
+/** A number with the measurement from which it was read. */
+export type Observation = MetricValue & { readonly value: number; readonly measurement: Measurement };
+
 /** Means and rates that differ by less than this fraction are nearly equal. */
 export const NEARLY_EQUAL = 0.1;
 /** Nearly equal latencies may differ only because the machine has drifted. It adds time, so even long ones drift by at most this much. */
@@ -30,7 +33,7 @@ const FALSE_POSITIVE_RATE = 0.02;
 const Z = normalQuantile(1 - FALSE_POSITIVE_RATE / 2);
 
 /** Treats the requests as independent. */
-export function isHigherFraction({ counts: high }: MetricValue, { counts: low }: MetricValue, z: number): boolean {
+export function isHigherFraction({ counts: high }: Observation, { counts: low }: Observation, z: number): boolean {
   return high !== undefined && low !== undefined && newcombe(low, high, z)[0] > 0;
 }
 
@@ -55,7 +58,7 @@ function predictsRise({ wholeRow: from }: Measurement, { wholeRow: to }: Measure
 }
 
 /** A lag is no more precise than its polls. */
-export function isHigherLag(high: MetricValue, low: MetricValue): boolean {
+export function isHigherLag(high: Observation, low: Observation): boolean {
   const resolutionMs = Math.max(MIN_LAG_CHANGE_MS, high.measurement.lag?.poll_ms ?? 0, low.measurement.lag?.poll_ms ?? 0);
   return high.value >= MIN_LAG_RATIO * low.value && high.value - low.value >= resolutionMs;
 }

@@ -1,11 +1,14 @@
-/** What an entry of row-metrics.ts or reported-metrics.ts consists of, and the fields that several entries share. */
+/** What an entry of row-metrics.ts consists of, how reports read it, and the fields that several entries share. */
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { foundFewValues } from '../followers/staleness.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
-import type { Metric } from './metric.ts';
+import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
+import type { ShownMetric } from './metric.ts';
+import type { Observation } from './noise.ts';
+import type { TermValue } from './threshold.ts';
 
 /** A row, and the raw data that only its thresholds get. */
 export interface RowEvidence {
@@ -24,7 +27,15 @@ export interface RowEvidence {
 }
 
 /** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a fraction of the requests. */
-export interface RowMetric extends Metric<RowEvidence> {
+export interface RowMetric extends ShownMetric<RowEvidence> {
+  /** Replaces `value` and `bound` in reports, for a value that more than a single row can have. Returns null if it was not measured. */
+  readonly read?: (measurement: Measurement) => MetricValue | null;
+  /** True if each phase of a load has a value. */
+  readonly isOfPhases?: true;
+  /** True if `value` needs the single requests. A row then stores the value only if the field `metrics` names the metric. */
+  readonly needsRequests?: true;
+  /** Its name in the field `thin` of a row. */
+  readonly thinAs?: string;
   /** Present if the value is known only after the followers had time to catch up. A threshold on it makes a scenario wait for them. */
   readonly needsWait?: true;
   /** Its name in CSV and NDJSON, which are made from stored rows: `value` may then use only `row`. */
@@ -36,21 +47,55 @@ export interface RowMetric extends Metric<RowEvidence> {
   readonly needsOnly?: 'write counts' | 'timed requests';
   /** `figure` is the name in `compare`, and `statistic` the mean or a percentile. Its interval needs `minWrites` successful writes. */
   readonly comparedLatencies?: readonly { readonly figure: string; readonly statistic: 'mean' | number; readonly minWrites: number }[];
+  /** Its name in the observations of `compare`; absent if it has none there. */
+  readonly observedAs?: string;
+  /** Returns true if `high` exceeds `low` by more than `z` standard errors of chance. Without it, `compare` observes any difference. */
+  readonly isBeyondNoise?: (high: Observation, low: Observation, z: number) => boolean;
   /** `noun` completes "run b has more …". `count` gets the requests of a row, and the row unless the run ended before it had one. */
   readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowValues) => Trials };
 }
 
+/** Returns the value that tables, charts and sentences show; null if it was not measured. */
+export function readMetric(metric: RowMetric, measurement: Measurement): MetricValue | null {
+  if (metric.read !== undefined) return metric.read(measurement);
+  const { wholeRow: row, load } = measurement;
+  if (row === undefined) return null;
+  const evidence = storedEvidence(row, load);
+  const value = metric.needsRequests ? (row.metrics?.[metric.names[0]] ?? null) : plainValue(metric.value(evidence, 0));
+  if (value === null || metric.isMeasured?.(evidence) === false) return null;
+  return { value, bound: metric.bound?.(evidence), isThin: row.thin.includes(metric.thinAs ?? '') };
+}
+
+/** A stored row has no single requests. */
+export function storedEvidence(row: NonNullable<Measurement['wholeRow']>, load?: Measurement['load']): RowEvidence {
+  const { atLastAck = [], settled = [] } = load ?? {};
+  return { row, latencies: [], atLastAck, settled, endedWithoutLeader: row.load?.ended_without_leader ?? false };
+}
+
+/** Returns a bound as its number, and an uncertain word as that word. */
+export function plainValue(value: TermValue): number | string | null {
+  if (typeof value !== 'object' || value === null) return value;
+  return 'atLeast' in value ? value.atLeast : value.word;
+}
+
+/** Returns the fields of a metric that rows and phases have alike, so that thresholds and reports use the same function. */
+export function ofPhases(read: NonNullable<RowMetric['read']>): Pick<RowMetric, 'read' | 'value' | 'isOfPhases'> {
+  return { read, isOfPhases: true, value: ({ row }) => read(toMeasurement(row))?.value ?? null };
+}
+
 // The groups of fields that entries include with `...`.
 export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
-export const LATENCY = { isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
-export const READ_LATENCY = { isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
+export const LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
+export const READ_LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
 export const READ_FAILURES = {
   covers: 'failed_reads',
+  isClientFailure: true,
   isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
   whyPartial: ({ rows }) => (rows.length > 0 && rows.every(({ reads }) => reads === null) ? 'is met because the load has no reads' : null),
 } satisfies Partial<RowMetric>;
 export const STALE_READS = {
   needs: 'successful reads',
+  isClientFailure: true,
   omitsFailed: 'reads',
   whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),
 } satisfies Partial<RowMetric>;

@@ -1,91 +1,141 @@
 /**
- * The metrics of a row of a load, in the order of their columns. The entries of the metrics that reports show are in reported-metrics.ts.
- *
- * Thresholds use the `names` of an entry. metric.ts and row-metric.ts explain its other fields.
+ * The one list of the metrics of a load. metric.ts and row-metric.ts explain the fields of an entry.
  *
  * To add a metric, compute it in summarize-row.ts, store it in an optional field of the row in sweep-schema.ts, and append an entry.
- * Its `column` puts it into summary.csv, and its `compared…` field into `compare`. `npm run test:update test/docs/readme` adds it to the
- * manual.
+ * Thresholds and the field `metrics` then accept its `names`, and its `column` is in summary.csv. `npm run test:update test/docs/readme`
+ * adds it to the manual.
  *
  * The replicas are compared at the last acknowledgement (`atLastAck`), and again after they had time to catch up (`settled`).
  */
 
+import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { percentile } from '../../../lib/quantile.ts';
 import { count } from '../../../lib/text.ts';
 import { measured, type Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { summarise } from '../../stats/statistics.ts';
+import { greatestLag, lagBound } from '../followers/lag.ts';
 import { staleBound } from '../followers/staleness.ts';
-import { totalOf } from '../loads.ts';
-import { followersWith, hasOnlyFailures } from '../rows/row-values.ts';
+import { allLostOf, reportedSuccesses, totalOf } from '../loads.ts';
+import { isThinPercentile } from '../rows/row-reliability.ts';
+import { followersWith, hasOnlyFailures, requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
+import type { Measurement, MetricValue } from './measurement.ts';
 import type { Scope } from './metric.ts';
-import { REPORTED_METRICS } from './reported-metrics.ts';
-import { FAILURES, hasWrites, LATENCY, READ_FAILURES, READ_LATENCY, type RowEvidence, type RowMetric, STALE_READS } from './row-metric.ts';
-import { STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
+import { isHigherFraction, isHigherLag } from './noise.ts';
+import {
+  FAILURES,
+  hasWrites,
+  LATENCY,
+  ofPhases,
+  plainValue,
+  READ_FAILURES,
+  READ_LATENCY,
+  type RowEvidence,
+  type RowMetric,
+  STALE_READS,
+} from './row-metric.ts';
+import { LOST_COUNT_NEEDS, lostBound, lostValue, STATUSES, uncomparedAt, worstStatus } from './step-metrics.ts';
+import { termNamed } from './threshold.ts';
 
-const SIMULATED_LATENCY = { isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
+const SIMULATED_LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const NEEDS_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
-const REPLICATION_TIME = { ...NEEDS_TRACE, needsWait: true, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const REPLICATION_TIME = { ...NEEDS_TRACE, unit: 'ms', needsWait: true, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const FRACTION = { unit: 'share', isClientFailure: true, isBeyondNoise: isHigherFraction } as const;
 
 const SETTLE_UPPER_BOUND: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
+const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
 
 export const ROW_METRICS: readonly RowMetric[] = [
   {
     names: ['n'],
-    headings: ['writes'],
+    heading: 'writes',
+    title: 'Writes',
+    unit: 'count',
     meaning: 'number of writes',
     needsOnly: 'write counts',
     column: 'requests',
     better: 'more',
-    value: ({ row }) => row.requests,
+    ...ofPhases(({ writes }) => ({ value: writes })),
   },
   {
     names: ['failed'],
-    headings: ['failed'],
+    heading: 'failed',
+    title: 'Failed writes',
+    unit: 'count',
     meaning: 'number of failed writes',
     needsOnly: 'write counts',
     column: 'fails',
     share: 'failed_share',
+    isClientFailure: true,
     ...FAILURES,
-    value: ({ row }) => row.fails,
+    ...ofPhases(({ failed, writes }) => countOf(failed, writes)),
     comparedShare: { noun: 'failed writes', count: failedOrDropped },
   },
-  REPORTED_METRICS.failed,
+  {
+    names: ['failed_share'],
+    heading: 'writes that failed',
+    title: 'Failed writes',
+    axis: 'writes that failed',
+    meaning: 'fraction of the writes that failed',
+    needsOnly: 'write counts',
+    ...FAILURES,
+    ...FRACTION,
+    ...ofPhases(({ failed, writes }) => fractionOf(failed, writes)),
+  },
   {
     names: ['ok'],
-    headings: ['ok'],
+    heading: 'ok',
+    title: 'Acknowledged writes',
+    unit: 'count',
     meaning: 'number of acknowledged writes',
     needsOnly: 'write counts',
     column: 'successes',
     ...FAILURES,
     better: 'more',
-    value: ({ row }) => row.successes,
+    ...ofPhases(({ failed, writes }) => countOf(writes - failed, writes)),
   },
-  REPORTED_METRICS.latency,
   {
-    names: ['med', 'median'],
-    headings: ['median'],
+    names: ['mean', 'avg'],
+    heading: 'mean',
+    title: 'Mean latency of a write',
+    meaning: 'mean latency',
+    needsOnly: 'timed requests',
+    column: 'avg_latency_ms',
+    ...LATENCY,
+    ...ofPhases(({ mean_ms: meanMs, isMeanUnreliable }) => known(meanMs, { isUnreliable: isMeanUnreliable })),
+    ideal: ({ row }) => row.floor_ms,
+    // `kvctl compare` lists the mean under the name `mean`, and needs 20 successful writes for its confidence interval.
+    comparedLatencies: [{ figure: 'mean', statistic: 'mean', minWrites: 20 }],
+  },
+  {
+    names: ['median', 'med'],
+    heading: 'median',
+    title: 'Median latency of a write',
     meaning: 'median latency',
     needsOnly: 'timed requests',
     column: 'median_latency_ms',
     ...LATENCY,
-    value: ({ row }) => row.median_latency_ms,
+    ...ofPhases(({ median_ms: medianMs }) => known(medianMs)),
     ideal: (data) => percentileOf(floorsOf(data), 50),
   },
   {
     names: ['min'],
+    heading: 'min',
+    title: 'Lowest latency of a write',
     meaning: 'lowest latency',
     needsOnly: 'timed requests',
+    needsRequests: true,
     ...LATENCY,
     value: ({ latencies }) => lowestOf(latencies),
     ideal: (data) => lowestOf(floorsOf(data)),
   },
   {
     names: ['max'],
-    headings: ['max'],
+    heading: 'max',
+    title: 'Highest latency of a write',
     meaning: 'highest latency',
     needsOnly: 'timed requests',
     column: 'max_latency_ms',
@@ -96,7 +146,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['p'],
-    headings: ['p95', 'p99', 'p99.9'],
+    heading: 'p95',
+    title: 'latency of a write',
     hasArgument: true,
     meaning: 'a percentile of the latency, for example `p(99.9)`',
     needsOnly: 'timed requests',
@@ -109,10 +160,27 @@ export const ROW_METRICS: readonly RowMetric[] = [
       { figure: 'p(99)', statistic: 99, minWrites: 100 },
     ],
   },
-  REPORTED_METRICS.throughput,
+  {
+    names: ['rate'],
+    heading: 'writes/s',
+    title: 'Throughput',
+    axis: 'acknowledged writes per second',
+    unit: 'per second',
+    meaning: 'acknowledged writes per second',
+    needsOnly: 'timed requests',
+    column: 'writes_per_s',
+    better: 'more',
+    whenSlow: 'lower',
+    isMeasured: hasWrites,
+    value: ({ row }) => throughputIn(row),
+    // With `is_ramp_down`, the load mostly waited for its last responses, so its rate is too low.
+    read: ({ writesPerS, wholeRow }) => known(writesPerS, { isUnreliable: wholeRow?.is_ramp_down }),
+    ideal: idealRate,
+  },
   {
     names: ['model'],
-    headings: ['model'],
+    heading: 'model',
+    title: 'Predicted mean latency of a write',
     meaning: 'mean latency that the distributions of the delays predict',
     column: 'model_ms',
     ...SIMULATED_LATENCY,
@@ -120,6 +188,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['floor'],
+    heading: 'floor',
+    title: 'Mean latency that the drawn delays cause',
     meaning: 'mean latency that the delays of this run cause, without any overhead',
     column: 'floor_ms',
     ...SIMULATED_LATENCY,
@@ -127,7 +197,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['overhead'],
-    headings: ['overhead'],
+    heading: 'overhead',
+    title: 'Mean overhead of a write',
     meaning: "mean of the writes' overheads",
     column: 'overhead_mean_ms',
     ...LATENCY,
@@ -135,15 +206,18 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['overhead_p99'],
-    headings: ['overhead p99'],
+    heading: 'overhead p99',
+    title: 'p99 overhead of a write',
     meaning: "99th percentile of the writes' overheads",
     column: 'overhead_p99_ms',
+    thinAs: 'overhead_ms.p99',
     ...LATENCY,
     value: ({ row }) => row.overhead_ms?.p99 ?? null,
   },
   {
     names: ['replication'],
-    headings: ['replication'],
+    heading: 'replication',
+    title: 'Mean replication time',
     meaning: 'mean replication time, from the moment when the leader accepts a write until a follower confirms it',
     column: 'replication_mean_ms',
     ...REPLICATION_TIME,
@@ -152,15 +226,20 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['replication_p95'],
-    headings: ['replication p95'],
+    heading: 'replication p95',
+    title: 'p95 replication time',
     meaning: '95th percentile of the replication times',
     column: 'replication_p95_ms',
+    thinAs: 'replication_ms.p95',
     ...REPLICATION_TIME,
     value: ({ row }) => row.replication_ms?.p95 ?? null,
     ideal: ({ trace = [] }) => percentileOf(trace.flatMap(drawnDelays), 95),
   },
   {
     names: ['unacked'],
+    heading: 'unacked',
+    title: 'Missing confirmations',
+    unit: 'count',
     meaning: "number of followers' confirmations that the leader had not received when kvctl stopped waiting; one write can lack several",
     ...NEEDS_TRACE,
     needsWait: true,
@@ -169,7 +248,9 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['settle'],
-    headings: ['all in sync after'],
+    heading: 'all in sync after',
+    title: 'Time until all followers were in sync',
+    unit: 'ms',
     meaning: 'time from the end of the load until all followers were in sync',
     column: 'settle_ms',
     needsWait: true,
@@ -184,23 +265,61 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['dropped'],
+    heading: 'dropped',
+    title: 'Dropped requests',
+    unit: 'count',
     meaning: 'number of requests of the whole load that were never sent, because the cluster did not keep up with `rate`',
     column: 'dropped',
     covers: 'dropped_requests',
+    isClientFailure: true,
     value: ({ row }) => row.dropped,
   },
-  REPORTED_METRICS.lost,
+  {
+    names: ['lost'],
+    heading: 'lost',
+    title: 'Lost writes',
+    axis: 'acknowledged writes that were lost',
+    unit: 'count',
+    meaning: 'number of acknowledged writes of the whole load that [were lost](exit-codes.md#lost-writes), during the load or later',
+    column: 'lost',
+    covers: 'lost_writes',
+    needs: LOST_COUNT_NEEDS,
+    observedAs: 'lost',
+    isClientFailure: true,
+    value: ({ row }) => lostValue(allLostOf(row)),
+    bound: ({ row }) => lostBound(allLostOf(row)),
+    read: ({ lost }) => known(lost?.lost, { bound: lostBound(lost) }),
+    whyPartial: ({ rowsOfLoad }) => (reportedSuccesses(rowsOfLoad) === 0 ? 'says nothing, because no write was acknowledged' : null),
+  },
   {
     names: ['failed_max'],
+    heading: 'slowest failure',
+    title: 'Longest time until a write failed',
+    unit: 'ms',
     meaning: 'longest time until a failed write got its response; 0 if none failed',
+    needsRequests: true,
     ...FAILURES,
     whenSlow: 'higher',
     value: ({ row, failures = [] }) => percentileOf(failures, 100) ?? (row.fails === 0 ? 0 : null),
   },
-  REPORTED_METRICS.outage,
+  {
+    names: ['gap'],
+    heading: 'write outage',
+    title: 'Longest time without a successful write',
+    unit: 'ms',
+    meaning: 'longest time of the row in which writes were due and none succeeded, even if the table shows no outage (downtime)',
+    needsOnly: 'timed requests',
+    column: 'gap_ms',
+    whenSlow: 'higher',
+    value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
+    bound: ({ row }) => (row.gap?.is_over === false ? OUTAGE_LOWER_BOUND : null),
+    read: longestGap,
+  },
   {
     names: ['level'],
-    headings: ['in sync'],
+    heading: 'in sync',
+    title: 'Followers in sync at the last acknowledgement',
+    unit: 'count',
     meaning: 'number of followers that were in sync at the last acknowledgement',
     column: 'replicas_match_at_last_ack',
     better: 'more',
@@ -209,27 +328,58 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['reads'],
-    headings: ['reads'],
+    heading: 'reads',
+    title: 'Reads',
+    unit: 'count',
     meaning: 'number of reads',
     needsOnly: 'timed requests',
     column: 'reads_requests',
     better: 'more',
-    value: ({ row }) => row.reads?.requests ?? 0,
+    ...ofPhases(({ reads }) => ({ value: reads })),
   },
   {
     names: ['reads_failed'],
-    headings: ['failed reads'],
+    heading: 'failed reads',
+    title: 'Failed reads',
+    unit: 'count',
     meaning: 'number of failed reads',
     needsOnly: 'timed requests',
     column: 'reads_fails',
     share: 'reads_failed_share',
     ...READ_FAILURES,
-    value: ({ row }) => row.reads?.fails ?? 0,
+    ...ofPhases(({ reads_failed: failed, reads }) => countOf(failed, reads)),
   },
-  REPORTED_METRICS.failedReads,
-  REPORTED_METRICS.readLatency,
+  {
+    names: ['reads_failed_share'],
+    heading: 'reads that failed',
+    title: 'Failed reads',
+    axis: 'reads that failed',
+    meaning: 'fraction of the reads that failed',
+    needsOnly: 'timed requests',
+    observedAs: 'reads_failed',
+    ...READ_FAILURES,
+    ...FRACTION,
+    ...ofPhases(({ reads_failed: failed, reads }) => fractionOf(failed, reads)),
+    // A load that only writes has the value 0, so it meets a threshold on failed reads.
+    value: ({ row: { reads } }) => (reads?.requests ? reads.fails / reads.requests : 0),
+  },
+  {
+    names: ['reads_mean'],
+    heading: 'read mean',
+    title: 'Mean latency of a read',
+    meaning: 'mean latency of reads',
+    needsOnly: 'timed requests',
+    column: 'reads_avg_latency_ms',
+    ...READ_LATENCY,
+    value: ({ row }) => row.reads?.avg_latency_ms ?? null,
+    // A measurement has one flag for an unreliable mean. It applies to the reads only if the measurement has no writes.
+    read: ({ wholeRow, writes, isMeanUnreliable }) =>
+      known(wholeRow?.reads?.avg_latency_ms, { isUnreliable: writes === 0 && isMeanUnreliable }),
+  },
   {
     names: ['reads_p95'],
+    heading: 'read p95',
+    title: 'p95 latency of a read',
     meaning: '95th percentile of the latency of reads',
     needsOnly: 'timed requests',
     column: 'reads_p95_latency_ms',
@@ -238,21 +388,32 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['parity'],
+    heading: 'parity',
+    title: 'Parity after the wait',
+    unit: 'word',
     meaning: 'the worst status of all followers, after the wait',
     needsWait: true,
     words: STATUSES,
     value: ({ settled }) => worstStatus(settled),
+    read: ({ load }) => statusOf(load?.settled),
     whyPartial: uncomparedAt('settled'),
   },
   {
     names: ['parity_at_last_ack'],
+    heading: 'parity at last ack',
+    title: 'Parity at the last acknowledgement',
+    unit: 'word',
     meaning: 'the worst status of all followers, at the last acknowledgement',
     words: STATUSES,
     value: ({ atLastAck }) => worstStatus(atLastAck),
+    read: ({ load }) => statusOf(load?.atLastAck),
     whyPartial: uncomparedAt('last ack'),
   },
   {
     names: ['verdict'],
+    heading: 'verdict',
+    title: 'Reliability of the mean',
+    unit: 'word',
     meaning: 'whether the mean is reliable',
     words: ['ok', 'inconclusive'],
     // A row in which every write failed has no mean to mark, so its stored verdict can be `ok`.
@@ -260,24 +421,153 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['unreplicated'],
-    headings: ['unreplicated'],
+    heading: 'unreplicated',
+    title: 'Unreplicated writes',
+    unit: 'count',
     meaning: 'number of failed writes that a database reported as committed without their copies',
     column: 'unreplicated',
     isMeasured: hasWrites,
+    ...ofPhases(({ unreplicated = 0, writes }) => countOf(unreplicated, writes)),
     value: ({ row }) => row.unreplicated ?? null,
   },
   {
     names: ['reads_stale'],
+    heading: 'stale',
+    title: 'Stale reads',
+    unit: 'count',
     meaning: 'number of [stale reads](scenarios.md#read-at-followers)',
     column: 'reads_stale',
     share: 'reads_stale_share',
     ...STALE_READS,
-    value: ({ row }) => row.reads?.stale ?? null,
+    ...ofPhases(staleReads(countOf)),
     bound: ({ row }) => staleBound(row.reads?.unjudged),
   },
-  REPORTED_METRICS.stale,
-  REPORTED_METRICS.lag,
+  {
+    names: ['reads_stale_share'],
+    heading: 'stale reads',
+    title: 'Stale reads',
+    axis: 'reads that missed an acknowledged write',
+    meaning: 'fraction of the successful reads that were stale',
+    observedAs: 'reads_stale',
+    ...STALE_READS,
+    ...FRACTION,
+    ...ofPhases(staleReads(fractionOf)),
+    bound: ({ row: { reads } }) => {
+      const bound = staleBound(reads?.unjudged);
+      return bound && reads?.successes ? { ...bound, within: (reads.unjudged ?? 0) / reads.successes } : null;
+    },
+  },
+  {
+    names: ['lag_max'],
+    heading: 'max lag',
+    title: 'Greatest lag',
+    axis: 'greatest lag of a follower',
+    unit: 'ms',
+    meaning: 'greatest replication lag of any follower, even of one that was down; it can be a [lower bound](#how-the-lag-is-measured)',
+    column: 'lag_max_ms',
+    needs: 'followers, and a leader that reports their lag during the whole load',
+    whenSlow: 'higher',
+    observedAs: 'lag_max',
+    isBeyondNoise: isHigherLag,
+    worstNode: ({ rows }) => greatestLag(rows.flatMap(({ lag = [] }) => lag))?.node,
+    ...ofPhases(({ lag }) => known(lag?.max_ms, { bound: lagBound(lag) })),
+    value: ({ row }) => {
+      const greatest = greatestLag(row.lag);
+      return greatest?.has_gaps ? { atLeast: greatest.max_ms } : (greatest?.max_ms ?? null);
+    },
+    bound: ({ row }) => lagBound(greatestLag(row.lag)),
+  },
 ];
+
+/** Only reports show this metric. Thresholds and CSV do not have it. */
+export const REQUEST_RATE: RowMetric = {
+  names: ['requests_rate'],
+  heading: 'requests/s',
+  title: 'Throughput',
+  axis: 'successful writes and reads per second',
+  unit: 'per second',
+  meaning: 'successful writes and reads per second',
+  value: ({ row }) => requestsPerSecond(row),
+  read: ({ requestsPerS, wholeRow }) => known(requestsPerS, { isUnreliable: wholeRow?.is_ramp_down }),
+};
+
+/** The percentiles that each row stores. Any other one needs the single requests. */
+const STORED_PERCENTILES: Readonly<Record<number, Partial<RowMetric>>> = {
+  95: { column: 'p95_latency_ms', ...ofPhases(thinAt(95, 'p95_ms')) },
+  99: { column: 'p99_latency_ms', ...ofPhases(thinAt(99, 'p99_ms')) },
+  99.9: { column: 'p999_latency_ms', thinAs: 'p999_latency_ms', value: ({ row }) => row.p999_latency_ms ?? null },
+};
+
+/** Returns the entry with this name, or undefined. `p(95)` and `p95` give an entry for that percentile, with the name `p95`. */
+export function findRowMetric(name: string): RowMetric | undefined {
+  const rank = Number(/^p(?:([\d.]{1,12})|\(([\d.]{1,12})\))$/.exec(name)?.slice(1).join(''));
+  const isPercentile = rank > 0 && rank <= 100;
+  const metric = termNamed(ROW_METRICS, isPercentile ? 'p' : name);
+  if (!metric?.hasArgument) return metric;
+  if (!isPercentile) return undefined;
+  const fields = STORED_PERCENTILES[rank] ?? { needsRequests: true, value: (evidence: RowEvidence) => metric.value(evidence, rank) };
+  return { ...metric, names: [`p${rank}`], heading: `p${rank}`, title: `p${rank} ${metric.title}`, ...fields };
+}
+
+/** Returns the metrics of loads that the field `metrics` names, in its order, and each only once. */
+export function namedRowMetrics({ metrics: names = [] }: { readonly metrics?: readonly string[] | undefined }): RowMetric[] {
+  return [...new Map(names.flatMap((name) => findRowMetric(name) ?? []).map((metric) => [metric.names[0], metric])).values()];
+}
+
+/** Returns the metric on which a threshold accepts this kind of finding, such as `failed` for failed writes. */
+export function coveringMetric(kind: RowMetric['covers']): RowMetric | undefined {
+  return ROW_METRICS.find(({ covers }) => covers === kind);
+}
+
+/** For names in the code. Throws for an unknown one. */
+export function rowMetric(name: string): RowMetric {
+  const metric = findRowMetric(name);
+  if (metric === undefined) throw new Error(`no metric has the name ${name}`);
+  return metric;
+}
+
+function known(value: MetricValue['value'] | null | undefined, more: Partial<MetricValue> = {}): MetricValue | null {
+  return value == null ? null : { value, ...more };
+}
+
+function countOf(hits: number, trials: number): MetricValue {
+  return { value: hits, counts: { hits, trials } };
+}
+
+function fractionOf(hits: number, trials: number): MetricValue | null {
+  return trials === 0 ? null : { value: hits / trials, counts: { hits, trials } };
+}
+
+function statusOf(rows: readonly ParityRow[] = []): MetricValue | null {
+  return known(plainValue(worstStatus(rows)));
+}
+
+/** Of the successful reads. Each read that could not be judged may be stale, too. */
+function staleReads(toValue: typeof fractionOf): NonNullable<RowMetric['read']> {
+  return ({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged }) => {
+    const found = stale === undefined ? null : toValue(stale, reads - failed);
+    return found && { ...found, bound: staleBound(unjudged) };
+  };
+}
+
+/** The table of loads that only read has the percentiles of their reads in these fields. */
+function thinAt(rank: number, field: 'p95_ms' | 'p99_ms'): NonNullable<RowMetric['read']> {
+  return ({ [field]: latencyMs, writes, failed, reads, reads_failed: failedReads }) =>
+    known(latencyMs, { isThin: isThinPercentile(rank, writes > 0 ? writes - failed : reads - failedReads) });
+}
+
+/** The stored length of an outage that did not end includes the wait for the last timeouts. A report shows only its part of the load. */
+function longestGap({ wholeRow: row }: Measurement): MetricValue | null {
+  if (row?.gap?.is_over !== false) return known(row?.gap?.ms);
+  const loadEndMs = row.began_ms + 1000 * Number(row.conditions?.duration_s ?? Infinity);
+  return { value: Math.min(row.gap.ms, Math.max(0, loadEndMs - row.gap.at_ms)), bound: OUTAGE_LOWER_BOUND };
+}
+
+/** By Little's law, the rate of a closed loop grows as its latency shrinks. */
+function idealRate({ row, offeredRate }: RowEvidence): number | null {
+  if (offeredRate != null) return offeredRate;
+  return row.floor_ms ? (row.writes_per_s * (row.avg_latency_ms ?? 0)) / row.floor_ms : null;
+}
 
 function percentileOf(values: readonly number[], rank: number): number | null {
   return values.length === 0 ? null : percentile(Float64Array.from(values).sort(), rank);

@@ -14,36 +14,55 @@ import { list } from '../../../lib/text.ts';
 import { isCompared } from '../rows/row-values.ts';
 import type { LossCount, LossTotal, ParityColumn, StalePoint, StaleReads } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
-import type { Metric, Scope } from './metric.ts';
+import type { Metric, Scope, ShownMetric } from './metric.ts';
 import type { TermValue } from './threshold.ts';
 
 const MODEL_NEEDS = 'successful reads, and neither simulated loss nor a slow disk';
 
+export type StaleMetric = ShownMetric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>;
+
+// A slow machine sends a read late, when the follower more often has the write. On a faster machine, up to all reads could be stale.
+export const STALE_SHARE: StaleMetric = {
+  names: ['share'],
+  heading: 'share',
+  title: 'Stale reads',
+  axis: 'reads that missed the write',
+  isClientFailure: true,
+  meaning: 'fraction of the reads that were stale',
+  unit: 'share',
+  omitsFailed: 'reads',
+  whenSlow: 'lower',
+  ideal: () => 1,
+  value: ({ share }) => share,
+};
+
 /** The metrics of a `stale-reads` step, for the reads that were due at one time after their writes. */
-export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>[] = [
-  { names: ['reads'], headings: ['reads'], meaning: 'number of successful reads', better: 'more', value: ({ reads }) => reads },
+export const STALE_METRICS: readonly StaleMetric[] = [
+  {
+    names: ['reads'],
+    heading: 'reads',
+    title: 'Successful reads',
+    unit: 'count',
+    meaning: 'number of successful reads',
+    better: 'more',
+    value: ({ reads }) => reads,
+  },
   {
     names: ['stale'],
-    headings: ['missed the write'],
+    heading: 'stale',
+    title: 'Stale reads',
+    unit: 'count',
+    isClientFailure: true,
     meaning: 'number of reads that returned an older value than the acknowledged one',
     share: 'share',
     omitsFailed: 'reads',
     value: ({ reads, stale }) => (reads === 0 ? null : stale),
   },
-  // A slow machine sends a read late, when the follower more often has the write. On a faster machine, up to all reads could be stale.
-  {
-    names: ['share'],
-    headings: ['share'],
-    meaning: 'fraction of the reads that were stale',
-    unit: 'share',
-    omitsFailed: 'reads',
-    whenSlow: 'lower',
-    ideal: () => 1,
-    value: ({ share }) => share,
-  },
+  STALE_SHARE,
   {
     names: ['model'],
-    headings: ['model'],
+    heading: 'model',
+    title: 'Predicted stale reads',
     meaning: 'the fraction that the delays predict',
     unit: 'share',
     needs: MODEL_NEEDS,
@@ -52,6 +71,8 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['distance', 'gap'],
+    heading: 'distance',
+    title: 'Distance of the stale reads from the model',
     meaning: 'absolute difference between `share` and `model`',
     unit: 'share',
     omitsFailed: 'reads',
@@ -61,6 +82,10 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['failed'],
+    heading: 'failed',
+    title: 'Failed writes',
+    unit: 'count',
+    isClientFailure: true,
     meaning: 'number of failed writes of the step',
     share: 'failed_share',
     covers: 'failed_writes',
@@ -68,6 +93,9 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['failed_share'],
+    heading: 'writes that failed',
+    title: 'Failed writes',
+    isClientFailure: true,
     meaning: 'fraction of the writes of the step that failed',
     unit: 'share',
     covers: 'failed_writes',
@@ -75,6 +103,10 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['reads_failed'],
+    heading: 'failed reads',
+    title: 'Failed reads',
+    unit: 'count',
+    isClientFailure: true,
     meaning: 'number of failed reads',
     share: 'reads_failed_share',
     covers: 'failed_reads',
@@ -82,6 +114,9 @@ export const STALE_METRICS: readonly Metric<StalePoint & Pick<StaleReads, 'write
   },
   {
     names: ['reads_failed_share'],
+    heading: 'reads that failed',
+    title: 'Failed reads',
+    isClientFailure: true,
     meaning: 'fraction of the reads that failed',
     unit: 'share',
     covers: 'failed_reads',

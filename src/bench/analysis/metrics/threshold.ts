@@ -22,8 +22,8 @@ export interface Threshold {
 export interface ThresholdTerm {
   /** Its name, followed by its synonyms. */
   readonly names: readonly [string, ...string[]];
-  /** The headings of the columns that show it in tables. They lead a user to its name, but are not accepted in a threshold. */
-  readonly headings?: readonly string[];
+  /** The heading of its column in tables. It leads a user to its name, but is not accepted in a threshold. */
+  readonly heading?: string;
   /** True for `p`, as in `p(95)`. */
   readonly hasArgument?: true;
   /** Its possible values from the best to the worst, if it is a word and not a number. */

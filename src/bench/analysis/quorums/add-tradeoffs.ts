@@ -1,6 +1,7 @@
 /** Computes the `answer` of each sweep of the quorum from its requests: what each quorum costs and protects (quorum-tradeoffs.ts). */
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
+import { isDisturbed } from '../loads.ts';
 import type { BenchResult, DatabaseResult, QuorumTradeoffs, Row, RunResult } from '../schemas/result-schema.ts';
 import { existingAdvice, type Placement } from './advice.ts';
 import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
@@ -43,7 +44,7 @@ function withObservedOutages(answer: QuorumTradeoffs, { results }: BenchResult):
   return { ...answer, quorums };
 }
 
-function measuredCost({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, samples: readonly Sample[]): MeasuredCost {
+function measuredCost({ quorum, verdict, load, row_locks_ms: locksMs = 0 }: Row, samples: readonly Sample[]): MeasuredCost {
   const writes = inOrderOfDraws(measured(samples, 'put'));
   return {
     quorum,
@@ -51,6 +52,7 @@ function measuredCost({ quorum, verdict, row_locks_ms: locksMs = 0 }: Row, sampl
     // Waiting for a row lock does not count as a cost of the machine: it grows with the delays (stats/row-locks.ts).
     waits: Array.from(writes, (write) => (write?.ok && write.floorMs !== null ? write.floorMs + locksMs : null)),
     isUnreliable: verdict !== 'ok',
+    isDisturbed: isDisturbed(load),
   };
 }
 

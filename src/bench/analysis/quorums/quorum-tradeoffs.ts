@@ -3,7 +3,7 @@
  * quorum, the tolerated failures, and the equivalent settings of databases. recommendation.ts then chooses a quorum for kvctl's store, and
  * advice.ts for a database. The input is plain data: measurements of kvctl's nodes or of a database, or forecasts.
  *
- * The increase is a paired difference: write i of one quorum is compared with write i of the next. Both normally drew the same simulated
+ * The increase is the difference of two means. Its interval is that of a paired difference: write i of one quorum is compared with write i of the next. Both normally drew the same simulated
  * delays, so most noise cancels out, and the difference can be significant even if the intervals of the two means overlap. If the delays
  * were independent, the interval of the difference is wider, but still valid.
  */
@@ -31,6 +31,8 @@ export interface MeasuredCost {
   readonly waits?: readonly (number | null)[];
   /** True if something else than the quorum slowed these writes, like other programs. */
   readonly isUnreliable?: boolean;
+  /** True if the load had actions or a new leader. Its mean then mixes several phases, and is compared with no other. */
+  readonly isDisturbed?: boolean;
   /** The one slow follower that this quorum waits for, and the next lower one does not. */
   readonly waitsFor?: string | null;
 }
@@ -187,10 +189,15 @@ function meanLatencyMs(cost: QuorumCost): number | null {
  * - `loads`: only latencies are known. A disturbance of one load looks like an effect of the quorum, so unreliable loads get no verdict.
  */
 function measuredIncrease(previous: MeasuredCost, cost: MeasuredCost): LatencyIncrease {
-  const measured = pairedDifference(previous.latencies, cost.latencies);
-  if (measured === null) return null;
+  const [fromMs, toMs] = [meanLatencyMs(previous), meanLatencyMs(cost)];
+  if (fromMs === null || toMs === null || previous.isDisturbed || cost.isDisturbed) return null;
+  const ms = toMs - fromMs;
+  const paired = pairedDifference(previous.latencies, cost.latencies) ?? { pairs: 0, ms, ci95: null };
+  // Writes without a partner can move the difference of the means away from that of the pairs, so the interval is widened by as much.
+  const [low, high] = [Math.min(0, ms - paired.ms), Math.max(0, ms - paired.ms)];
+  const measured: PairedDifference = { ...paired, ci95: paired.ci95 && [paired.ci95[0] + low, paired.ci95[1] + high] };
   const fromDelays = pairedDifference(previous.waits ?? [], cost.waits ?? []);
-  const common = { than: previous.quorum, ms: measured.ms };
+  const common = { than: previous.quorum, ms };
   const lacksSomeDelays = fromDelays === null || fromDelays.pairs < measured.pairs;
   if (lacksSomeDelays) {
     const isUnreliable = previous.isUnreliable === true || cost.isUnreliable === true;

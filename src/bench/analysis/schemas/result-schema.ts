@@ -31,6 +31,8 @@ export const runSchema = z.object({
   why: z.string(),
   /** What the scenario says that it has shown if all expectations are met. */
   shows: z.string().optional(),
+  /** The names in the field `metrics` of the scenario; absent if the plan decides what the report shows first. */
+  metrics: z.array(z.string()).optional(),
   /** Present if `--set` has changed the experiment that `shows` describes. */
   is_changed: z.literal(true).optional(),
   /** True for `bench` with several engines, which has a sweep for each. */

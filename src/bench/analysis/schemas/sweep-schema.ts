@@ -117,6 +117,10 @@ const row = requests.extend({
    * - `of_earlier_rows`: writes of earlier rows of its sweep that were lost during this load
    */
   lost_writes: z.object({ own: lossCount, later: lossCount, of_earlier_rows: lossCount }).optional(),
+  /** The versions of its lost writes, as ranges: `[1, 21, 40]` stands for 1.21 to 1.40. Absent if none was lost, or if they were not recorded. */
+  lost_versions: z.array(z.tuple([count, count, count]).readonly()).optional(),
+  /** The values of the metrics that the scenario names and that no other field has, such as `p75`, by their names. */
+  metrics: z.record(z.string(), number).optional(),
   /**
    * Mean of the k-th smallest delay of the followers that were up. Null if messages were lost, if fewer followers than the quorum
    * were up, and if quorum, network or followers changed during the load.
@@ -250,7 +254,7 @@ export const tradeoffsSchema = z.object({
       survives: count,
       /** The one slow follower that this quorum waits for, and the next lower one does not; null if it is another one for each write. */
       waits_for: z.string().nullable().optional(),
-      /** The increase in latency over the previous quorum of this list; null at the first, and where no write succeeded. */
+      /** The mean minus that of the previous quorum of this list; null at the first, without a mean, and if either load had actions. */
       more: z
         .object({
           /** The quorum before. */

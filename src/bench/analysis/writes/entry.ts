@@ -57,6 +57,8 @@ export class StepTally {
   readonly later: Fates = { lost: 0, unknown: 0 };
   /** The writes of earlier rows of its sweep that were lost, or became unknown, during this row. */
   readonly ofEarlierRows: Fates = { lost: 0, unknown: 0 };
+  /** The versions of the writes that `all` counts as lost. */
+  readonly lostVersions: Version[] = [];
   /** True from a change of the leader during this step until the next reading. */
   isPending = false;
 

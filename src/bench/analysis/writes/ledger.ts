@@ -330,6 +330,7 @@ export class WriteLedger {
     part[fate] += 1;
     all[fate] += 1;
     if (fate === 'unknown') return;
+    entry.step.lostVersions.push(entry.version);
     // Within a load, a change to quorum 0 excuses only the writes that were still waiting.
     const isProtected =
       part === own

@@ -2,11 +2,12 @@
  * Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts.
  */
 import { TRAITS } from '../../../cluster/model/action.ts';
+import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import { count } from '../../../lib/text.ts';
 import type { Contradiction, LossTotal, Mark, RowValues } from '../schemas/result-schema.ts';
 import { beginningOf } from '../timeline.ts';
 import { type Finding, lostWrites, runFinding, wholeStep } from '../verdict/finding.ts';
-import type { StepTally } from './entry.ts';
+import type { StepTally, Version } from './entry.ts';
 import type { LossPeriod } from './ledger.ts';
 
 /** What the ledgers of all clusters of a run have found so far. */
@@ -27,7 +28,7 @@ export interface Audit {
 }
 
 /** The fields in which the last row of a load stores its lost writes. */
-export type RowLosses = Pick<RowValues, 'lost' | 'lost_unprotected' | 'lost_writes'>;
+export type RowLosses = Pick<RowValues, 'lost' | 'lost_unprotected' | 'lost_writes' | 'lost_versions'>;
 
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
@@ -81,7 +82,7 @@ export function lossesByStep(audit: Audit): Map<string, RowLosses> {
   return new Map(audit.steps.map((step) => [step.name, lossesOf(step, audit.settledSteps.has(step))]));
 }
 
-function lossesOf({ acknowledged, all, own, later, ofEarlierRows, isPending }: StepTally, isStepSettled: boolean): RowLosses {
+function lossesOf({ acknowledged, all, own, later, ofEarlierRows, isPending, lostVersions }: StepTally, isStepSettled: boolean): RowLosses {
   // If all writes of the step are lost, its counts cannot be too low.
   const isAllLost = all.lost === acknowledged;
   // The fate `unknown` is final, so such a write is never counted as lost. If a later step has lost some writes of this step, it may also
@@ -92,12 +93,23 @@ function lossesOf({ acknowledged, all, own, later, ofEarlierRows, isPending }: S
   return {
     ...(isKnown && { lost: all.lost }),
     ...(all.unprotected > 0 && { lost_unprotected: all.unprotected }),
+    ...(all.lost > 0 && { lost_versions: versionRanges(lostVersions) }),
     lost_writes: {
       own: { lost: own.lost, is_exact: isAllLost || (!isPending && own.unknown === 0) },
       later: { lost: later.lost, is_exact: isAllLost || (isStepSettled && !mayHideLaterLosses) },
       of_earlier_rows: { lost: ofEarlierRows.lost, is_exact: !isPending && ofEarlierRows.unknown === 0 },
     },
   };
+}
+
+function versionRanges(versions: readonly Version[]): [epoch: number, first: number, last: number][] {
+  const ranges: [number, number, number][] = [];
+  for (const { epoch, seq } of versions.toSorted(compareDumpedVersions)) {
+    const range = ranges.at(-1);
+    if (range?.[0] === epoch && seq <= range[2] + 1) range[2] = seq;
+    else ranges.push([epoch, seq, seq]);
+  }
+  return ranges;
 }
 
 /** Returns the reason why the total of the run is not exact, for the list "Not checked". */

@@ -1,68 +1,74 @@
 /**
- * The bar charts of a sweep: one metric of each row, and the state of the replicas at the last acknowledgement.
+ * The bar charts of a sweep: the values of each row, and the state of the replicas at the last acknowledgement.
  *
  * `facts.rows` are all rows of the sweep, and `facts.measured` those in which a write succeeded.
  */
 
-import { capitalised } from '../../../lib/text.ts';
-import type { ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
-import { followersOf, followersWith, hasOnlyFailures } from '../../analysis/rows/row-values.ts';
-import { sweepCaption } from '../captions.ts';
+import { followersOf, followersWith } from '../../analysis/rows/row-values.ts';
+import { actionLines, sweepCaption } from '../captions.ts';
+import { numberText } from '../format.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../tables/table.ts';
 import { barWidth, fromZeroWithLabelRoom } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
-import { pointText } from './curves.ts';
-import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
-import { metricPoint, valueFormatter } from './metric-points.ts';
-import { sweptBands } from './swept-axis.ts';
+import { errorBars, type Plot, pointText } from './curves.ts';
+import { areApart, centredBox, isRightOfAxis, keepLabelsThatFit, LABEL_HEIGHT } from './label-room.ts';
+import { type Swept, sweptBands } from './swept-axis.ts';
 
 /** The least width of a bar, in px and including its gap, that has room for a text like `3 in sync`. A narrower bar shows only `3`. */
 const MIN_BAR_WIDTH_FOR_WORDS = 66;
+/** The part of its band that a group of bars fills, and the width in px of the widest bar. */
+const GROUP_FRACTION = 0.8;
+const MAX_BAR_WIDTH = 70;
+/** The part of its height that a plot keeps above slanted labels. */
+const SLANTED_HEIGHT = 0.7;
 
-export function barsPanel(facts: SweepFacts, metric: ReportedMetric): Panel {
-  const bars = facts.rows.map((row) => rowBar(row, metric));
-  // A point has a `mark` if its value is not reliable.
-  const caveat = facts.rows.some((row) => metricPoint(row, metric)?.mark) ? ` · ${CAVEAT_MARK} not reliable` : '';
-  return {
-    title: `${metric.title} by ${PARAMETERS[facts.result.sweep.parameter].noun}`,
-    subtitle: [sweepCaption(facts.result) + caveat],
-    alt: altText(capitalised(metric.axis), facts, (row) => rowBar(row, metric).text),
-    draw: (width, height) => barChart(facts, { width, height }, bars, metric.axis),
-  };
-}
-
-function rowBar(row: SweptRow, metric: ReportedMetric): Bar {
-  const { x } = row;
-  const point = metricPoint(row, metric);
-  if (point !== null) return { x, height: point.y, text: pointText(point, valueFormatter(metric)), color: COLORS.measured };
-  return hasOnlyFailures(row)
-    ? { x, height: 0, text: '× all failed', color: COLORS.bad }
-    : { x, height: 0, text: '-', color: COLORS.measured };
-}
-
-interface Bar {
-  readonly x: number | string;
-  readonly height: number;
-  readonly text: string;
-  readonly color: string;
-}
-
-/** Draws one bar per row, with its text above it if all texts have room. */
-function barChart(facts: SweepFacts, size: PlotSize, bars: readonly Bar[], title: string): ChartSpec {
-  const heights = bars.map(({ height }) => height);
-  const { top, encoding: y } = fromZeroWithLabelRoom(heights, title, 'height');
-  const showsTexts = doTextsFit(bars, facts, size, top);
-  // If the texts have no room, only the cross stays. Without it, a row in which every write failed would look like a measured 0.
-  const withoutWords = bars.map((bar) => ({ ...bar, text: bar.text.startsWith('×') ? '×' : '' }));
-  return {
-    data: { values: showsTexts ? bars : withoutWords },
-    encoding: { x: sweptBands(facts, size.width).encoding, y, color: COLOR },
-    layer: [
-      { mark: { type: 'bar', ...barWidth(facts.rows, 0.55, size.width) } },
-      { mark: { type: 'text', baseline: 'bottom', dy: -4, fontWeight: 'bold' }, encoding: TEXT },
-    ],
+/** Draws a group of bars for each row, with a bar for each series. The names of the series stand at the right, in the order of the bars. */
+export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, marksFailures, formatValue = numberText }: Plot): Panel['draw'] {
+  const others = series.filter(({ style, points }) => style !== 'strong' && style !== 'faint' && points.length > 0);
+  const drawn = [...series.filter(({ style }) => style === 'strong'), ...others.reverse()];
+  const heights = [...drawn.flatMap(({ points }) => points.map((point) => point.y)), ...intervals.flat().map(({ high }) => high)];
+  const { top, encoding: y } = fromZeroWithLabelRoom(heights, axis, 'y');
+  const places = [...new Set(facts.rows.map(({ x }) => x))];
+  return (width, fullHeight) => {
+    const { encoding, toPx, isSlanted } = sweptBands(facts, width);
+    const height = Math.round(isSlanted ? SLANTED_HEIGHT * fullHeight : fullHeight);
+    const size = Math.min(MAX_BAR_WIDTH, (GROUP_FRACTION * width) / places.length / drawn.length);
+    const offsetOf = (index: number): number => (index - (drawn.length - 1) / 2) * size;
+    const bars = drawn.flatMap(({ points, color, style }, index) => {
+      const mark = { type: 'bar', color, size: 0.92 * size, opacity: style === 'strong' ? 1 : 0.55 };
+      const whiskers = intervals[index]?.length ? errorBars(intervals[index], COLORS.text) : [];
+      const layers: ChartSpec[] = [{ data: { values: points }, mark }, ...whiskers];
+      return layers.map((layer) => ({ ...layer, mark: { ...(layer['mark'] as ChartSpec), xOffset: offsetOf(index) } }));
+    });
+    // Without a text, a value that was not measured would look like 0.
+    const texts = drawn.flatMap(({ points, color, style }, index) =>
+      places.flatMap((x) => {
+        const point = points.find((each) => each.x === x);
+        const cross = marksFailures && index === 0 && facts.rows.some((row) => row.x === x && row.fails > 0) ? '×' : '';
+        const text = point === undefined ? cross || '-' : `${pointText(point, formatValue)} ${cross}`.trim();
+        const high = intervals[index]?.find((each) => each.x === x)?.high ?? point?.y ?? 0;
+        return point === undefined && style !== 'strong' ? [] : { x, y: high, text, color, dx: offsetOf(index) };
+      }),
+    );
+    const boxOf = ({ x, y: high, text, dx }: (typeof texts)[number]) => centredBox(text, toPx(x) + dx, height * (1 - high / top));
+    const shown = keepLabelsThatFit(
+      texts.filter((text) => isRightOfAxis(boxOf(text))),
+      boxOf,
+    );
+    const names = drawn.map(({ label, color }, index) => ({ text: `■ ${label || 'mean'}`, color, dy: index * (LABEL_HEIGHT + 4) }));
+    const bold = { type: 'text', fontWeight: 'bold' };
+    const legend = {
+      data: { values: drawn.length > 1 ? names : [] },
+      mark: { ...bold, align: 'left', baseline: 'top', dx: 12, dy: { expr: 'datum.dy' } },
+      encoding: { ...TEXT, color: COLOR, x: { value: width }, y: { value: 0 } },
+    };
+    const values = {
+      data: { values: shown },
+      mark: { ...bold, baseline: 'bottom', dx: { expr: 'datum.dx' }, dy: -4 },
+      encoding: { ...TEXT, color: COLOR },
+    };
+    return { height, encoding: { x: encoding, y }, layer: [...bars, values, legend] };
   };
 }
 
@@ -73,7 +79,12 @@ interface PlotSize {
 }
 
 /** Returns true if the texts overlap neither each other nor the labels of the vertical axis, which runs from 0 to `top`. */
-function doTextsFit(texts: readonly Omit<Bar, 'color'>[], facts: SweepFacts, size: PlotSize, top: number): boolean {
+function doTextsFit(
+  texts: readonly { x: SweptRow['x']; height: number; text: string }[],
+  facts: SweepFacts,
+  size: PlotSize,
+  top: number,
+): boolean {
   const { toPx } = sweptBands(facts, size.width);
   const boxes = texts.map(({ x, height, text }) => centredBox(text, toPx(x), size.height * (1 - height / top)));
   return areApart(boxes) && boxes.every(isRightOfAxis);
@@ -109,7 +120,7 @@ export function parityAtLastAck(facts: SweepFacts): Panel {
   };
   return {
     title: facts.measured.length === 0 ? 'No write succeeded' : `Followers in sync ${describeWhenCompared(facts)}`,
-    subtitle: [sweepCaption(facts.result)],
+    subtitle: [sweepCaption(facts.result), ...actionLines(facts.rows)],
     alt: altText(`Followers in sync ${describeWhenCompared(facts)}`, facts, (row) =>
       row.successes === 0 ? 'no write succeeded' : inSyncText(row),
     ),

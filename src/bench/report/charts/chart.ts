@@ -18,8 +18,10 @@ export interface Chart {
   /** Describes the chart with its most important values, in one or two sentences, for readers who cannot see it. */
   readonly alt: string;
   readonly spec: ChartSpec;
-  /** Small variants, which fit a phone, that a web page shows in place of `spec`. If absent, the page shows `spec`. */
-  readonly onPage?: readonly Picture[];
+  /** The variant that a web page shows in place of `spec`. */
+  readonly onPage?: Picture;
+  /** The charts that a web page shows in place of an overview. Each has files of its own. */
+  readonly panels?: readonly Chart[];
   /** For wide screens, if the chart is the main one of its page. */
   readonly large?: Picture;
 }
@@ -28,6 +30,8 @@ export interface Chart {
 export interface Picture extends Pick<Panel, 'title' | 'subtitle' | 'alt'> {
   readonly name: string;
   readonly spec: ChartSpec;
+  /** True if it is wider than a phone, so that it has to be scrolled. */
+  readonly isWide?: true;
 }
 
 /** One plot with its titles. Its size is chosen when it is drawn. */
@@ -128,6 +132,8 @@ export function onAxis(field: string, domain: readonly [from: number, to: number
 const LABEL_MARGIN_PX = 90;
 /** A title may be wider, because few letters are as wide as the widest. */
 const TITLE_MARGIN_PX = 150;
+/** The lines of a caption that fit a chart of the usual width, and the px that each further line adds to that width. */
+const CAPTION = { lines: 4, widthPerLine: 20 } as const;
 /** Width of a picture's plot, in px. With its labels it is little wider than a phone. */
 const PICTURE_WIDTH = 290;
 /** The main chart of a page takes half of a wide screen. A page scales all charts alike, so that their type has one size. */
@@ -136,21 +142,20 @@ const LARGE = { width: 490, height: 320 } as const;
 /** Returns a chart of one panel in three sizes: for its file, for a phone and for a wide screen. */
 export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
   const { title, subtitle, alt, draw } = panel;
-  const subtitleWidth = SIZE.width + LABEL_MARGIN_PX;
+  const lines = subtitle.flatMap((line) => wrapToWidth(line, SIZE.width + LABEL_MARGIN_PX, 11.5));
+  // A long caption widens the plot, so that the chart keeps the shape of a slide.
+  const width = SIZE.width + Math.max(0, lines.length - CAPTION.lines) * CAPTION.widthPerLine;
   const spec = {
     $schema: SCHEMA,
     description: alt,
-    title: {
-      text: wrapToWidth(title, SIZE.width + TITLE_MARGIN_PX, 15),
-      subtitle: subtitle.flatMap((line) => wrapToWidth(line, subtitleWidth, 11.5)),
-    },
-    width: SIZE.width,
+    title: { text: wrapToWidth(title, SIZE.width + TITLE_MARGIN_PX, 15), subtitle: lines },
+    width,
     height,
-    ...draw(SIZE.width, height),
+    ...draw(width, height),
     config: CONFIG,
   };
   const small = pagePicture(`${name}-small`, panel, { width: PICTURE_WIDTH, height: Math.round((height * 2) / 3) });
-  return { name, alt, spec, onPage: [small], large: pagePicture(`${name}-large`, panel, LARGE) };
+  return { name, alt, spec, onPage: small, large: pagePicture(`${name}-large`, panel, LARGE) };
 }
 
 function pagePicture(name: string, { title, subtitle, alt, draw }: Panel, size: { width: number; height: number }): Picture {
@@ -185,7 +190,6 @@ export function overviewChart(
   name: string,
   { title, subtitle }: { readonly title: string; readonly subtitle: string },
   panels: readonly Panel[],
-  height: number = PANEL.height,
 ): Chart {
   const subtitleWidth = 2 * PANEL.width + SPACING.column + LABEL_MARGIN_PX;
   const alt = `${title}: ${panels.map((panel) => panel.title).join('; ')}.`;
@@ -199,8 +203,8 @@ export function overviewChart(
       (panel): ChartSpec => ({
         title: { text: wrapToWidth(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
         width: PANEL.width,
-        height,
-        ...panel.draw(PANEL.width, height),
+        height: PANEL.height,
+        ...panel.draw(PANEL.width, PANEL.height),
       }),
     ),
     resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },
@@ -210,22 +214,23 @@ export function overviewChart(
 }
 
 /** Puts views below each other, with the left and right ends of their plots aligned. */
-export function stackViews(
-  { title, subtitle, alt }: { readonly title: string; readonly subtitle: string | readonly string[]; readonly alt: string },
+export function stackedChart(
+  { name, title, subtitle, alt }: Omit<Picture, 'spec'>,
   width: number,
   views: readonly { readonly height: number; readonly spec: ChartSpec }[],
   spacing = 30,
-): ChartSpec {
-  return {
+): Chart {
+  const spec = {
     $schema: SCHEMA,
     description: alt,
-    title: { text: title, subtitle },
     spacing,
     bounds: 'flush',
     vconcat: views.map((view): ChartSpec => ({ width, height: view.height, ...view.spec })),
     resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },
     config: CONFIG,
   };
+  const titled = { ...spec, title: { text: title, subtitle: subtitle.flatMap((line) => wrapToWidth(line, width, 11.5)) } };
+  return { name, alt, spec: titled, onPage: { name: `${name}-wide`, title, subtitle, alt, spec, isWide: true } };
 }
 
 /** Returns the largest width of a text in px. The widest common letters of the charts' typeface take 0.62 of the font size. */

@@ -1,6 +1,7 @@
 /** The curves of line charts as vega-lite layers: their lines, their intervals, their names and the labels of their points. */
 
-import { BOUND_MARK, numberText } from '../format.ts';
+import { type Bound, withBound } from '../../analysis/metrics/bound.ts';
+import { numberText } from '../format.ts';
 import { spreadLabels } from './axes.ts';
 import { type ChartSpec, COLOR, COLORS, TEXT } from './chart.ts';
 import { LABEL_HEIGHT, type LabelBox, labelWidth, overlap } from './label-room.ts';
@@ -11,8 +12,8 @@ export interface ChartPoint {
   readonly x: number | string;
   /** Position on the vertical axis, in the unit of this axis: a latency, a fraction, a rate or a count. */
   readonly y: number;
-  /** True if the true value may be greater, so that `y` is a lower bound. */
-  readonly isOpen?: boolean;
+  /** Present if `y` is only a bound of the true value. */
+  readonly bound?: Pick<Bound, 'side'>;
   /** A sign that follows the value in its label, like `?` for an unreliable mean. */
   readonly mark?: string;
 }
@@ -32,6 +33,19 @@ export interface ChartCurve {
    * `strong`, `thin` and `faint` are lines with points; `plain` and `dashed` are lines without points; `rings` are points without a line.
    */
   readonly style: 'strong' | 'thin' | 'plain' | 'faint' | 'dashed' | 'rings';
+}
+
+/** What is drawn against a swept parameter, as lines or as bars. */
+export interface Plot {
+  /** The title of the vertical axis. */
+  readonly axis: string;
+  /** Later lines cover earlier ones. Faint lines get no name. */
+  readonly series: readonly ChartCurve[];
+  /** The 95 % intervals of each strong line. */
+  readonly intervals: readonly (readonly IntervalPoint[])[];
+  readonly marksFailures: boolean;
+  /** Formats the value of a point; by default as a number with three digits. */
+  readonly formatValue?: (value: number) => string;
 }
 
 const STROKE = {
@@ -91,7 +105,7 @@ export function errorBars(values: readonly IntervalPoint[], color: string): Char
 }
 
 export function pointText(point: ChartPoint, format: (value: number) => string): string {
-  return `${point.isOpen ? BOUND_MARK : ''}${format(point.y)}${point.mark ?? ''}`;
+  return `${withBound(format(point.y), point.bound ?? null)}${point.mark ?? ''}`;
 }
 
 export interface PlotArea {

@@ -7,7 +7,7 @@
 
 import { isDisturbed } from '../../analysis/loads.ts';
 import { halfInterval } from '../../analysis/rows/row-values.ts';
-import { sweepCaption } from '../captions.ts';
+import { actionLines, sweepCaption } from '../captions.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
 import { PARAMETERS } from '../sweep.ts';
@@ -15,12 +15,12 @@ import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { COLORS, type Panel } from './chart.ts';
 import type { ChartCurve, ChartPoint, IntervalPoint } from './curves.ts';
-import { failureLegend, linePlot } from './line-plot.ts';
+import { failureLegend, sweptPlot } from './line-plot.ts';
 
 export function latencyPanel(facts: SweepFacts): Panel {
   return {
     title: latencyTitle(facts),
-    subtitle: [latencyCaption(facts)],
+    subtitle: [latencyCaption(facts), ...actionLines(facts.rows)],
     alt: latencyAlt(facts),
     draw: drawLatency(facts, percentileCurves(facts.measured)),
   };
@@ -33,7 +33,7 @@ export function meanVsModel(facts: SweepFacts): Panel | null {
   const drawn: ChartCurve = { label: 'delays', color: COLORS.text, style: 'rings', points };
   return {
     title: 'The mean, the model, and the delays that this run drew',
-    subtitle: [latencyCaption(facts), 'rings: what the drawn delays cost, without any overhead'],
+    subtitle: [latencyCaption(facts), ...actionLines(facts.rows), 'delays: what the drawn delays cost, without any overhead'],
     alt: `What the drawn delays cost. ${points.map((point) => `${point.x}: ${latencyText(point.y)}`).join('; ')}.`,
     draw: drawLatency(facts, [drawn]),
   };
@@ -50,8 +50,8 @@ function drawLatency(facts: SweepFacts, background: readonly ChartCurve[]): Pane
   const mean: ChartCurve = { label: 'mean', color: COLORS.measured, style: 'strong', points: meanPoints(facts.measured) };
   const series = [...background, ...modelCurves(facts.measured), mean];
   const intervals = meanIntervals(facts.measured);
-  const axis = intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (bars: 95 % interval of the mean)';
-  return linePlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
+  const axis = intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (whiskers: 95 % interval of the mean)';
+  return sweptPlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
 }
 
 /** Returns the 95 % interval of each mean that has one. With few writes it can reach below 0, and is cut off there. */

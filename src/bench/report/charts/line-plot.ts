@@ -4,8 +4,10 @@
  * A *strong* line is a main result, and a *faint* line is background, such as a single run behind the mean of several runs.
  */
 
+import type { SweptRow } from '../sweep.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { fromZero } from './axes.ts';
+import { barPlot } from './bars.ts';
 import { type ChartSpec, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
 import {
   type ChartCurve,
@@ -15,31 +17,21 @@ import {
   endLabels,
   errorBars,
   hollowPoints,
-  type IntervalPoint,
+  type Plot,
   pointLabels,
 } from './curves.ts';
 import { areApart, centredBox, isRightOfAxis } from './label-room.ts';
-import { type SweptAxis, sweptAxis } from './swept-axis.ts';
-
-interface LinePlot {
-  /** The title of the vertical axis. */
-  readonly axis: string;
-  /** Later lines cover earlier ones. Faint lines get no name. */
-  readonly series: readonly ChartCurve[];
-  /** The 95 % intervals of each strong line. */
-  readonly intervals: readonly (readonly IntervalPoint[])[];
-  readonly marksFailures: boolean;
-  /** Formats the value of a point; by default as a number with three digits. */
-  readonly formatValue?: (value: number) => string;
-}
+import { type Swept, type SweptAxis, sweptAxis } from './swept-axis.ts';
 
 /** Height of the marks of failed writes, in px. */
 const FAILURES_HEIGHT = 18;
 
-export function linePlot(
-  facts: Pick<SweepFacts, 'rows' | 'result'>,
-  { axis, series, intervals, marksFailures, ...format }: LinePlot,
-): Panel['draw'] {
+/** Stores and other categories get bars, because a line would suggest values between them. */
+export function sweptPlot(facts: Swept<SweptRow>, plot: Plot): Panel['draw'] {
+  return facts.rows.every(({ x }) => typeof x === 'number') ? linePlot(facts, plot) : barPlot(facts, plot);
+}
+
+function linePlot(facts: Swept<SweptRow>, { axis, series, intervals, marksFailures, ...format }: Plot): Panel['draw'] {
   const values = series.flatMap(({ points }) => points.map((point) => point.y));
   const y = fromZero([...values, ...intervals.flat().map(({ high }) => high)], axis);
   const failing = marksFailures ? facts.rows.filter(({ fails }) => fails > 0) : [];
@@ -53,7 +45,7 @@ export function linePlot(
       layer: [
         ...curveLayers(series),
         ...intervals.flatMap((bars, index) => (bars.length === 0 ? [] : errorBars(bars, lineColor(index)))),
-        ...hollowPoints(marked(strong, 'isOpen'), 'triangle-up'),
+        ...hollowPoints(marked(strong, 'bound'), 'triangle-up'),
         ...hollowPoints(marked(strong, 'mark'), 'circle'),
         // The values of several lines would overlap.
         ...(strong.length === 1 ? strong.map(({ points, color }) => pointLabels(points, color, plot, x)) : []),
@@ -64,8 +56,8 @@ export function linePlot(
   };
 }
 
-/** Returns the points that are lower bounds (`isOpen`), or not reliable (`mark`), in the colours of their lines. */
-function marked(curves: readonly ChartCurve[], sign: 'isOpen' | 'mark'): ChartPoint[] {
+/** Returns the points that are bounds, or not reliable (`mark`), in the colours of their lines. */
+function marked(curves: readonly ChartCurve[], sign: 'bound' | 'mark'): ChartPoint[] {
   return curves.flatMap(({ points, color }) => points.filter((point) => point[sign]).map((point) => ({ ...point, color })));
 }
 

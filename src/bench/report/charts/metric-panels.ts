@@ -1,117 +1,113 @@
 /**
- * Panels that show one metric against a swept parameter, with a line for each sweep. The chart of a series (`bench --runs`) has the single
+ * The panel of one metric against a swept parameter, with a line for each sweep. The chart of a series (`bench --runs`) has the single
  * runs as faint curves behind the pooled ones.
- *
- * A point with a `mark` has an unreliable value, and one that `isOpen` is a lower bound.
  */
 
 import { list } from '../../../lib/text.ts';
 import { SAME_MODEL } from '../../analysis/metrics/noise.ts';
-import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
+import { latencyText, slug } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
-import { analyseSweep } from '../sweep-analysis.ts';
+import type { MeasuredRow } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
-import { type Chart, chart, lineColor, overviewChart, type Panel } from './chart.ts';
+import { barPlot } from './bars.ts';
+import { type Chart, chart, lineColor, type Panel } from './chart.ts';
 import { type ChartCurve, type IntervalPoint, pointText } from './curves.ts';
 import { meanIntervals, modelCurves } from './latency.ts';
-import { failureLegend, linePlot } from './line-plot.ts';
-import { metricPoint, noteLegend, valueFormatter } from './metric-points.ts';
+import { failureLegend, sweptPlot } from './line-plot.ts';
+import { axisTitle, metricPoint, type PlottedRow, valueFormatter } from './metric-points.ts';
 import { shortLabels } from './short-labels.ts';
 
-export interface PlottedSweeps {
-  /** They sweep the same parameter. */
-  readonly sweeps: readonly [BenchResult, ...BenchResult[]];
-  /** The name of each line; by default that of its sweep. */
-  readonly labels?: readonly string[];
-  /** The sweeps of the single runs, if `sweeps` are pooled. */
+type AxisName = keyof typeof PARAMETERS;
+
+export interface PlottedLines {
+  readonly parameter: AxisName;
+  readonly lines: readonly { readonly label: string; readonly rows: readonly PlottedRow[] }[];
+  /** The conditions, and then a line for the faults of each step. */
+  readonly caption: readonly string[];
+  /** The sweeps of the single runs, if the lines are pooled. Each has the label of its line as its name. */
   readonly runs?: readonly BenchResult[];
   /** The 95 % intervals of the fractions of stale reads of a series, by the names of the rows. */
   readonly staleIntervals?: ReadonlyMap<string, Interval | null>;
-  readonly caption: string;
+  /** The chart of the mean also has these. */
+  readonly percentiles?: readonly RowMetric[];
 }
 
 /** Longest label of a line, in characters. */
 const MAX_LABEL = 24;
+const MEAN = rowMetric('mean');
+const STALE = rowMetric('reads_stale_share');
 
-/** Returns the plot of a series. A metric that no row has gets no panel. */
-export function seriesChart(plotted: PlottedSweeps): Chart {
-  const { latency, stale, readLatency, lag } = REPORTED_METRICS;
-  const rows = plotted.sweeps.flatMap(rowsInAxisOrder);
-  const isMeasured = (metric: ReportedMetric): boolean => rows.some((row) => metricPoint(row, metric) !== null);
-  const metrics = rows.every(({ reads }) => reads === null) ? [latency] : [latency, stale, readLatency, lag].filter(isMeasured);
-  const panels = metrics.map((metric) => metricPanel(plotted, metric));
-  return chartOfPanels('latency-vs-quorum', 'Writes, reads and lag', panels);
+/** Returns the name of the chart that shows all sweeps of a parameter; by default that of the latency. */
+export function chartName(parameter: AxisName, metric = MEAN): string {
+  if (metric !== MEAN) return `${metric.names[0]}-vs-${parameter}`;
+  return parameter === 'quorum' ? 'latency-vs-quorum' : `changes-by-${slug(parameter)}`;
 }
 
-/**
- * Puts panels side by side; a single panel keeps its own title. The first line of their subtitles is a caption that they share, and the
- * others are their legends.
- */
-export function chartOfPanels(name: string, title: string, panels: readonly Panel[], height?: number): Chart {
-  const [first] = panels;
-  if (first !== undefined && panels.length === 1) return chart(name, first, height);
-  const lines = panels.flatMap(({ subtitle }) => subtitle);
-  const subtitle = [...new Set(lines.flatMap((line) => line.split(' · ')))].filter((phrase) => phrase !== '').join(' · ');
-  // The web page shows each panel as a small picture of its own (`onPage`) in place of the combined chart. These pictures leave out the
-  // caption, which the page has as text already.
-  const onPage = panels.flatMap(
-    (panel, index) => chart(`${name}-${index}`, { ...panel, subtitle: panel.subtitle.slice(1) }, height).onPage ?? [],
-  );
-  return { ...overviewChart(name, { title, subtitle }, panels, height), alt: panels.map(({ alt }) => alt).join(' '), onPage };
-}
-
-export function metricPanel(plotted: PlottedSweeps, metric: ReportedMetric): Panel {
-  const { sweeps, runs = [], caption } = plotted;
-  const [result] = sweeps;
-  const isMean = metric === REPORTED_METRICS.latency;
+/** Returns the charts of a series: that of the latency, and with reads also those of the reads and the lag. */
+export function seriesCharts(sweeps: readonly BenchResult[], frame: Omit<PlottedLines, 'parameter' | 'lines'>): Chart[] {
+  const parameter = sweeps[0]?.sweep.parameter;
+  if (parameter === undefined) return [];
   const rows = sweeps.flatMap(rowsInAxisOrder);
-  // The sweeps share an axis, which has numbers only if all their values are numbers.
-  const isNumeric = rows.every(({ x }) => typeof x === 'number');
-  const onAxis = <Point extends Pick<SweptRow, 'x'>>(point: Point): Point => (isNumeric ? point : { ...point, x: `${point.x}` });
-  const labels = sweeps.length === 1 ? [''] : shortLabels(plotted.labels ?? sweeps.map(({ name }) => name), MAX_LABEL);
-  const curveOf = (sweep: BenchResult, index: number, style: ChartCurve['style']): ChartCurve => {
-    const points = rowsInAxisOrder(sweep).flatMap((row) => metricPoint(onAxis(row), metric) ?? []);
-    return { label: labels[index] ?? '', color: lineColor(index), style, points };
+  const isMeasured = (metric: RowMetric): boolean => rows.some((row) => metricPoint(row, metric) !== null);
+  const ofReads = [MEAN, rowMetric('reads_mean'), STALE, rowMetric('lag_max')].filter(isMeasured);
+  const metrics = rows.every(({ reads }) => reads === null) ? [MEAN] : ofReads;
+  const plotted = { ...frame, parameter, lines: sweeps.map((sweep) => ({ label: sweep.name, rows: rowsInAxisOrder(sweep) })) };
+  return metrics.map((metric, index) =>
+    chart(index === 0 ? chartName('quorum') : chartName(parameter, metric), metricPanel(plotted, metric)),
+  );
+}
+
+/** Counts get bars, because a line of equal counts would hide another. */
+export function metricPanel(plotted: PlottedLines, metric: RowMetric, hasBars = metric.unit === 'count'): Panel {
+  const { parameter, runs = [], caption, percentiles = [] } = plotted;
+  const isMean = metric === MEAN;
+  // The lines share an axis, which has numbers only if all their values are numbers.
+  const isNumeric = plotted.lines.every((line) => line.rows.every(({ x }) => typeof x === 'number'));
+  const onAxis = (rows: readonly PlottedRow[]): readonly PlottedRow[] =>
+    isNumeric ? rows : rows.map((row) => ({ ...row, x: `${row.x}` }));
+  const lines = plotted.lines.map((line) => onAxis(line.rows));
+  const rows = isNumeric ? lines.flat().sort((a, b) => Number(a.x) - Number(b.x)) : lines.flat();
+  const names = plotted.lines.map(({ label }) => label);
+  const labels = lines.length === 1 ? [''] : shortLabels(names, MAX_LABEL);
+  const curveOf = (ofLine: readonly PlottedRow[], index: number, style: ChartCurve['style'], shown = metric): ChartCurve => {
+    const label = shown === metric ? (labels[index] ?? '') : `${labels[index]} ${shown.heading}`.trim();
+    return { label, color: lineColor(index), style, points: ofLine.flatMap((row) => metricPoint(row, shown) ?? []) };
   };
-  const strong = sweeps.map((sweep, index) => curveOf(sweep, index, 'strong'));
-  const indexOfPooled = (run: BenchResult): number => sweeps.findIndex(({ name }) => name === run.name);
-  const faint = runs.map((run) => curveOf(run, indexOfPooled(run), 'faint'));
-  const models = isMean && haveOneModel(rows) ? modelCurves(analyseSweep(result).measured.map(onAxis)) : [];
-  const intervals = sweeps.map((sweep) => intervalPoints(sweep, metric, plotted).map(onAxis));
-  // The mark of failed writes is at the bottom of the plot and names no sweep, so it would be ambiguous with several sweeps.
-  const marksFailures = isMean && sweeps.length === 1;
+  const strong = lines.map((line, index) => curveOf(line, index, 'strong'));
+  const thin = isMean ? percentiles.flatMap((shown) => lines.map((line, index) => curveOf(line, index, 'thin', shown))) : [];
+  const faint = runs.map((run) => curveOf(onAxis(rowsInAxisOrder(run)), names.indexOf(run.name), 'faint'));
+  const models = isMean && parameter !== 'load' && haveOneModel(rows) ? modelCurves(withMean(lines[0] ?? [])) : [];
+  const intervals = lines.map((line) => intervalPoints(line, metric, plotted));
+  // The mark of failed writes names no sweep, so it would be ambiguous with several sweeps.
+  const marksFailures = isMean && lines.length === 1;
   const points = strong.flatMap((curve) => curve.points);
   const legend = [
     ...(runs.length > 0 ? ['faint lines: the single runs'] : []),
-    ...(intervals.flat().length > 0 ? ['bars: 95 % interval of the mean'] : []),
+    ...(intervals.flat().length > 0 ? ['whiskers: 95 % interval of the mean'] : []),
     ...(points.some(({ mark }) => mark) ? [`${CAVEAT_MARK} or a hollow point: not reliable`] : []),
-    ...(points.some(({ isOpen }) => isOpen) ? ['△ at least this value'] : []),
+    ...(points.some(({ bound }) => bound) ? ['≥, ≤ or a triangle: only a bound of the true value'] : []),
     ...(marksFailures ? failureLegend({ rows }) : []),
-    ...noteLegend(rows, metric),
   ];
-  const format = valueFormatter(metric);
+  const formatValue = valueFormatter(metric);
   const described = strong.map(({ label, points: ofCurve }) => {
-    const values = ofCurve.map((point) => `${pointText(point, format)} at ${point.x}`);
+    const values = ofCurve.map((point) => `${pointText(point, metric.isLatency ? latencyText : formatValue)} at ${point.x}`);
     return `${label} ${values.length === 0 ? 'not measured' : list(values)}`.trim();
   });
-  const axisRows = isNumeric ? rows.toSorted((a, b) => Number(a.x) - Number(b.x)) : rows.map(onAxis);
+  const plot = { axis: axisTitle(metric), series: [...faint, ...thin, ...models, ...strong], intervals, marksFailures, formatValue };
   return {
-    title: `${metric.title} by ${PARAMETERS[result.sweep.parameter].noun}`,
-    subtitle: legend.length === 0 ? [caption] : [caption, legend.join(' · ')],
+    title: `${metric.title} by ${PARAMETERS[parameter].noun}`,
+    subtitle: legend.length === 0 ? caption : [...caption, legend.join(' · ')],
     alt: `${metric.title}: ${described.join('; ')}.`,
-    draw: linePlot(
-      { result, rows: axisRows },
-      {
-        axis: metric.axis,
-        series: [...faint, ...models, ...strong],
-        intervals,
-        marksFailures,
-        ...(metric.unit === 'count' && { formatValue: String }),
-      },
-    ),
+    draw: (hasBars ? barPlot : sweptPlot)({ rows, result: { sweep: { parameter } } }, plot),
   };
+}
+
+function withMean(rows: readonly SweptRow[]): MeasuredRow[] {
+  return rows.filter((row): row is MeasuredRow => row.avg_latency_ms !== null);
 }
 
 /** Returns true if the delays predict the same latency for all sweeps, as they do in a comparison of engines. */
@@ -123,11 +119,11 @@ function haveOneModel(rows: readonly SweptRow[]): boolean {
   });
 }
 
-/** Returns the 95 % intervals as bars from `y` to `high`. Only the latency and the stale reads have them, the stale reads in percent. */
-function intervalPoints(sweep: BenchResult, metric: ReportedMetric, { staleIntervals }: PlottedSweeps): IntervalPoint[] {
-  if (metric === REPORTED_METRICS.latency) return meanIntervals(analyseSweep(sweep).measured);
-  if (metric !== REPORTED_METRICS.stale) return [];
-  return rowsInAxisOrder(sweep).flatMap(({ row, x }) => {
+/** Returns the 95 % intervals from `y` to `high`. Only the latency and the stale reads have them, the stale reads in percent. */
+function intervalPoints(rows: readonly SweptRow[], metric: RowMetric, { staleIntervals }: PlottedLines): IntervalPoint[] {
+  if (metric === MEAN) return meanIntervals(withMean(rows));
+  if (metric !== STALE) return [];
+  return rows.flatMap(({ row, x }) => {
     const interval = staleIntervals?.get(row);
     return interval == null ? [] : { x, y: 100 * interval[0], high: 100 * interval[1] };
   });

@@ -1,13 +1,16 @@
 /**
- * The charts of stale reads: the fraction of reads at a follower that miss a write, by the time since its acknowledgement or by the quorum.
+ * The charts of stale reads: a metric of the reads at followers, by the time since its acknowledgement or by the quorum.
  *
  * A `StalePoint` counts the reads that were planned `after_ms` after the acknowledgement; `sent_ms` is when they were really sent. Its
  * `share` is the fraction of stale reads, which is null if no read was answered. Its `model` is the fraction that the simulated delays
  * predict.
  */
 import { list } from '../../../lib/text.ts';
+import { percent } from '../../../lib/units.ts';
+import { STALE_SHARE, type StaleMetric } from '../../analysis/metrics/step-metrics.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
-import { ms, numberText, slug } from '../format.ts';
+import { ms } from '../format.ts';
+import { valueText } from '../metric-text.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
 import { type ChartCurve, curveLayers, endLabels, intervalBars, labelsAtEachEnd, namesBeside, type PlotArea } from './curves.ts';
@@ -20,59 +23,64 @@ const LOGARITHMIC_FROM = 25;
 const TICK_GAP = 34;
 /** Horizontal distance from the first point of a line to its name, in px. */
 const NAME_OFFSET = 8;
+/** The axis is this much higher than the values, so that a name has room above the highest one. */
+const NAME_ROOM = 1.06;
 const MAX_LABEL = 32;
 const LEGEND = 'shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes';
 
 type AnsweredPoint = StalePoint & { readonly share: number };
 
-/** A point with the name of its line, its position on the horizontal axis, and this position in words. */
-type PlacedPoint = AnsweredPoint & { readonly label: string; readonly x: number; readonly place: string };
+/** A point with the name of its line, its position on both axes, and the horizontal one in words. */
+type PlacedPoint = StalePoint & { readonly label: string; readonly x: number; readonly y: number; readonly place: string };
 
 interface LabelledReads {
   readonly reads: StaleReads;
   readonly label: string;
 }
 
-interface StaleChartOptions {
-  readonly title: string;
+interface StaleChartFrame {
+  readonly metric: StaleMetric;
   readonly cluster: string;
+}
+
+interface StaleChartOptions extends StaleChartFrame {
+  readonly title: string;
   readonly axis: (points: readonly PlacedPoint[], width: number) => ChartSpec;
   /** Draws the names of the lines. */
   readonly names: typeof endLabels;
 }
 
-/** Returns the chart of one `stale-reads` step. Its title states the result. */
-export function staleReadsChart(reads: StaleReads, cluster: string): Chart | null {
-  const frame = { title: staleFinding(reads), cluster, axis: timeAxis, names: endLabels };
-  return fractionsChart(`${slug(reads.name)}-stale-reads`, byTime({ reads, label: '' }), frame);
-}
-
-/** Returns a line for each step, by the time after the acknowledgement. */
-export function staleCurvesChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
-  const title = 'Stale reads by the time after the acknowledgement';
-  // The lines differ at their beginning, and meet at zero. So their names stand there.
-  return fractionsChart('stale-reads', steps.flatMap(byTime), { title, cluster, axis: timeAxis, names: namesAbove });
+/** Returns a line for each step, by the time after the acknowledgement. The title of a single line of stale reads states its result. */
+export function staleCurvesChart(name: string, steps: readonly LabelledReads[], frame: StaleChartFrame): Chart | null {
+  const points = placed(steps, frame, (point) => ({ x: point.sent_ms, place: `${point.after_ms} ms` }));
+  const only = steps.length === 1 ? steps[0] : undefined;
+  const title =
+    only && frame.metric === STALE_SHARE ? staleFinding(only.reads) : `${frame.metric.title} by the time after the acknowledgement`;
+  // Several lines differ at their beginning, and meet at zero. So their names stand there.
+  return curvesChart(name, points, { ...frame, title, axis: timeAxis, names: only ? endLabels : namesAbove });
 }
 
 /** Returns a chart by the quorum, for steps that read at a single time after the ack. Steps with the same label share a line. */
-export function staleByQuorumChart(steps: readonly LabelledReads[], cluster: string): Chart | null {
-  const points = steps.flatMap(byQuorum).sort((a, b) => a.x - b.x);
+export function staleByQuorumChart(name: string, steps: readonly LabelledReads[], frame: StaleChartFrame): Chart | null {
+  const points = placed(steps, frame, (_, { quorum }) => ({ x: quorum, place: `quorum ${quorum}` })).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
-  const title = `Stale reads ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
-  return fractionsChart('stale-reads', points, {
-    title,
-    cluster,
-    axis: (_, width) => quorumAxis(quorums, width).encoding,
-    names: labelsAtEachEnd,
-  });
+  const title = `${frame.metric.title} ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
+  return curvesChart(name, points, { ...frame, title, axis: (_, width) => quorumAxis(quorums, width).encoding, names: labelsAtEachEnd });
 }
 
-function byTime({ reads, label }: LabelledReads): PlacedPoint[] {
-  return pointsWithResponses(reads).map((point) => ({ ...point, label, x: point.sent_ms, place: `${point.after_ms} ms` }));
-}
-
-function byQuorum({ reads, label }: LabelledReads): PlacedPoint[] {
-  return pointsWithResponses(reads).map((point) => ({ ...point, label, x: reads.quorum, place: `quorum ${reads.quorum}` }));
+function placed(
+  steps: readonly LabelledReads[],
+  { metric }: StaleChartFrame,
+  placeOf: (point: StalePoint, reads: StaleReads) => Pick<PlacedPoint, 'x' | 'place'>,
+): PlacedPoint[] {
+  return steps.flatMap(({ reads, label }) =>
+    reads.points
+      .toSorted((a, b) => a.sent_ms - b.sent_ms)
+      .flatMap((point) => {
+        const y = metric.value({ ...reads, ...point }, 0);
+        return typeof y === 'number' ? { ...point, ...placeOf(point, reads), label, y } : [];
+      }),
+  );
 }
 
 function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
@@ -80,7 +88,11 @@ function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
 }
 
 /** Draws a line for each label. Only a single line has room for its model and its intervals. Returns null if no read was answered. */
-function fractionsChart(name: string, points: readonly PlacedPoint[], { title, cluster, axis, names }: StaleChartOptions): Chart | null {
+function curvesChart(
+  name: string,
+  points: readonly PlacedPoint[],
+  { metric, title, cluster, axis, names }: StaleChartOptions,
+): Chart | null {
   if (points.length === 0) return null;
   const byLabel = [...Map.groupBy(points, ({ label }) => label || 'measured')];
   const labels = shortLabels(
@@ -88,38 +100,36 @@ function fractionsChart(name: string, points: readonly PlacedPoint[], { title, c
     MAX_LABEL,
   );
   const measured = byLabel.map(([, ofLabel], index): ChartCurve => {
-    const fractions = ofLabel.map(({ x, share }) => ({ x, y: share }));
-    return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: fractions };
+    return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: ofLabel.map(({ x, y }) => ({ x, y })) };
   });
   // The points that get their model and their interval.
-  const detailed = measured.length === 1 ? points : [];
+  const detailed = measured.length === 1 && metric === STALE_SHARE ? points : [];
   const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
   const intervals = detailed.flatMap(({ x, ci95 }) => (ci95 === null ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
   const series: ChartCurve[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
-  const highest = Math.max(...points.flatMap((point) => [point.share, point.ci95?.[1] ?? 0, point.model ?? 0]));
-  const top = Math.min(1, roundUp(highest));
-  // The data of all curves name their vertical field `ms`, even if it is a fraction, as here.
-  const y = onAxis('y', [0, top], { title: 'reads that missed the write', format: '~%', tickCount: 5, ...UPRIGHT_TITLE });
+  const highest = Math.max(...[...points, ...predicted].map((point) => point.y), ...intervals.map(({ high }) => high));
+  const isFraction = metric.unit === 'share';
+  const top = Math.min(isFraction ? 1 : Infinity, roundUp(NAME_ROOM * highest));
+  const y = onAxis('y', [0, top], {
+    title: metric.axis ?? metric.title.toLowerCase(),
+    format: isFraction ? '~%' : '~f',
+    tickCount: 5,
+    ...UPRIGHT_TITLE,
+  });
+  const formatValue = (value: number): string => valueText(metric, { value });
   const xValues = points.map(({ x }) => x);
-  const described = byLabel.map(([label, ofLabel]) => `${label}: ${ofLabel.map(describePoint).join(', ')}`);
+  const described = byLabel.map(
+    ([label, ofLabel]) => `${label}: ${ofLabel.map((point) => `${formatValue(point.y)} at ${point.place}`).join(', ')}`,
+  );
   return chart(name, {
     title,
     subtitle: detailed.length === 0 ? [cluster] : [cluster, LEGEND],
     alt: `${title}. ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: axis(points, width), y },
-      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, xValues, formatValue: fractionText })],
+      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, xValues, formatValue })],
     }),
   });
-}
-
-function describePoint({ share, place }: PlacedPoint): string {
-  return `${fractionText(share)} at ${place}`;
-}
-
-/** Has the same digits as the tables. */
-function fractionText(share: number): string {
-  return `${numberText(share * 100)} %`;
 }
 
 /** Draws the name of each line just above its first point, or just below it if the point is at the top of the plot. */
@@ -146,16 +156,16 @@ function staleFinding(reads: StaleReads): string {
   if (freshFrom === first) return `No read at ${place} missed the write`;
 
   const start =
-    `${fractionText(first.share)} of the reads at ${place} miss the write ` +
+    `${percent(first.share)} of the reads at ${place} miss the write ` +
     `${first.after_ms === 0 ? 'right' : ms(first.after_ms)} after its ack`;
   if (freshFrom !== undefined) return `${start}, none from ${ms(freshFrom.after_ms)} on`;
 
   const last = points.at(-1) ?? first;
-  return first === last ? start : `${start}, and still ${fractionText(last.share)} after ${ms(last.after_ms)}`;
+  return first === last ? start : `${start}, and still ${percent(last.share)} after ${ms(last.after_ms)}`;
 }
 
 /** The axis has ticks at the times that the scenario asked for, as far as there is room for their labels. */
-function timeAxis(points: readonly AnsweredPoint[], width: number): ChartSpec {
+function timeAxis(points: readonly StalePoint[], width: number): ChartSpec {
   // The last time is a divisor below, so it must not be 0.
   const lastMs = Math.max(...points.map((point) => point.sent_ms), 1e-3);
   const positiveTimes = points.map((point) => point.after_ms).filter((time) => time > 0);

@@ -3,16 +3,15 @@
  *
  * `x` is the swept value of a row: a number, or a text such as `0-100`. The `pitch` is the distance between two neighbouring values in px.
  */
-import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import { type ChartSpec, SIZE, wrapToWidth } from './chart.ts';
 import { areApart, centredBox, keepLabelsThatFit, LABEL_HEIGHT, type LabelBox, labelWidth } from './label-room.ts';
 import { shortLabels } from './short-labels.ts';
 
 /** The part of `SweepFacts` that an axis needs. */
-interface Swept {
-  readonly rows: readonly Pick<SweptRow, 'x'>[];
-  readonly result: { readonly sweep: { readonly parameter: Parameter } };
+export interface Swept<Row = Pick<SweptRow, 'x'>> {
+  readonly rows: readonly Row[];
+  readonly result: { readonly sweep: { readonly parameter: keyof typeof PARAMETERS } };
 }
 
 type AxisValue = SweptRow['x'];
@@ -21,6 +20,8 @@ export interface SweptAxis {
   readonly encoding: ChartSpec;
   /** Returns the distance of a value from the left edge of the plot, in px. */
   readonly toPx: (value: AxisValue) => number;
+  /** True if its labels are slanted, and so need more height. */
+  readonly isSlanted?: boolean;
 }
 
 /** A scale does not suit the values if their smallest gap is less than this fraction of the mean gap. */
@@ -70,9 +71,8 @@ export function quorumAxis(quorums: readonly number[], width: number): SweptAxis
 /** Returns an axis with a band for each value, for bar charts. */
 export function sweptBands({ rows, result }: Swept, width: number): SweptAxis {
   const { parameter } = result.sweep;
-  const title = parameter === 'quorum' ? 'write quorum k' : wrapToWidth(PARAMETERS[parameter].axis, width, TITLE_SIZE);
-  const values = rows.map(({ x }) => x);
-  return sideBySide(values, { padding: 0 }, title, width);
+  const title = wrapToWidth(PARAMETERS[parameter].axis, width + TITLE_BEYOND, TITLE_SIZE);
+  return sideBySide([...new Set(rows.map(({ x }) => x))], { type: 'band', padding: 0 }, title, width);
 }
 
 function ascending(numbers: readonly number[]): number[] {
@@ -129,7 +129,8 @@ function sideBySide(domain: readonly AxisValue[], scale: ChartSpec, title: strin
   const pitch = width / Math.max(1, domain.length);
   const toPx = (value: AxisValue): number => (domain.indexOf(value) + 0.5) * pitch;
   const labels = domain.every((value) => typeof value === 'number') ? numberLabels(domain, toPx) : textLabels(domain, toPx, pitch);
-  return { encoding: { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } }, toPx };
+  const encoding = { field: 'x', type: 'ordinal', sort: null, scale: { ...scale, domain }, axis: { ...labels, title } };
+  return { encoding, toPx, isSlanted: labels['labelAngle'] !== 0 };
 }
 
 function numberLabels(values: readonly number[], toPx: SweptAxis['toPx']): ChartSpec {

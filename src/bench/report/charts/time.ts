@@ -11,7 +11,7 @@ import type { LossCount } from '../../analysis/schemas/result-schema.ts';
 import { lostClause, ms } from '../format.ts';
 import type { RawRequest as TimePoint } from '../input.ts';
 import { roundUp, ticksTo } from './axes.ts';
-import { type Chart, type ChartSpec, COLOR, COLORS, onAxis, stackViews, TEXT, UPRIGHT_TITLE } from './chart.ts';
+import { type Chart, type ChartSpec, COLOR, COLORS, onAxis, stackedChart, TEXT, UPRIGHT_TITLE } from './chart.ts';
 import { markStrip, marksInOrder, type TimeScale } from './time-marks.ts';
 
 /** Sizes in px. */
@@ -48,7 +48,7 @@ export function timeChart(result: Run, points: readonly TimePoint[]): Chart | nu
     height,
     spec: { layer: [...lines, ...layer], encoding: { x: timeAxis(scale, i === panels.length - 1) } },
   }));
-  return { name: 'time', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, strip === null ? views : [strip, ...views]) };
+  return stackedChart({ name: 'time', title, subtitle: [subtitle], alt }, WIDTH, strip === null ? views : [strip, ...views]);
 }
 
 /**
@@ -86,6 +86,8 @@ interface PanelOptions {
   readonly most?: number;
   /** Gives each successful request the colour of its node. */
   readonly colorOf?: ((node: string) => string) | undefined;
+  /** The writes among the points that were lost. Each gets a ring. */
+  readonly lost?: readonly TimePoint[];
 }
 
 /** Draws the latencies, and above the end of their axis the failed requests. */
@@ -95,7 +97,7 @@ export function requestsPanel(
   axis: LatencyAxis,
   options: PanelOptions = {},
 ): RequestsPanel {
-  const { most = MAX_POINTS, colorOf } = options;
+  const { most = MAX_POINTS, colorOf, lost = [] } = options;
   const { height } = axis;
   const title = axis.title === null ? null : addScaleRemark(axis.title, axis);
   const successful = points.filter((point) => point.ok);
@@ -140,8 +142,15 @@ export function requestsPanel(
       encoding: { y, ...TEXT },
     },
   ];
+  const yOf = (point: TimePoint) => (point.ok ? point.latency_ms : failedRowY);
+  const shownLost = thinOut(lost, (point) => [xOf(point), axis.toFraction(yOf(point)) * height], most);
+  const rings = {
+    data: { values: shownLost.map((point) => toPosition(point, yOf(point))) },
+    mark: { type: 'point', color: COLORS.bad, opacity: 1, strokeWidth: 1.5, size: 70 },
+    encoding: { y },
+  };
   const isThinned = shownSuccessful.length < successful.length || shownFailed.length < failed.length;
-  return { height, isThinned, layer: triangles === undefined ? layer : [...layer, unreplicated] };
+  return { height, isThinned, layer: [...layer, ...(triangles ? [unreplicated] : []), ...(lost.length > 0 ? [rings] : [])] };
 }
 
 export interface LatencyAxis {

@@ -16,6 +16,7 @@ import {
 } from '../../analysis/quorums/recommendation.ts';
 import type { BenchResult, QuorumTradeoffs, Row } from '../../analysis/schemas/result-schema.ts';
 import type { Headline } from '../document.ts';
+import { latencyText } from '../format.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { explainChoice, explainObstacle } from './advice.ts';
 
@@ -117,14 +118,30 @@ function choiceText(answer: QuorumTradeoffs, { chosen, alike }: Recommendation, 
 
 /** Names the follower that makes one quorum far slower than the one before, as with means of 10, 12 and 400 ms at quorums 1 to 3. */
 export function explainSlowFollower(answer: QuorumTradeoffs | undefined): string[] {
+  const step = outstandingStep(answer);
+  if (step === undefined) return [];
+  return [
+    `At quorum ${step.quorum}, ${step.quorum === answer?.followers ? 'every write' : 'a write usually'} waits for ${step.waits_for}.`,
+  ];
+}
+
+/** Explains the jump that a slow follower causes; null without one. */
+export function explainJump(answer: QuorumTradeoffs | undefined): string | null {
+  const step = outstandingStep(answer);
+  if (step === undefined) return null;
+  const { quorum, waits_for: follower, more } = step;
+  return `Up to quorum ${more.than}, faster followers than ${follower} are enough. Quorum ${quorum} also needs ${follower}, so the mean jumps by ${latencyText(more.ms)}.`;
+}
+
+function outstandingStep(answer: QuorumTradeoffs | undefined): QuorumStep | undefined {
   // With a single follower, it is obvious which one a write waits for.
-  if (answer === undefined || answer.followers === 1) return [];
+  if (answer === undefined || answer.followers === 1) return undefined;
   const steps = answer.quorums.filter((quorum): quorum is QuorumStep => quorum.more !== null);
   const [largest, secondLargest] = steps.toSorted((a, b) => b.more.ms - a.more.ms);
   // `waits_for` is the one slow follower that this quorum waits for. It is null if that is another follower for each write.
-  if (largest === undefined || largest.waits_for == null || !isSlower(largest)) return [];
+  if (largest === undefined || largest.waits_for == null || !isSlower(largest)) return undefined;
   const isOutstanding = secondLargest === undefined || largest.more.ms > OUTSTANDING_INCREASE * secondLargest.more.ms;
-  return isOutstanding ? [`At quorum ${largest.quorum}, a write usually waits for ${largest.waits_for}.`] : [];
+  return isOutstanding ? largest : undefined;
 }
 
 /** Says whether the quorum protects against the failure of the leader's zone. Returns an empty text for a cluster without zones. */

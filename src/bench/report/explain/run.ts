@@ -5,6 +5,7 @@ import { analyseSweep, type SweepFacts } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
 import { explainQuorumZero, explainReplication, explainRise } from './latency.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from './model.ts';
+import { explainJump } from './recommendation.ts';
 
 /** Longest list in a sentence. The tables have all entries. */
 const MAX_LISTED = 3;
@@ -28,9 +29,9 @@ function explainSkippedSteps({ steps }: RunResult): string | null {
   return `The run ended early: ${skipped} of ${count(steps.length, 'step')} never began.`;
 }
 
-/** Returns the sentences that explain why the latency of a sweep rises, and why it differs from the model. */
+/** Returns the sentences that explain why the latency of a sweep rises, and why it jumps or else differs from the model. */
 export function explainLatency(sweep: BenchResult): readonly string[] {
-  return applyExplanations(sweep, [explainRise, explainOverhead]);
+  return applyExplanations(sweep, [explainRise, (facts) => explainJump(sweep.answer) ?? explainOverhead(facts)]);
 }
 
 /** Returns what the tables of a sweep do not show. */

@@ -6,9 +6,8 @@
  * columns.
  */
 import type { Bound } from '../../analysis/metrics/bound.ts';
-import type { RowEvidence, RowMetric } from '../../analysis/metrics/row-metric.ts';
-import { ROW_METRICS } from '../../analysis/metrics/row-metrics.ts';
-import { termNamed } from '../../analysis/metrics/threshold.ts';
+import { plainValue, type RowEvidence, type RowMetric, storedEvidence } from '../../analysis/metrics/row-metric.ts';
+import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { followersWith } from '../../analysis/rows/row-values.ts';
 import type { LossCount, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
@@ -23,11 +22,7 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   ...metrics('n', 'ok', 'failed', 'mean'),
   { column: 'ci95_low_ms', value: ({ row }) => notBelowZero(row.ci95_ms)?.[0] ?? null },
   { column: 'ci95_high_ms', value: ({ row }) => row.ci95_ms?.[1] ?? null },
-  ...metrics('median'),
-  { column: 'p95_latency_ms', value: ({ row }) => row.p95_latency_ms },
-  { column: 'p99_latency_ms', value: ({ row }) => row.p99_latency_ms },
-  { column: 'p999_latency_ms', value: ({ row }) => row.p999_latency_ms ?? null },
-  ...metrics('max', 'rate', 'model', 'floor', 'overhead', 'overhead_p99', 'replication'),
+  ...metrics('median', 'p95', 'p99', 'p99.9', 'max', 'rate', 'model', 'floor', 'overhead', 'overhead_p99', 'replication'),
   { column: 'replication_median_ms', value: ({ row }) => row.replication_ms?.median ?? null },
   ...metrics('replication_p95'),
   { column: 'replication_p99_ms', value: ({ row }) => row.replication_ms?.p99 ?? null },
@@ -112,7 +107,7 @@ function followersColumn(status: 'lag' | 'mismatch'): CsvColumn {
 }
 
 function metrics(...names: readonly string[]): CsvColumn[] {
-  return names.flatMap((name) => termNamed(ROW_METRICS, name) ?? []);
+  return names.map(rowMetric);
 }
 
 export function csvCells(columns: readonly CsvColumn[], row: Row): FlatRow {
@@ -122,12 +117,5 @@ export function csvCells(columns: readonly CsvColumn[], row: Row): FlatRow {
 /** A bound is written as its number. The columns `lower_bounds` and `upper_bounds` name it. */
 function csvCell({ value }: CsvColumn, evidence: RowEvidence): FlatRow[string] {
   // The second argument matters only to a metric with a parameter, such as the 95 of `p(95)`. No column has a parameter.
-  const cell = value(evidence, 0);
-  if (typeof cell !== 'object' || cell === null) return cell;
-  return 'atLeast' in cell ? cell.atLeast : cell.word;
-}
-
-/** Metrics are read from a row and its single requests. A stored row has no single requests, so these lists are empty. */
-function storedEvidence(row: Row): RowEvidence {
-  return { row, latencies: [], atLastAck: [], settled: [], endedWithoutLeader: row.load.ended_without_leader };
+  return plainValue(value(evidence, 0));
 }

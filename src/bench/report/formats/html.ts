@@ -55,10 +55,10 @@ export function figureElement(svg: string, name: string, alt: string): string {
 }
 
 /** Returns a picture below its title, which is text of the page. */
-export function titledFigure(svg: string, { name, title, subtitle, alt }: Picture): string {
+export function titledFigure(svg: string, { name, title, subtitle, alt, isWide }: Picture): string {
   const small = subtitle.map((line) => `<span>${escapeHtml(line)}</span>`).join('');
   const caption = `<figcaption>${escapeHtml(title)}${small}</figcaption>`;
-  return `<figure id="figure-${name}">${caption}<div role="img" aria-label="${escapeHtml(alt)}">${inline(svg, name)}</div></figure>`;
+  return `<figure id="figure-${name}">${caption}<div role="img"${isWide ? ' tabindex="0"' : ''} aria-label="${escapeHtml(alt)}">${inline(svg, name)}</div></figure>`;
 }
 
 /**
@@ -86,8 +86,10 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
   const phoneClasses = columns.map(({ isBrief }, i) => (hasBrief && !isBrief && !labels.includes(i) ? ['minor'] : []));
   const head = columns.map(({ heading, unit, isNumber }, i) => {
     const classes = classAttribute([...(isNumber ? ['number'] : []), ...(phoneClasses[i] ?? [])]);
-    const unitText = unit === '' || unit.startsWith('/') ? unit : ` <span class="unit">${unit}</span>`;
-    return `<th scope="col"${classes}>${escapeHtml(heading)}${unitText}</th>`;
+    const isJoined = unit === '' || unit.startsWith('/');
+    // Firefox would break a line after the slash of `writes/s`.
+    const text = escapeHtml(isJoined ? heading + unit : heading).replace(/\w{1,40}\/s$/, '<span class="word">$&</span>');
+    return `<th scope="col"${classes}>${text}${isJoined ? '' : ` <span class="unit">${unit}</span>`}</th>`;
   });
   const headings = columns.map((column) => escapeHtml(headingOf(column)));
   const body = rows.map((row, index) => {
@@ -127,11 +129,12 @@ const LONG_WORD = /\S{15}/;
 /** A number with its unit in a column of text, like `124 ms`, which stays on one line. */
 const VALUE = /^\S{0,20}\d \S{1,3}$/;
 
-function cellClasses(cell: string, { isNumber, isWrapped, badRows }: TableColumn, row: number): string[] {
+function cellClasses(cell: string, { isNumber, isWrapped, badRows, indentedRows }: TableColumn, row: number): string[] {
   const classes: string[] = [];
   if (isNumber) classes.push('number');
   else if (VALUE.test(cell)) classes.push('value');
   if (badRows?.includes(row)) classes.push('bad');
+  if (indentedRows?.includes(row)) classes.push('indented');
   if (isWrapped) classes.push('items');
   if (cell.length > MAX_UNWRAPPED_LENGTH) classes.push('long');
   if (LONG_WORD.test(cell)) classes.push('unbroken');
@@ -194,6 +197,8 @@ th .unit { display: block; font-weight: 400; }
 tbody th, td { vertical-align: top; }
 .chosen td { background: var(--chosen); font-weight: 700; }
 .number { text-align: right; }
+.word { white-space: nowrap; }
+table td.indented { padding-left: 1.5em; }
 .long { white-space: normal; min-width: 16rem; }
 .items { white-space: normal; min-width: 0; }
 .dense { font-size: .74rem; }
@@ -240,6 +245,7 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   h1, h2, p, dd { overflow-wrap: anywhere; }
   figure { margin-inline: -.4rem; padding: .2rem; overflow-x: auto; }
   figure svg { max-width: none; }
+  .scrolls figure > div { overflow-x: auto; }
   :is(.scrolls, .timeline) figure::after { content: 'Scroll sideways to see the whole chart.'; position: sticky; left: 0; font: .78rem system-ui, sans-serif; color: var(--quiet); }
   .timeline figure { margin-inline: 0; }
   .figures figure { margin-inline: -.4rem; padding: .6rem .4rem; }

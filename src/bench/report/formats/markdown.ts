@@ -58,8 +58,10 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
       return [markdownText(block.text)];
     case 'list':
       return [...heading(block.title), block.lines.map(({ text }) => `- ${markdownText(text)}`).join('\n')];
-    case 'table':
-      return [...heading(block.isTitleShown ? block.title : undefined), markdownTable(block.table, isWide)];
+    case 'table': {
+      const subtitle = block.subtitle?.map(markdownText) ?? [];
+      return [...heading(block.isTitleShown ? block.title : undefined), ...subtitle, markdownTable(block.table, isWide)];
+    }
     case 'configuration':
       return [...heading(block.title), markdownTable(block.table, isWide)];
     case 'chart':
@@ -81,6 +83,8 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
 export function markdownTable(table: Table, isWide: boolean): string {
   const { columns, rows, notes } = isWide ? table : mainColumns(table);
   const headings = columns.map((column) => markdownText(headingOf(column)));
-  const cells = rows.map((row) => row.map(markdownText));
+  const cells = rows.map((row, index) =>
+    row.map((cell, i) => (columns[i]?.indentedRows?.includes(index) ? `&emsp;${markdownText(cell.trimStart())}` : markdownText(cell))),
+  );
   return [markdownRows(headings, cells, (column) => columns[column]?.isNumber === true), ...notes.map(markdownText)].join('\n\n');
 }

@@ -2,7 +2,7 @@
  * Lays out a report as one web page.
  *
  * The page has the headline, the parts (each answers one question about a sweep), the summary, and then folded sections. A chart has
- * variants for the page: `large` for a wide screen, and `onPage`, which is one small picture for each of its panels. The `answer` of a
+ * variants for the page: `large` for a wide screen, and `onPage` for any other place. The `answer` of a
  * table is the note that states its result.
  */
 import type { Chart, Picture } from '../charts/chart.ts';
@@ -99,8 +99,10 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
       return paragraph(block.text);
     case 'list':
       return `${heading(block.title)}<ul class="lines">${block.lines.map(listItem).join('')}</ul>`;
-    case 'table':
-      return heading(block.isTitleShown ? block.title : undefined) + table(mainColumns(block.table), block.title);
+    case 'table': {
+      const subtitle = (block.subtitle ?? []).map((line) => paragraph(line, 'small')).join('');
+      return heading(block.isTitleShown ? block.title : undefined) + subtitle + table(mainColumns(block.table), block.title);
+    }
     case 'configuration':
       return heading(block.title) + table(block.table, block.title);
     case 'chart':
@@ -136,20 +138,21 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boo
   };
 
   const wide = figureHtml(large);
-  const narrow = figureHtml(mainChart.onPage?.[0]);
+  const narrow = figureHtml(mainChart.onPage);
   if (!wide || !narrow) return sectionChart(block, pictures);
   // The first line of a subtitle is the workload, which is text of the page already.
   const legend = (large?.subtitle ?? []).slice(1).map((line) => paragraph(line, 'small legend'));
   return `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>${legend.join('')}`;
 }
 
-/** Returns the small pictures of a chart's panels. A chart without them is shown whole, in a frame that a phone can scroll. */
-function sectionChart({ chart: { name, alt, onPage = [] } }: ChartBlock, pictures: Pictures): string {
-  const small = onPage.flatMap((picture) => {
-    const svg = pictures.get(picture.name);
-    return svg === undefined ? [] : [titledFigure(svg, picture)];
+/** Returns the small pictures of a chart or of its panels. A chart over time is shown in a frame that a phone can scroll. */
+function sectionChart({ chart }: ChartBlock, pictures: Pictures): string {
+  // The first line of a panel's subtitle is the workload, which is text of the page already.
+  const figures = (chart.panels ?? [chart]).flatMap(({ onPage }) => {
+    const svg = onPage && pictures.get(onPage.name);
+    return onPage === undefined || svg === undefined
+      ? []
+      : [titledFigure(svg, chart.panels ? { ...onPage, subtitle: onPage.subtitle.slice(1) } : onPage)];
   });
-  if (small.length > 0) return `<div class="figures">${small.join('\n')}</div>`;
-  const svg = pictures.get(name);
-  return svg === undefined ? '' : `<div class="scrolls">${figureElement(svg, name, alt)}</div>`;
+  return figures.length === 0 ? '' : `<div class="${chart.onPage?.isWide ? 'scrolls' : 'figures'}">${figures.join('\n')}</div>`;
 }

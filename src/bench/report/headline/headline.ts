@@ -1,12 +1,13 @@
 /**
- * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, the outages, the
- * latency of each steady sweep of the quorum, and the totals of failed and stale requests. It compares nothing else, because the data do
- * not say which comparison the user wants.
+ * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, and then the
+ * first metric that the file names. If it names none, these follow instead: the outages, the latency of each steady sweep of the quorum,
+ * and the failed and stale requests.
  */
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
+import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isCompared } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, ParityColumn } from '../../analysis/schemas/result-schema.ts';
 import { isScenario } from '../classify.ts';
@@ -17,11 +18,13 @@ import { explainSteps } from '../explain/run.ts';
 import { hasWrites } from '../loads/exposure.ts';
 import { distinctSweeps, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
+import { explainStaleSteps } from '../loads/stale-reads.ts';
 import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
+import { explainMetric } from './by-row.ts';
 import { explainOutages } from './outages.ts';
-import { explainNoFailures, explainTotals } from './totals.ts';
+import { explainNoFailures, explainRequests, valuesOfLoads } from './requests.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
@@ -32,15 +35,13 @@ export function loadsHeadline(run: Run): Headline {
   const loads = labelledLoads(run);
   const failures = failureOf(run);
   const claim = failures.length === 0 && run.shows !== undefined && mayShowClaim(run) ? [run.shows] : [];
-  const facts = [
-    ...failures,
-    ...lossSentences(run, loads),
-    ...claim,
-    ...explainOutages(loads),
-    ...explainUnknownLosses(run, loads),
-    ...explainQuorumSweeps(run, loads),
-    ...explainTotals(run),
-  ];
+  const losses = lossSentences(run, loads);
+  const [first] = run.metrics ?? [];
+  const results =
+    first === undefined
+      ? [...explainOutages(loads), ...explainUnknownLosses(run, loads), ...explainQuorumSweeps(run, loads), ...explainRequests(run)]
+      : explainFirstMetric(first, run, loads, losses.length > 0);
+  const facts = [...failures, ...losses, ...claim, ...results];
   const headline = headlineFrom(facts.length > 0 ? facts : explainUneventfulRun(run));
   return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
 }
@@ -55,13 +56,28 @@ export function explainLossesAndOutages(run: Run, loads: LabelledLoads): string[
   return [...lossSentences(run, loads), ...explainOutages(loads), ...explainUnknownLosses(run, loads)];
 }
 
-function explainQuorumSweeps(run: Run, loads: LabelledLoads): string[] {
-  const sweeps = distinctSweeps(loads).filter((sweep) => {
+/** The lost writes, and the mean in a steady sweep of the quorum, have their own sentences. */
+function explainFirstMetric(name: string, run: Run, loads: LabelledLoads, hasLosses: boolean): string[] {
+  const metric = findRowMetric(name);
+  const ofSteps = explainStaleSteps(run, name);
+  if (metric === undefined || (metric === rowMetric('lost') && hasLosses)) return ofSteps;
+  if (metric !== rowMetric('mean')) return [...explainMetric(metric, valuesOfLoads(metric, loads)), ...ofSteps];
+  const sweeps = steadyQuorumSweeps(run, loads);
+  const others = loads.filter(({ sweep }) => !sweeps.includes(sweep));
+  return [...explainQuorumSweeps(run, loads), ...explainMetric(metric, valuesOfLoads(metric, others))];
+}
+
+function steadyQuorumSweeps(run: Run, loads: LabelledLoads): BenchResult[] {
+  return distinctSweeps(loads).filter((sweep) => {
     const ofSweep = loads.filter((load) => load.sweep === sweep);
     if (sweep.sweep.parameter !== 'quorum' || !ofSweep.some(hasWrites)) return false;
     // A benchmark is a sweep even with one quorum, and plans no event.
     return !isScenario(run) || (hasCurve(sweep) && ofSweep.every(isSteady));
   });
+}
+
+function explainQuorumSweeps(run: Run, loads: LabelledLoads): string[] {
+  const sweeps = steadyQuorumSweeps(run, loads);
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
   const placeOf = ({ name, step, sweep }: BenchResult): string =>
     run.compares_engines ? `on ${name}` : whereClause({ step: hasSeveralSteps ? step : '', swept: sweep.fixed ?? {} }).trim();

@@ -5,7 +5,7 @@
  */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { durationText, rangeText } from '../format.ts';
+import { ms, msRange } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
 
 /** A sentence gives the range of more outages than this. The table has each of them. */
@@ -54,15 +54,14 @@ function describeUnended(outages: readonly ShownOutage[], loadCount: number): st
 function describeEnded(outages: readonly ShownOutage[], loadCount: number): string {
   if (outages.length > MAX_OUTAGES) return summariseEnded(outages, loadCount);
   const time = commonTime(outages);
-  const lengths = outages.map((outage) => joinWords([durationText(outage.ms), describeRow(outage), time === '' ? outage.when : '']));
+  const lengths = outages.map((outage) => joinWords([ms(outage.ms), describeRow(outage), time === '' ? outage.when : '']));
   const subject = outages.length === 1 ? 'an outage of writes' : 'outages of writes';
   return joinWords([subject, time, 'lasted', list(lengths)]);
 }
 
 /** Returns a clause like `each of the 4 loads had an outage of 2.8 to 3.2 s`. */
 function summariseEnded(outages: readonly ShownOutage[], loadCount: number): string {
-  const lengthsMs = outages.map(({ ms }) => ms);
-  const range = rangeText(durationText(Math.min(...lengthsMs)), durationText(Math.max(...lengthsMs)));
+  const range = msRange(outages.map((outage) => outage.ms));
   if (loadCount === 1) return `writes had ${count(outages.length, 'outage')} of ${range}`;
   const affected = new Set(outages.map(({ load }) => load)).size;
   const subject = affected === loadCount ? `each of the ${loadCount} loads` : `${affected} of ${loadCount} loads`;

@@ -9,6 +9,7 @@ import { driveCacheCaveat, traitsOf } from '../../../databases/traits.ts';
 import { capitalised, list } from '../../../lib/text.ts';
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
+import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts, sweepCaption, titleWithCluster } from '../captions.ts';
@@ -32,7 +33,7 @@ import { explainLossesAndOutages, loadsHeadline } from '../headline/headline.ts'
 import type { RunInput } from '../input.ts';
 import { isFault, labelledLoads } from '../loads/labels.ts';
 import { loadCharts } from '../loads/load-charts.ts';
-import { loadTable, phasesTable } from '../loads/load-table.ts';
+import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
 import { outageTable } from '../loads/outage-table.ts';
 import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
@@ -108,8 +109,15 @@ function scenarioBody(input: RunInput): ReportBody {
   const { scenario, why, verdict } = result;
   const loads = labelledLoads(result);
   const sweep = findLoneSweep(result);
-  const table = loadTable(result, ['reads', 'increase'], [...distortionNotes(result), ...notableResponses(result)]);
-  const { parts, summary, sections } = layOut(input, table, sweep?.sweep.parameter === 'quorum' && hasCurve(sweep) ? sweep : undefined);
+  const legend = [...distortionNotes(result), ...notableResponses(result)];
+  const isAboutLatency = findRowMetric(result.metrics?.[0] ?? 'mean') === rowMetric('mean');
+  const explained = isAboutLatency && sweep?.sweep.parameter === 'quorum' && hasCurve(sweep) ? sweep : undefined;
+  const { parts, summary, sections } = layOut(
+    input,
+    loadTable(result, ['reads', 'increase'], legend),
+    explained,
+    namedTable(result, legend),
+  );
   // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
   // replaces the headline with that finding, so the summary names them instead.
   const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
@@ -146,31 +154,36 @@ function findLoneSweep(result: RunResult): BenchResult | undefined {
 /**
  * Arranges what all these reports have: the table, the charts, the parity, and the details of each sweep.
  * @param explained the sweep that gets a part for each question of the lab assignment
+ * @param named the table of the scenario's `metrics`. What these leave out goes into the details
  */
 function layOut(
   input: RunInput,
   table: TitledTable | null,
   explained: BenchResult | undefined,
+  named: TitledTable | null = null,
 ): Required<Pick<ReportBody, 'parts' | 'summary' | 'sections'>> {
   const { result } = input;
-  const charts = chartBlocks(...loadCharts(input));
+  const { main, others } = loadCharts(input);
+  const charts = chartBlocks(...main);
+  // No column that the scenario names is left out, so a narrow terminal splits the table.
+  const first = named === null ? titledBlocks(table) : titledBlocks(named).map((block) => ({ ...block, isWhole: true }));
+  const hasParity = result.metrics?.includes('parity') ?? true;
   const isParityBrief = isScenario(result) && (result.sweeps.length > 1 || result.loads.some(({ has_actions: hasActions }) => hasActions));
-  const parity = [...firstParityBlocks(result, isParityBrief), ...titledBlocks(mismatchTable(result))];
-  const allComparisons = titledBlocks(isParityBrief ? parityTable(result) : null, parityStepsTable(result));
+  const parity = [...(hasParity ? firstParityBlocks(result, isParityBrief) : []), ...titledBlocks(mismatchTable(result))];
+  const allComparisons = titledBlocks(isParityBrief || !hasParity ? parityTable(result) : null, parityStepsTable(result));
   const sections: ReportSection[] = [
+    { title: 'Further metrics', level: 'detail', blocks: [...titledBlocks(named && table), ...chartBlocks(...others)] },
     { title: 'Reads', level: 'detail', blocks: readsBlocks(result) },
     { title: 'All comparisons of the replicas', level: 'detail', blocks: allComparisons },
     outOfOrderSection(result, { isExplained: explained !== undefined }),
     ...measuredSweeps(result).map((sweep) => detailsSection(input, sweep, sweep === explained)),
   ];
-  if (explained !== undefined)
-    return { parts: sweepParts(result, explained, [...charts, ...titledBlocks(table)], parity), summary: [], sections };
+  if (explained !== undefined) return { parts: sweepParts(result, explained, [...charts, ...first], parity), summary: [], sections };
   // The table comes first, because a chart can be higher than the screen.
-  return {
-    parts: [],
-    summary: [...titledBlocks(table), ...charts, ...staleBlocks(result), ...responseBlocks(result), ...parity],
-    sections,
-  };
+  const kinds = [[...first, ...charts], staleBlocks(result)];
+  // The terminal names the first chart, so a metric of `stale-reads` steps puts these steps first.
+  if (findRowMetric(result.metrics?.[0] ?? 'mean') === undefined) kinds.reverse();
+  return { parts: [], summary: [...kinds.flat(), ...responseBlocks(result), ...parity], sections };
 }
 
 /** Returns a part about the latency, and one about the replicas if there are any. */
@@ -196,7 +209,7 @@ function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], 
 
 function firstParityBlocks(result: Run, isBrief: boolean): Block[] {
   const blocks = parityBlocks(result, isBrief ? briefParityTable(result) : parityTable(result));
-  const line = isScenario(result) && isParityIncidental(result) ? parityLine(result) : null;
+  const line = isScenario(result) && result.metrics === undefined && isParityIncidental(result) ? parityLine(result) : null;
   return blocks.map((block) => (line === null ? block : { ...block, line }));
 }
 

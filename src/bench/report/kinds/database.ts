@@ -8,7 +8,7 @@ import type { Advice } from '../../../databases/advice/topology.ts';
 import { type Run, withLoads } from '../../analysis/loads.ts';
 import { existingAdvice } from '../../analysis/quorums/advice.ts';
 import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-values.ts';
-import type { BenchResult, DatabaseResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, DatabaseResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
 import {
@@ -22,7 +22,7 @@ import {
 import { explainConclusion } from '../explain/latency.ts';
 import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
-import { explainOnlyReads, explainTotals } from '../headline/totals.ts';
+import { explainOnlyReads, explainRequests } from '../headline/requests.ts';
 import type { RunInput } from '../input.ts';
 import { loadTable } from '../loads/load-table.ts';
 import { warmUpTerms } from '../method.ts';
@@ -35,7 +35,7 @@ import { candidateBlocks, changeSection } from './settings.ts';
 
 const LEGEND = 'Here quorum k waits for the k fastest of all connected replicas, not counting the primary.';
 
-export function databaseReport(result: RunResult, database: DatabaseResult): ReportKind {
+export function databaseReport(result: Run, database: DatabaseResult): ReportKind {
   const [sweep] = measuredSweeps(result);
   const advice = sweep && existingAdvice(database, sweep);
   // Null unless the run made only reads.
@@ -44,7 +44,7 @@ export function databaseReport(result: RunResult, database: DatabaseResult): Rep
   const headline =
     sweep === undefined
       ? headlineFrom(warnings)
-      : databaseHeadline(database, sweep, advice, readSentences ?? [...explainConclusion(analyseSweep(sweep)), ...explainTotals(result)]);
+      : databaseHeadline(database, sweep, advice, readSentences ?? [...explainConclusion(analyseSweep(sweep)), ...explainRequests(result)]);
   return { headline, body: (input) => databaseBody(input, database, advice) };
 }
 
@@ -96,13 +96,5 @@ function latencyBlocks(run: Run, sweep: BenchResult, estimated: readonly number[
       : ` Rows with ${ESTIMATE_MARK} are estimates, also in the charts, so they can differ from the measured latency of the present setting.`;
   // `answer` has the tradeoffs between the quorums, so a sweep with fewer than two quorums lacks it.
   const comparesQuorums = sweep.answer !== undefined;
-  const latencies = loadTable(run, [], comparesQuorums ? [LEGEND + marking] : []);
-  if (latencies === null) return [];
-  const { title, table } = latencies;
-  const meanColumn = table.columns.findIndex(({ heading }) => heading === 'mean');
-  const rows = table.rows.map((cells) => {
-    const quorum = Number(cells[0]);
-    return estimated.includes(quorum) ? cells.with(meanColumn, `${ESTIMATE_MARK}${cells[meanColumn]}`) : cells;
-  });
-  return titledBlocks({ title, table: { ...table, rows } });
+  return titledBlocks(loadTable(run, [], comparesQuorums ? [LEGEND + marking] : []));
 }

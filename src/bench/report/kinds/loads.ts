@@ -5,7 +5,8 @@ import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { type Chart, chart } from '../charts/chart.ts';
 import { latencyPanel } from '../charts/latency.ts';
-import { chartPrefix, detailsChart, mainChartName } from '../charts/sweep.ts';
+import { chartName } from '../charts/metric-panels.ts';
+import { chartPrefix, detailsChart } from '../charts/sweep.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { explainReordering, explainWrongValues, reorderingTable, totalReordering } from '../race.ts';
@@ -26,7 +27,7 @@ function chartOfDetails({ result, distributions }: RunInput, sweep: BenchResult)
 
 /** Returns the latency of a sweep on an existing database or a user's program; for a single load, its distribution. */
 export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
-  return hasCurve(sweep) ? chart(mainChartName(sweep), latencyPanel(analyseSweep(sweep))) : chartOfDetails(input, sweep);
+  return hasCurve(sweep) ? chart(chartName(sweep.sweep.parameter), latencyPanel(analyseSweep(sweep))) : chartOfDetails(input, sweep);
 }
 
 export function readsBlocks(result: RunResult): Block[] {

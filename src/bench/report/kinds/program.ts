@@ -9,7 +9,7 @@ import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
-import { explainOnlyReads } from '../headline/totals.ts';
+import { explainOnlyReads } from '../headline/requests.ts';
 import type { RunInput } from '../input.ts';
 import { loadTable } from '../loads/load-table.ts';
 import { checkCommand, explainLab, failedWriteLines, labHeadline, labMethod, labTitle } from '../program/program.ts';

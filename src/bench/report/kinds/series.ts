@@ -6,15 +6,16 @@
 
 import { count } from '../../../lib/text.ts';
 import { sharedConditions } from '../../analysis/conditions.ts';
+import { withLoads } from '../../analysis/loads.ts';
 import type { PooledRuns } from '../../analysis/pool-runs.ts';
 import { isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { groupByDifferingConditions, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
-import { seriesChart } from '../charts/metric-panels.ts';
+import { seriesCharts } from '../charts/metric-panels.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
-import { explainNoFailures, explainOnlyReads, explainTotals } from '../headline/totals.ts';
+import { explainNoFailures, explainOnlyReads, explainRequests } from '../headline/requests.ts';
 import type { ReportInput } from '../input.ts';
 import { referenceSections, startText } from '../reference.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
@@ -44,18 +45,20 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
   const sweepsOfRuns = results.flatMap(measuredSweeps);
   const findings = seriesHeadline(pooled);
   const caption = seriesCaption(input);
-  const [first, ...others] = sweeps;
   const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
-  const plotted = { runs: sweepsOfRuns, staleIntervals, caption: caption.join(' · ') };
-  const plot = first && seriesChart({ ...plotted, sweeps: [first, ...others] });
-  const latencies = first === undefined ? null : seriesTable(pooled);
+  const plotted = { runs: sweepsOfRuns, staleIntervals, caption: [caption.join(' · ')] };
+  const latencies = sweeps.length === 0 ? null : seriesTable(pooled);
   const isViolation = verdict === 'violation';
   return {
     title: titleWithCluster('What a write quorum costs', sharedConditions(sweeps.flatMap((sweep) => sweep.results))),
     headline: isViolation ? violationHeadline(reason) : findings,
     headlineAt: isViolation ? 'verdict' : 'end',
     parts: [],
-    summary: [...chartBlocks(plot ?? null), ...titledBlocks(latencies, repeatedParityTable(results)), ...uncheckedBlocks(...results)],
+    summary: [
+      ...chartBlocks(...seriesCharts(sweeps, plotted)),
+      ...titledBlocks(latencies, repeatedParityTable(results)),
+      ...uncheckedBlocks(...results),
+    ],
     advice: [],
     verdict:
       verdict === 'ok' || isExplainedInTable(input.findings ?? [], results)
@@ -86,11 +89,13 @@ function seriesCaption({ pooled: { results, sweeps }, plannedRuns }: SeriesInput
 }
 
 function seriesHeadline({ results, sweeps }: PooledRuns): Headline {
+  if (results.length === 0) return headlineFrom([]);
   const trends = sweeps
     .filter(({ sweep }) => sweep.parameter === 'quorum')
     .flatMap((sweep) => explainTrend(sweep, results, sweeps.length === 1 ? '' : `on ${sweep.name}`));
-  const facts = [...lossesOfRuns(results), ...(explainOnlyReads({ sweeps }) ?? [...trends, ...explainTotals({ sweeps })])];
-  return headlineFrom(facts.length > 0 ? facts : explainNoFailures({ sweeps }));
+  const run = withLoads({ ...(results[0] as RunResult), sweeps, steps: [], stale_reads: [], timelines: [] });
+  const facts = [...lossesOfRuns(results), ...(explainOnlyReads(run) ?? [...trends, ...explainRequests(run)])];
+  return headlineFrom(facts.length > 0 ? facts : explainNoFailures(run));
 }
 
 /** Returns a sentence if writes were lost. That can happen if the pooled runs are runs of a scenario. */

@@ -1,32 +1,38 @@
 /**
- * The one list of the value columns in a table of loads. To add a column, add an entry.
+ * The value columns of a table of loads. `columnOf` makes the column of any metric, and `PLANNED` is the list of a run without the field
+ * `metrics`, with the few columns that no threshold names.
  *
- * The plan decides which columns a table has, and exposure.ts has the only exception. A narrow terminal leaves out the columns with the
- * lowest `priority`, from the right: the median, p99, the increase and the throughput go first. A phone shows only the brief columns.
+ * A narrow terminal leaves out the planned columns with the lowest `priority`, from the right: the median, p99, the increase and the
+ * throughput go first. A phone shows only the brief columns.
  */
-import { withBound } from '../../analysis/metrics/bound.ts';
 import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
-import { REPORTED_METRICS } from '../../analysis/metrics/reported-metrics.ts';
-import { isThinPercentile } from '../../analysis/rows/row-reliability.ts';
-import { requestsPerSecond, throughputIn } from '../../analysis/rows/row-values.ts';
-import type { LossCount, Outage, RowValues } from '../../analysis/schemas/result-schema.ts';
-import { durationText, latencyCell, secondsText, signed } from '../format.ts';
-import { metricCell } from '../metric-text.ts';
-import { hasCurve } from '../sweep.ts';
-import { type ColumnDefinition, NOISE_MARK } from '../tables/table.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { coveringMetric, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import type { LossCount, Outage } from '../../analysis/schemas/result-schema.ts';
+import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
+import type { Finding } from '../../analysis/verdict/finding.ts';
+import { latencyCell, ms, secondsText, signed } from '../format.ts';
+import { metricColumn } from '../metric-text.ts';
+import { ESTIMATE_MARK } from '../tables/advice-tables.ts';
+import { metricNotes } from '../tables/metric-notes.ts';
+import type { ColumnDefinition } from '../tables/table.ts';
 import { type Exposure, exposureOf, hasReads, hasWrites } from './exposure.ts';
 import { isOneOfRows, isSteady, type LabelledLoad } from './labels.ts';
-import { beginsLoad, type LoadMeasurement } from './load-measurements.ts';
+import type { LoadMeasurement } from './load-measurements.ts';
 
 /** A line of the table. */
 export interface Line extends LoadMeasurement {
+  /** The line above, if it is the previous row of the same sweep, and neither row had actions. */
   readonly above?: LoadMeasurement | undefined;
+  /** True for a quorum at which kvctl could not write to an existing database. */
+  readonly isEstimate?: boolean;
 }
 
 /** The optional groups of columns that the kind of report asks for. */
 export type ColumnGroup = 'reads' | 'increase' | 'protection' | 'model' | 'phases';
 
 interface Plan {
+  readonly lines: readonly Line[];
   readonly loads: readonly LabelledLoad[];
   readonly exposure: Exposure;
   readonly writes: boolean;
@@ -34,18 +40,15 @@ interface Plan {
 }
 
 export interface LoadColumn extends ColumnDefinition<Line> {
+  readonly metric?: RowMetric;
   readonly group?: ColumnGroup;
   readonly isShown?: (plan: Plan) => boolean;
-  /** True if a phase has no value. */
-  readonly isOfWholeLoad?: true;
-  /** True if the table of a series has it, too. */
-  readonly isPooled?: true;
+  readonly notesOn?: (lines: readonly Line[]) => string[];
 }
 
 const NUMBER = { isNumber: true, wrapAt: 6 } as const;
-const FAILURE = { ...NUMBER, isBrief: true } as const;
-const LATENCY = { isNumber: true, isBrief: true } as const;
-const OF_READS = { ...NUMBER, group: 'reads', isPooled: true } as const;
+const OF_READS = { group: 'reads', priority: 'high', isBrief: false } as const;
+const MINOR = { priority: 'medium', isBrief: false } as const;
 const MAY_BE_DOWN = {
   isNumber: true,
   wrapAt: 14,
@@ -56,101 +59,49 @@ const MAY_BE_DOWN = {
 
 /** The stored length of such an outage includes the wait for the last timeouts, and so can exceed the duration of its load. */
 const UNENDED_OUTAGE = 'to the end';
+const NOISE_MARK = '~';
+const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
 
-const COLUMNS: readonly LoadColumn[] = [
+/** The writes of a single load that later steps lost. */
+const LOST_LATER = columnOf({ ...rowMetric('lost'), heading: 'lost later' }, (line) => ({ ...line, lost: lostLater(line) }));
+
+const PLANNED: readonly LoadColumn[] = [
+  { heading: 'done', unit: 's', ...NUMBER, group: 'phases', value: ({ phase }) => (phase?.index ? secondsText(phase.done_ms) : '') },
+  { heading: 'leader', group: 'phases', value: ({ phase }) => phase?.leader ?? '' },
+  planned('n', { ...MINOR, isShown: ({ loads }) => loads.filter(hasWrites).some(needsCountOfWrites) }),
+  planned('failed', { isShown: ({ exposure }) => exposure.failed }),
+  planned('unreplicated', { isShown: ({ lines }) => lines.some(({ unreplicated }) => unreplicated) }),
+  planned('lost', { isShown: ({ exposure }) => exposure.lost }),
+  { ...LOST_LATER, isShown: ({ lines }) => lines.some(hasLostLater) },
+  { heading: rowMetric('gap').heading, ...NUMBER, isBrief: true, isShown: ({ exposure }) => exposure.outage, value: outageCell },
+  planned('mean', { value: ({ mean_ms: meanMs, isEstimate }) => (isEstimate ? ESTIMATE_MARK + latencyCell(meanMs) : latencyCell(meanMs)) }),
+  planned('median', { priority: 'lowest' }),
+  planned('p95'),
+  planned('p99', { priority: 'low' }),
+  planned('rate', { ...MINOR, isShown: ({ writes }) => writes }),
   {
-    heading: 'done',
-    unit: 's',
-    ...NUMBER,
-    group: 'phases',
-    value: ({ phase }) => (phase?.index ? secondsText(phase.done_ms) : null),
-  },
-  { heading: 'leader', group: 'phases', value: ({ phase }) => phase?.leader ?? null },
-  {
-    heading: 'writes',
-    ...NUMBER,
-    priority: 'medium',
-    isShown: ({ loads }) => loads.filter(hasWrites).some(needsCountOfWrites),
-    value: ({ writes }) => `${writes}`,
-  },
-  {
-    heading: 'failed',
-    ...FAILURE,
-    isPooled: true,
-    isShown: ({ exposure }) => exposure.failed,
-    isBad: ({ failed }) => failed > 0,
-    value: ({ failed }) => `${failed}`,
-  },
-  {
-    heading: 'unreplicated',
-    ...FAILURE,
-    isShown: ({ loads }) => loads.some(({ rows }) => rows.some(({ unreplicated }) => unreplicated)),
-    value: ({ unreplicated = 0 }) => `${unreplicated}`,
-  },
-  { ...lossColumn('lost', ({ lost }) => lost), isShown: ({ exposure }) => exposure.lost },
-  {
-    ...lossColumn('lost later', ({ load }) => lostLater(load)),
-    isShown: ({ loads }) => loads.some((load) => lostLater(load)?.lost),
-  },
-  { heading: 'write outage', ...FAILURE, isShown: ({ exposure }) => exposure.outage, value: outageCell },
-  { heading: 'mean', ...LATENCY, isUnreliable: ({ isMeanUnreliable = false }) => isMeanUnreliable, value: latency('mean_ms') },
-  { heading: 'median', ...LATENCY, priority: 'lowest', value: latency('median_ms') },
-  { heading: 'p95', ...LATENCY, isThin: isThin(95), value: latency('p95_ms') },
-  { heading: 'p99', ...LATENCY, priority: 'low', isThin: isThin(99), value: latency('p99_ms') },
-  {
-    heading: 'writes',
-    unit: '/s',
-    isNumber: true,
-    priority: 'medium',
-    isOfWholeLoad: true,
-    isShown: ({ writes }) => writes,
-    value: throughput(throughputIn),
-  },
-  {
-    heading: 'requests',
-    unit: '/s',
-    isNumber: true,
-    priority: 'medium',
-    isOfWholeLoad: true,
+    ...columnOf(REQUEST_RATE),
+    ...MINOR,
     // With a higher fraction of reads, the same clients make fewer writes, so `writes/s` alone would suggest a slower cluster.
     isShown: ({ loads }) => loads.some((load) => !hasWrites(load) || 'read_share' in load.swept),
-    value: throughput(requestsPerSecond),
   },
-  { heading: 'increase', isNumber: true, group: 'increase', priority: 'medium', isShown: ({ writes }) => writes, value: increaseCell },
-  { heading: 'model', isNumber: true, group: 'model', priority: 'high', value: ({ wholeRow }) => latencyCell(wholeRow?.model_ms) },
   {
-    heading: 'max lag',
-    ...OF_READS,
-    priority: 'high',
-    isShown: ({ exposure }) => exposure.lag,
-    value: (line) => metricCell(REPORTED_METRICS.lag, line),
+    heading: 'increase',
+    isNumber: true,
+    group: 'increase',
+    priority: 'medium',
+    isShown: ({ lines, writes }) => writes && lines.some(({ above }) => above),
+    isUnreliable: isIncreaseUnreliable,
+    value: increaseCell,
+    notesOn: (lines) => (lines.some(isIncreaseNoise) ? [NOISE_NOTE] : []),
   },
+  planned('model', { group: 'model', priority: 'high', isBrief: false }),
+  planned('lag_max', { ...OF_READS, isShown: ({ exposure }) => exposure.lag }),
   { heading: 'lag of', group: 'phases', value: ({ lag }) => (lag?.max_ms ? lag.node : null) },
-  { heading: 'reads', ...OF_READS, priority: 'high', isShown: ({ reads }) => reads, value: ({ reads }) => `${reads}` },
-  {
-    heading: 'read mean',
-    ...OF_READS,
-    priority: 'high',
-    isOfWholeLoad: true,
-    isShown: ({ reads, writes }) => reads && writes,
-    isUnreliable: ({ writes, isMeanUnreliable = false }) => writes === 0 && isMeanUnreliable,
-    value: ({ wholeRow }) => latencyCell(wholeRow?.reads?.avg_latency_ms),
-  },
-  {
-    heading: 'failed reads',
-    ...OF_READS,
-    isBrief: true,
-    isShown: ({ exposure }) => exposure.failedReads,
-    isBad: (line) => line.reads_failed > 0,
-    value: (line) => `${line.reads_failed}`,
-  },
-  {
-    heading: 'stale reads',
-    ...OF_READS,
-    isBrief: true,
-    isShown: ({ exposure }) => exposure.stale,
-    value: (line) => metricCell(REPORTED_METRICS.stale, line),
-  },
+  planned('reads', { ...OF_READS, isShown: ({ reads }) => reads }),
+  planned('reads_mean', { ...OF_READS, isShown: ({ reads, writes }) => reads && writes }),
+  planned('reads_failed', { group: 'reads', isShown: ({ exposure }) => exposure.failedReads }),
+  planned('reads_stale_share', { group: 'reads', isShown: ({ exposure }) => exposure.stale }),
   {
     heading: 'copies',
     isNumber: true,
@@ -163,35 +114,39 @@ const COLUMNS: readonly LoadColumn[] = [
   { heading: 'more followers that may fail', ...MAY_BE_DOWN, isShown: lacksFollowers },
 ];
 
-export function valueColumns(loads: readonly LabelledLoad[], groups: readonly ColumnGroup[]): LoadColumn[] {
-  const plan = { loads, exposure: exposureOf(loads), writes: loads.some(hasWrites), reads: loads.some(hasReads) };
-  const shown = COLUMNS.filter(({ group, isShown }) => (group === undefined || groups.includes(group)) && (isShown?.(plan) ?? true));
-  // Beside the columns of failures, a phone has no room for the median and p99.
-  const hasFailures = Object.values(plan.exposure).includes(true);
-  return shown.map((column) => ({
+/** The cell of a phase is empty if only a whole load has a value. */
+function columnOf(metric: RowMetric, measurementOf = (line: Line): Line => line): LoadColumn {
+  const column = metricColumn(metric, measurementOf);
+  return {
     ...column,
-    ...(hasFailures && column.priority !== undefined && { isBrief: false }),
-    value: (line) => (column.isOfWholeLoad && line.phase ? '' : column.value(line)),
-  }));
-}
-
-function latency(field: 'mean_ms' | 'median_ms' | 'p95_ms' | 'p99_ms'): LoadColumn['value'] {
-  return (line) => latencyCell(line[field]);
-}
-
-/** The throughput of a split load is that of its rows, each weighted with its duration. */
-function throughput(rateOf: (row: RowValues) => number | null): LoadColumn['value'] {
-  return ({ wholeRow, load: { rows } }) => {
-    if (wholeRow !== undefined) return rateOf(wholeRow);
-    const parts = rows.map((row) => ({ rate: rateOf(row) ?? Number.NaN, ms: row.ended_ms - row.began_ms }));
-    const mean = parts.reduce((sum, { rate, ms }) => sum + rate * ms, 0) / parts.reduce((sum, { ms }) => sum + ms, 0);
-    return Number.isNaN(mean) ? null : mean;
+    metric,
+    isBrief: true,
+    value: (line) => (line.phase && !metric.isOfPhases ? '' : column.value(line)),
+    notesOn: (lines) => metricNotes(metric, lines),
   };
 }
 
-function isThin(percentile: number): (line: Line) => boolean {
-  return ({ writes, failed, reads, reads_failed: failedReads }) =>
-    isThinPercentile(percentile, writes > 0 ? writes - failed : reads - failedReads);
+/** The title of a planned table has the unit of its latencies. */
+function planned(name: string, layout: Partial<LoadColumn> = {}): LoadColumn {
+  return { ...columnOf(rowMetric(name)), unit: '', ...layout };
+}
+
+/** Adds to the named columns those of the lost writes that occurred, and of the failures that change the exit code. */
+export function namedColumns(lines: readonly Line[], named: readonly RowMetric[], findings: readonly Finding[]): LoadColumn[] {
+  const open = new Set(unacceptedFindings(findings).map(({ kind }) => kind));
+  if (lines.some(({ lost }) => lost?.lost)) open.add('lost_writes');
+  const ofFindings = [...open].flatMap((kind) => (kind === 'unreliable_mean' ? rowMetric('mean') : (coveringMetric(kind) ?? [])));
+  const columns = [...new Set([...named, ...ofFindings])].map((metric) => columnOf(metric));
+  return lines.some(hasLostLater) ? [...columns, LOST_LATER] : columns;
+}
+
+export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGroup[]): LoadColumn[] {
+  const loads = [...new Set(lines.map(({ load }) => load))];
+  const plan = { lines, loads, exposure: exposureOf(loads), writes: loads.some(hasWrites), reads: loads.some(hasReads) };
+  const shown = PLANNED.filter(({ group, isShown }) => (group === undefined || groups.includes(group)) && (isShown?.(plan) ?? true));
+  // Beside the columns of failures, a phone has no room for the median and p99.
+  const hasFailures = Object.values(plan.exposure).includes(true);
+  return shown.map((column) => (hasFailures && column.priority !== undefined ? { ...column, isBrief: false } : column));
 }
 
 /** Returns false if the title or a note gives the number of writes of this load, and the load has sent as many. */
@@ -201,50 +156,46 @@ function needsCountOfWrites(load: LabelledLoad): boolean {
   return !isSteady(load) || hasReads(load) || durationS != null || planned !== load.row.requests;
 }
 
-function lossColumn(heading: string, countIn: (line: Line) => LossCount | undefined): LoadColumn {
-  return {
-    heading,
-    ...FAILURE,
-    isOfWholeLoad: true,
-    isBad: (line) => line.phase === undefined && Boolean(countIn(line)?.lost),
-    value: (line) => lostCell(countIn(line)),
-  };
-}
-
 /** The rows of a sweep cannot be compared by this count, because only the last one has met the later step. */
-function lostLater(load: LabelledLoad): LossCount | undefined {
-  return isOneOfRows(load) ? undefined : load.lastRow.lost_writes?.later;
+function lostLater({ load, phase }: Line): LossCount | undefined {
+  return phase || isOneOfRows(load) ? undefined : load.lastRow.lost_writes?.later;
 }
 
-export function lostCell(losses: LossCount | undefined): string | null {
-  return losses === undefined ? null : withBound(`${losses.lost}`, losses.is_exact ? null : { side: 'lower' });
+function hasLostLater(line: Line): boolean {
+  return Boolean(lostLater(line)?.lost);
 }
 
 /** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */
-function outageCell({ load: { timeline, hasFault }, phase, isTotal, outage: longestGap }: Line): string | null {
-  if (isTotal) return '';
+function outageCell({ load: { timeline, hasFault }, phase, wholeRow }: Line): string | null {
   // A benchmark has no timeline. If a fault hit one of its loads, the longest time without an acknowledged write stands for its outages.
   if (timeline === undefined) {
-    if (!hasFault || longestGap == null) return null;
-    return longestGap.is_over ? durationText(longestGap.ms) : UNENDED_OUTAGE;
+    if (!hasFault || wholeRow?.gap == null) return null;
+    return wholeRow.gap.is_over ? ms(wholeRow.gap.ms) : UNENDED_OUTAGE;
   }
   // `began_in` and `ended_in` are indexes of phases.
   const begun = timeline.outages.filter(({ began_in: first }) => phase === undefined || first === phase.index);
-  if (begun.length > 0) return begun.map(({ ms, ended_in: last }) => (last === null ? UNENDED_OUTAGE : durationText(ms))).join(', ');
+  if (begun.length > 0) return begun.map((outage) => (outage.ended_in === null ? UNENDED_OUTAGE : ms(outage.ms))).join(', ');
   const coversPhase = ({ began_in: first, ended_in: last }: Outage): boolean =>
     phase !== undefined && first < phase.index && (last === null || last > phase.index);
   return timeline.outages.some(coversPhase) ? 'continues' : null;
 }
 
-/** The first row of a sweep begins a new comparison. Without an interval of both means, it is unknown whether their difference is noise. */
 function increaseCell(line: Line): string | null {
-  const { above, load } = line;
-  const beginsSweep = beginsLoad(line) && hasCurve(load.sweep) && above?.load.sweep !== load.sweep;
-  if (above === undefined || line.isTotal || beginsSweep) return '';
+  if (line.above === undefined) return '';
+  if (line.above.mean_ms == null || line.mean_ms == null) return null;
+  return signed(line.mean_ms - line.above.mean_ms) + (isIncreaseNoise(line) ? NOISE_MARK : '');
+}
+
+function isIncreaseUnreliable({ above, isMeanUnreliable }: Line): boolean {
+  return Boolean(isMeanUnreliable || above?.isMeanUnreliable);
+}
+
+/** If a mean is unreliable, or has no interval, it is unknown whether the difference is noise. */
+function isIncreaseNoise(line: Line): boolean {
+  const { above, mean_ms: meanMs } = line;
+  if (above?.mean_ms == null || meanMs == null || isIncreaseUnreliable(line)) return false;
   const noiseMs = latencyNoiseMs(above, line);
-  if (above.mean_ms == null || line.mean_ms == null || !Number.isFinite(noiseMs)) return null;
-  const increaseMs = line.mean_ms - above.mean_ms;
-  return Math.abs(increaseMs) <= noiseMs ? NOISE_MARK : signed(increaseMs);
+  return Number.isFinite(noiseMs) && Math.abs(meanMs - above.mean_ms) <= noiseMs;
 }
 
 /** True if a follower was unreachable or partitioned from the leader in any row. The heading then speaks of *more* followers. */

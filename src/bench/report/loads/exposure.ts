@@ -1,5 +1,5 @@
 /**
- * Decides which failures a report shows. The table has a column for each, and the chart of a sweep has a panel.
+ * Decides which failures the planned list of metrics has. Each gets a column, and a chart for each swept parameter.
  *
  * A failure is shown if the plan can cause it, because 0 is then a result, and otherwise only if it occurred. This is the only way in which
  * measured values change the layout.

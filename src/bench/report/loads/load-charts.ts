@@ -1,136 +1,107 @@
 /**
- * The charts with which a report of loads begins: one for each swept parameter, the timeline, and one that compares the single loads. The
- * terminal names the first of them.
- *
- * The plan decides which charts exist, and which panels they have. exposure.ts has the only exception.
+ * The charts of a report of loads. Each metric has one for each swept parameter, and one that compares the loads without a sweep. The
+ * timeline shows the loads with events, and those with `after`.
  */
 
-import { capitalised, list } from '../../../lib/text.ts';
 import { CONDITIONS } from '../../analysis/conditions.ts';
-import { REPORTED_METRICS, type ReportedMetric } from '../../analysis/metrics/reported-metrics.ts';
+import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
-import { sweepsCaptionParts } from '../captions.ts';
-import { fromZero } from '../charts/axes.ts';
-import { type Chart, COLORS, type Panel, TEXT } from '../charts/chart.ts';
-import { pointText } from '../charts/curves.ts';
+import { actionLines, sweepsCaptionParts } from '../captions.ts';
+import { type Chart, chart } from '../charts/chart.ts';
 import { latencyPanel } from '../charts/latency.ts';
-import { chartOfPanels, metricPanel } from '../charts/metric-panels.ts';
-import { metricPoint, valueFormatter } from '../charts/metric-points.ts';
-import { shortLabels } from '../charts/short-labels.ts';
-import { mainChartName } from '../charts/sweep.ts';
+import { chartName, metricPanel, type PlottedLines } from '../charts/metric-panels.ts';
+import type { PlottedRow } from '../charts/metric-points.ts';
 import type { RunInput } from '../input.ts';
-import { hasCurve, PARAMETERS } from '../sweep.ts';
+import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../tables/table.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
 import { chartNote, distinctSweeps, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
+import { wholeMeasurement } from './load-measurements.ts';
+import { comparableLosses } from './losses.ts';
 import { timelineChart } from './timeline-chart.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
-/** Longest label of a bar, in characters. */
-const MAX_LABEL = 40;
-/** Height of a horizontal bar with its label, in px. */
-const BAR_HEIGHT = 56;
+/** The loads that share a horizontal axis. */
+interface Comparison extends PlottedLines {
+  readonly loads: LabelledLoads;
+}
 
-const PERCENTILES = [percentile('Median', 'median_latency_ms'), percentile('p95', 'p95_latency_ms'), percentile('p99', 'p99_latency_ms')];
+const MEAN = rowMetric('mean');
 
-export function loadCharts({ result, requests, lag }: RunInput): Chart[] {
+/** `main` begins with the chart that the terminal names. `others` are those of the planned metrics that the scenario does not name. */
+export function loadCharts({ result, requests, lag }: RunInput): { readonly main: Chart[]; readonly others: Chart[] } {
   const loads = labelledLoads(result);
+  const named = namedRowMetrics(result).filter(({ unit }) => unit !== 'word');
   const swept = loads.filter(({ sweep }) => hasCurve(sweep));
   const byParameter = Map.groupBy(swept, ({ sweep }) => sweep.sweep.parameter);
-  const ofSweeps = [...byParameter].map(([parameter, group]) => parameterChart(parameter, group, result.compares_engines === true));
+  const ofSweeps = [...byParameter].map(([parameter, group]) => compareSweeps(parameter, group, result.compares_engines === true));
   // A sweep is drawn as a whole, even if only some of its rows had an event.
   const withEvents = distinctSweeps(loads.filter((load) => !isSteady(load)));
   // A lone load has nothing to be compared with, so it is drawn over time.
   const isLone = loads.length === 1 && swept.length + result.stale_reads.length === 0;
-  const overTime = loads.filter(({ sweep }) => isLone || withEvents.includes(sweep));
-  const single = loads.filter((load) => !swept.includes(load) && !overTime.includes(load));
-  return [...ofSweeps, timelineChart(overTime, requests, lag), single.length > 1 ? singleLoadsChart(single) : null].filter(
-    (chart) => chart !== null,
-  );
+  const overTime = loads.filter(({ sweep, after }) => isLone || after.length > 0 || withEvents.includes(sweep));
+  const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSteady(load)));
+  const ofLoads = single.length > 1 ? [compareLoads(single)] : [];
+  const timeline = [timelineChart(overTime, requests, lag)].filter((each) => each !== null);
+  const percentiles = named.filter((metric) => metric.hasArgument || metric === rowMetric('median'));
+  const isNamed = (metric: RowMetric): boolean => named.some((each) => each === metric || each.share === metric.names[0]);
+  const plannedCharts = (all: readonly Comparison[]): Chart[] =>
+    all.flatMap((each) => plannedMetrics(each).flatMap((metric) => (isNamed(metric) ? [] : figure({ ...each, percentiles }, metric))));
+  if (named.length === 0) return { main: [...plannedCharts(ofSweeps), ...timeline, ...plannedCharts(ofLoads)], others: [] };
+  const all = [...ofSweeps, ...ofLoads];
+  const ofNamed = named.flatMap((metric) => all.map((each) => figure({ ...each, percentiles }, metric)));
+  return { main: [...ofNamed, ...timeline], others: plannedCharts(all) };
 }
 
-/** A single sweep has its percentiles in the panel of the mean. Several sweeps are lines, so each percentile needs a panel. */
-function parameterChart(parameter: Parameter, loads: LabelledLoads, comparesEngines: boolean): Chart {
-  const sweeps = distinctSweeps(loads) as [BenchResult, ...BenchResult[]];
-  const [first] = sweeps;
+/** The latency of a single sweep has its percentiles, and that of loads without writes is the latency of their reads. */
+function figure(comparison: Comparison, metric: RowMetric): Chart {
+  const { parameter, loads, lines } = comparison;
+  const name = chartName(parameter, metric);
+  if (metric !== MEAN) return chart(name, metricPanel(comparison, metric));
+  if (!loads.some(hasWrites)) return chart(name, metricPanel(comparison, rowMetric('reads_mean')));
+  const isOneSweep = lines.length === 1 && parameter !== 'load';
+  return chart(name, isOneSweep ? latencyPanel(analyseSweep(loads[0]?.sweep as BenchResult)) : metricPanel(comparison, MEAN));
+}
+
+function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngines: boolean): Comparison {
+  const sweeps = distinctSweeps(loads);
   const hasSeveralSteps = new Set(sweeps.map(({ step }) => step)).size > 1;
-  const labelOf = ({ name, step, sweep }: BenchResult): string =>
-    comparesEngines ? name : loadLabel({ step: hasSeveralSteps ? step : '', swept: sweep.fixed ?? {} });
-  const caption = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
-  const metrics = metricsOf(loads, { hasPercentiles: sweeps.length > 1, parameter });
-  const panels = metrics.map((metric) =>
-    metric === REPORTED_METRICS.latency && sweeps.length === 1
-      ? latencyPanel(analyseSweep(first))
-      : metricPanel({ sweeps, labels: sweeps.map(labelOf), caption }, metric),
-  );
-  return chartOfPanels(mainChartName(first), titleOf(metrics, PARAMETERS[parameter].noun), panels);
+  const lines = sweeps.map((sweep) => {
+    const label = comparesEngines ? sweep.name : loadLabel({ step: hasSeveralSteps ? sweep.step : '', swept: sweep.sweep.fixed ?? {} });
+    const rows = loads.filter((load) => load.sweep === sweep).map(plottedRow);
+    // The sort keeps the order of texts.
+    return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
+  });
+  const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
+  return { parameter, loads, lines, caption: [conditions, ...actionLines(loads)] };
 }
 
-function singleLoadsChart(loads: LabelledLoads): Chart {
-  const metrics = metricsOf(loads, { hasPercentiles: true });
-  const panels = metrics.map((metric) => barsOfLoads(loads, metric));
-  return chartOfPanels('changes-by-load', titleOf(metrics, 'load'), panels, BAR_HEIGHT * loads.length);
+function compareLoads(loads: LabelledLoads): Comparison {
+  const rows = loads.map((load) => ({ ...plottedRow(load), x: loadLabel(load) }));
+  return { parameter: 'load', loads, lines: [{ label: '', rows }], caption: [chartNote(loads), ...actionLines(loads)] };
 }
 
-function metricsOf(
-  loads: LabelledLoads,
-  { hasPercentiles, parameter }: { hasPercentiles: boolean; parameter?: Parameter },
-): ReportedMetric[] {
-  const { latency, readLatency, throughput, requests, lost, failed, outage, failedReads, stale } = REPORTED_METRICS;
+/** A split load has no mean, although its first row has one. */
+function plottedRow(load: LabelledLoad): PlottedRow {
+  const measurement = { ...wholeMeasurement(load), lost: comparableLosses(load) };
+  return { ...load.row, avg_latency_ms: measurement.mean_ms ?? null, fails: measurement.failed, measurement };
+}
+
+function plannedMetrics({ loads, parameter }: Comparison): RowMetric[] {
   const exposure = exposureOf(loads);
   const writes = loads.some(hasWrites);
-  const isOfLoad = parameter !== undefined && parameter !== 'from' && CONDITIONS[parameter].of === 'load';
-  const candidates: readonly (readonly [isShown: boolean, ...metrics: ReportedMetric[]])[] = [
-    [writes, latency],
-    [!loads.every(hasWrites), readLatency],
-    [isOfLoad, writes && parameter !== 'read_share' ? throughput : requests],
-    [exposure.outage, outage],
-    [exposure.lost, lost],
-    [exposure.failed, failed],
-    [exposure.failedReads, failedReads],
-    [exposure.stale, stale],
-    [writes && hasPercentiles, ...PERCENTILES],
+  const isOfLoad = parameter !== 'from' && parameter !== 'load' && CONDITIONS[parameter].of === 'load';
+  const candidates: readonly (readonly [isShown: boolean, metric: RowMetric])[] = [
+    [true, MEAN],
+    [writes && !loads.every(hasWrites), rowMetric('reads_mean')],
+    [isOfLoad, writes && parameter !== 'read_share' ? rowMetric('rate') : REQUEST_RATE],
+    [exposure.outage, rowMetric('gap')],
+    [exposure.lost, rowMetric('lost')],
+    [exposure.failed, rowMetric('failed_share')],
+    [exposure.failedReads, rowMetric('reads_failed_share')],
+    [exposure.stale, rowMetric('reads_stale_share')],
   ];
-  return candidates.flatMap(([isShown, ...metrics]) => (isShown ? metrics : []));
-}
-
-function titleOf(metrics: readonly ReportedMetric[], variable: string): string {
-  return `${capitalised(list([...new Set(metrics.map(({ noun }) => noun))]))} by ${variable}`;
-}
-
-function percentile(name: string, field: 'median_latency_ms' | 'p95_latency_ms' | 'p99_latency_ms'): ReportedMetric {
-  const read: ReportedMetric['read'] = ({ wholeRow }) => (wholeRow?.[field] == null ? null : { value: wholeRow[field], bound: null });
-  return { ...REPORTED_METRICS.latency, title: `${name} latency of a write`, axis: 'latency of a write, ms', read };
-}
-
-/** Has a horizontal bar for each load. */
-function barsOfLoads(loads: LabelledLoads, metric: ReportedMetric): Panel {
-  const { title, axis } = metric;
-  const points = loads.map(({ row }) => metricPoint(row, metric));
-  const texts = points.map((point, place) => {
-    if (point !== null) return pointText(point, valueFormatter(metric));
-    const load = loads[place] as LabelledLoad;
-    if (metric.isLatency && metric !== REPORTED_METRICS.readLatency && !hasWrites(load)) return 'no writes';
-    return metric.isLatency && load.row.fails ? 'no write succeeded' : 'not measured';
-  });
-  const labels = shortLabels(loads.map(loadLabel), MAX_LABEL);
-  const bars = points.map((point, place) => ({ place, length: point?.y ?? 0, text: `${labels[place]}: ${texts[place]}` }));
-  const lengths = bars.map(({ length }) => length);
-  const x = { ...fromZero(lengths, axis, 'length').encoding, axis: { title: axis, tickCount: 5 } };
-  const textMark = { type: 'text', align: 'left', fontWeight: 'bold', baseline: 'bottom', dx: 4, dy: -4 };
-  return {
-    title,
-    subtitle: [chartNote(loads), ...(points.some((point) => point?.mark) ? [`${CAVEAT_MARK} not reliable`] : [])],
-    alt: `${title}. ${loads.map((load, place) => `${loadLabel(load)}: ${texts[place]}`).join('; ')}.`,
-    draw: () => ({
-      data: { values: bars },
-      encoding: { y: { field: 'place', type: 'ordinal', axis: null } },
-      layer: [
-        { mark: { type: 'bar', color: COLORS.measured, height: 18, yOffset: 9 }, encoding: { x } },
-        { mark: textMark, encoding: { ...TEXT, x: { value: 0 } } },
-      ],
-    }),
-  };
+  return candidates.flatMap(([isShown, metric]) => (isShown ? metric : []));
 }

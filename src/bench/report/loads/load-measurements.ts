@@ -1,8 +1,8 @@
 /**
  * Turns loads into the measurements that are the lines of their table.
  *
- * A sweep has a line for each row. Events divide any other load into phases: a load with `kill n2` after 3 s has a line for each of its two
- * phases, and a third line for the whole load. The `timeline` of a load has its phases and its outages.
+ * Each load has a line. Events divide a load into phases, which have their lines below it: a load with `kill n2` after 3 s has two. The
+ * `timeline` of a load has its phases and its outages.
  */
 
 import { partAt } from '../../analysis/boundary.ts';
@@ -12,27 +12,15 @@ import { poolReads } from '../../analysis/pool-runs.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
 import { MAX_FAILED_SHARE } from '../../analysis/rows/row-reliability.ts';
+import { requestsPerSecond, throughputIn } from '../../analysis/rows/row-values.ts';
 import type { Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
-import { hasCurve } from '../sweep.ts';
 import type { LabelledLoad } from './labels.ts';
 
-export interface LoadMeasurement extends Measurement, Pick<Phase, 'median_ms' | 'p99_ms' | 'unreplicated' | 'timed_out'> {
+export interface LoadMeasurement extends Measurement, Pick<Phase, 'timed_out'> {
   readonly load: LabelledLoad;
   /** Absent for a whole load. */
   readonly phase?: Phase & { readonly index: number };
-  /** True for the whole load below its phases. */
-  readonly isTotal?: true;
-  readonly p95_ms?: number | null;
   readonly down?: string | null | undefined;
-}
-
-/** Returns the measurements in the order in which they happened. */
-export function loadMeasurements(loads: readonly LabelledLoad[]): LoadMeasurement[] {
-  return loads.flatMap((load) =>
-    load.timeline === undefined || hasCurve(load.sweep)
-      ? load.rows.map((row) => rowMeasurement(load, row))
-      : [...phaseMeasurements(load), totalMeasurement(load)],
-  );
 }
 
 export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
@@ -47,32 +35,27 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
   }));
 }
 
-function rowMeasurement(load: LabelledLoad, row: Row): LoadMeasurement {
-  return {
-    ...toMeasurement(row),
-    load,
-    down: row.conditions.down,
-    unreplicated: row.unreplicated,
-    timed_out: load.timeline && timeoutsIn(load.timeline),
-    median_ms: row.median_latency_ms,
-    p95_ms: row.p95_latency_ms,
-    p99_ms: row.p99_latency_ms,
-  };
-}
-
 /** A split load has no latencies of its own, because each of its rows ran under other settings. */
-function totalMeasurement(load: LabelledLoad): LoadMeasurement {
-  const { rows, lastRow } = load;
-  if (rows.length === 1) return { ...rowMeasurement(load, lastRow), isTotal: true };
+export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
+  const { rows, lastRow, timeline, conditions } = load;
+  if (rows.length === 1) return { ...toMeasurement(lastRow), load, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
   return {
     load,
-    isTotal: true,
     writes: totalOf(rows, 'requests'),
     failed: totalOf(rows, 'fails'),
     unreplicated: totalOf(rows, 'unreplicated'),
     ...readCounts(poolReads(rows)),
     lost: lostIn(lastRow),
+    writesPerS: meanRate(rows, throughputIn),
+    requestsPerS: meanRate(rows, requestsPerSecond),
   };
+}
+
+/** Weights the rate of each row with its duration. */
+function meanRate(rows: readonly Row[], rateOf: (row: Row) => number | null): number | null {
+  const parts = rows.map((row) => ({ rate: rateOf(row) ?? Number.NaN, ms: row.ended_ms - row.began_ms }));
+  const mean = parts.reduce((sum, { rate, ms }) => sum + rate * ms, 0) / parts.reduce((sum, { ms }) => sum + ms, 0);
+  return Number.isNaN(mean) ? null : mean;
 }
 
 export function timeoutsIn({ phases }: Timeline): number {
@@ -92,8 +75,4 @@ export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number):
   const startsMs = rows.map((row) => row.began_ms - first.began_ms);
   const row = rows[partAt(startsMs, atMs)];
   return row !== undefined && withoutFailureCaveat(row).verdict === 'ok';
-}
-
-export function beginsLoad({ phase, isTotal }: LoadMeasurement): boolean {
-  return !isTotal && (phase?.index ?? 0) === 0;
 }

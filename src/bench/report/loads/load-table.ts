@@ -2,8 +2,8 @@
  * The table with which every report of loads begins. Each line has the labels that tell it from the others, and then the values of
  * columns.ts. `phasesTable` is the same table with the phases of all loads.
  *
- * A condition stands in the title if all lines share it. A condition of the load that only differs between the steps stands in a note, and
- * any other condition in a column.
+ * A condition stands in the title if all lines share it. A condition of the load that only differs between the steps stands below the
+ * title, and any other condition in a column.
  */
 
 import { isFault } from '../../../cluster/model/action.ts';
@@ -16,41 +16,32 @@ import {
   pickConditions,
   sharedConditions,
 } from '../../analysis/conditions.ts';
-import type { Run } from '../../analysis/loads.ts';
+import { isDisturbed, type Run } from '../../analysis/loads.ts';
+import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { BenchResult, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
-import { conditionColumn, titleWithConditions } from '../captions.ts';
+import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
+import { actionLines, conditionColumn, titleWithConditions } from '../captions.ts';
 import { isScenario } from '../classify.ts';
+import { estimatedQuorums } from '../existing-database.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
-import { BOUND_NOTE, secondsText } from '../format.ts';
+import { secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { lagCellNotes, rampDownNotes } from '../tables/metric-notes.ts';
-import { CAVEAT_MARK, NOISE_NOTE, THIN_NOTE, type TitledTable, tableOf } from '../tables/table.ts';
-import { type ColumnGroup, type Line, type LoadColumn, valueColumns } from './columns.ts';
+import { CAVEAT_MARK, type Table, type TitledTable, tableOf } from '../tables/table.ts';
+import { type ColumnGroup, type Line, type LoadColumn, namedColumns, plannedColumns } from './columns.ts';
 import { hasWrites } from './exposure.ts';
-import {
-  conditionIn,
-  distinctSweeps,
-  eventsText,
-  isOneOfRows,
-  type LabelledLoad,
-  labelledConditions,
-  labelledLoads,
-  startNote,
-} from './labels.ts';
-import {
-  beginsLoad,
-  isRowReliable,
-  type LoadMeasurement,
-  loadMeasurements,
-  omitsTimeouts,
-  phaseMeasurements,
-} from './load-measurements.ts';
+import { conditionIn, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, labelledLoads, startNote } from './labels.ts';
+import { isRowReliable, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
+
+interface Contents {
+  readonly values: readonly LoadColumn[];
+  readonly notes: readonly string[];
+}
 
 /** The table of all phases has the whole text of longer events. */
-const MAX_EVENTS_LENGTH = 28;
+const MAX_EVENTS_LENGTH = 26;
 
 /** The name of an engine stands for these conditions. A database has constant delays in place of the planned ones, as its chart says. */
 const OF_ENGINE: readonly ConditionName[] = ['store', 'settings', 'delay'];
@@ -61,47 +52,77 @@ const OVERHEAD_NOTE = `${CAVEAT_MARK} The overhead of a write is more than a six
 const LONG_FAILURES_NOTE = `${CAVEAT_MARK} This mean leaves out writes that waited longer than it, and then failed.`;
 
 /**
- * Returns null without loads. If no load writes, the latencies are those of the reads.
+ * Returns the table with the columns that follow from the plan; null without loads. If no load writes, the latencies are those of the reads.
  * @param legend the first notes below the table
  */
 export function loadTable(run: Run, groups: readonly ColumnGroup[] = [], legend: readonly string[] = []): TitledTable | null {
-  const loads = labelledLoads(run);
-  if (loads.length === 0) return null;
-  const isOfWrites = loads.some(hasWrites);
-  const measurements = loadMeasurements(loads).map((measurement) => (isOfWrites ? measurement : withLatencyOfReads(measurement)));
-  const lines = measurements.map((measurement, index): Line => ({ ...measurement, above: measurements[index - 1] }));
-  const inColumns = conditionsInColumns(lines, run);
-  const columns = [...labelColumns(lines, inColumns, run), ...valueColumns(loads, groups)];
-  const notes = [
-    ...legend,
-    ...stepNotes(loads, inColumns),
-    ...rowNotes(loads),
-    ...cellNotes(lines),
-    ...rampDownNotes(loads.flatMap(({ rows }) => rows)),
-    ...lagCellNotes(lines.map(({ lag }) => lag)),
-  ];
-  // The title of a benchmark's report has its cluster.
-  const isInTitle = (name: ConditionName): boolean =>
-    !inColumns.includes(name) && (isScenario(run) || CONDITIONS[name].of === 'load' || name === 'quorum');
+  if (run.loads.length === 0) return null;
+  const all = linesOf(run);
+  const isOfWrites = all.some(({ load }) => hasWrites(load));
+  const lines = isOfWrites ? all : all.map(withLatencyOfReads);
   const subject = isOfWrites ? 'Latency in ms' : 'Latency of reads in ms';
-  const title = titleWithConditions(subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads));
-  return { title, table: tableOf(columns, lines, notes) };
+  const notes = [...legend, ...sweepNotes(sweepsOf(lines)), ...meanNotes(lines)];
+  return titledTable(run, subject, lines, { values: plannedColumns(lines, groups), notes });
+}
+
+/** Returns the table with the columns of the field `metrics`; null if it names no metric of a load. Expected failures get no note. */
+export function namedTable(run: Run, legend: readonly string[]): TitledTable | null {
+  const named = namedRowMetrics(run);
+  if (run.loads.length === 0 || named[0] === undefined) return null;
+  const { findings = [] } = run;
+  const lines = linesOf(run);
+  const columns = namedColumns(lines, named, findings);
+  const hasMean = columns.some(({ metric }) => metric === rowMetric('mean') || metric === rowMetric('reads_mean'));
+  const failures = unacceptedFindings(findings).some(({ kind }) => kind === 'failed_writes');
+  const notes = [...legend, ...sweepNotes(sweepsOf(lines), { failures, means: hasMean }), ...(hasMean ? meanNotes(lines) : [])];
+  return titledTable(run, named[0].title, lines, { values: columns, notes });
 }
 
 /** Returns null if no load has phases. */
 export function phasesTable(run: Run): TitledTable | null {
   const loads = labelledLoads(run).filter(({ timeline }) => timeline !== undefined);
   if (loads.length === 0) return null;
-  const lines = loads.flatMap(phaseMeasurements);
-  const values = valueColumns(loads, ['reads', 'phases']).filter(({ isOfWholeLoad }) => !isOfWholeLoad);
+  const lines = loads.flatMap((load) => [wholeMeasurement(load), ...phaseMeasurements(load)]);
+  const values = plannedColumns(lines, ['reads', 'phases']).filter(({ metric }) => metric === undefined || metric.isOfPhases);
   const labels = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(labelledConditions(loads), lines)];
   return {
     title: 'Phases, with the latency in ms',
-    table: tableOf([...labels, ...values], lines, [startNote(loads), ...cellNotes(lines)]),
+    table: tableOfLines([...labels, ...values], lines, [startNote(loads), ...meanNotes(lines)]),
   };
 }
 
-function withLatencyOfReads(measurement: LoadMeasurement): LoadMeasurement {
+/** A sweep has only a line for each row. Any other load also has a line for each of its phases. */
+function linesOf(run: Run): Line[] {
+  const estimated = estimatedQuorums(run);
+  return labelledLoads(run).flatMap((load, index, loads): Line[] => {
+    const previous = loads[index - 1];
+    const isCompared = previous?.sweep === load.sweep && !isDisturbed(previous) && !isDisturbed(load);
+    const above = isCompared ? wholeMeasurement(previous) : undefined;
+    const whole = { ...wholeMeasurement(load), above, isEstimate: estimated.includes(load.row.quorum) };
+    return hasCurve(load.sweep) ? [whole] : [whole, ...phaseMeasurements(load)];
+  });
+}
+
+function titledTable(run: Run, subject: string, lines: readonly Line[], { values, notes }: Contents): TitledTable {
+  const loads = [...new Set(lines.map(({ load }) => load))];
+  const inColumns = conditionsInColumns(lines, run);
+  // The title of a benchmark's report has its cluster.
+  const isInTitle = (name: ConditionName): boolean =>
+    !inColumns.includes(name) && (isScenario(run) || CONDITIONS[name].of === 'load' || name === 'quorum');
+  const withoutPhases = loads.filter(({ sweep }) => hasCurve(sweep));
+  return {
+    title: titleWithConditions(subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
+    subtitle: [...stepLines(loads, inColumns), ...actionLines(withoutPhases, ['actions']), ...actionLines(loads, ['after'])],
+    table: tableOfLines([...labelColumns(lines, inColumns, run), ...values], lines, notes),
+  };
+}
+
+function tableOfLines(columns: readonly LoadColumn[], lines: readonly Line[], notes: readonly string[]): Table {
+  const withNotes = columns.map((column) => ({ ...column, notes: column.notesOn?.(lines) ?? [] }));
+  return tableOf(withNotes, lines, [...notes, ...phaseNotes(lines)]);
+}
+
+function withLatencyOfReads(measurement: Line): Line {
   const reads = measurement.wholeRow?.reads;
   if (reads == null) return measurement;
   const { avg_latency_ms: mean, median_latency_ms: median, p95_latency_ms: p95, p99_latency_ms: p99 } = reads;
@@ -123,7 +144,7 @@ function variesInQuorum(lines: readonly Line[]): boolean {
   return new Set(lines.flatMap(({ quorum }) => quorum ?? [])).size > 1;
 }
 
-/** The table of a single sweep begins with the swept value, and any other table with the names of the steps. */
+/** The table of a single sweep begins with the swept value. The names of the steps have a column if they differ, or head phases. */
 function labelColumns(lines: readonly Line[], names: readonly ConditionName[], run: Run): LoadColumn[] {
   const [sweep, ...others] = distinctSweeps(lines.map(({ load }) => load));
   if (sweep === undefined) return [];
@@ -131,31 +152,31 @@ function labelColumns(lines: readonly Line[], names: readonly ConditionName[], r
     const unswept = names.filter((name) => name !== sweep.sweep.parameter);
     return [{ ...sweptHeading(sweep), value: ({ load }) => load.row.value }, ...conditionColumns(unswept, lines)];
   }
-  const name: LoadColumn = run.compares_engines
-    ? { heading: 'store', value: ({ load }) => load.sweep.name }
-    : nameColumn(MAX_EVENTS_LENGTH);
-  return [name, ...conditionColumns(names, lines)];
+  const conditions = conditionColumns(names, lines);
+  if (run.compares_engines) return [{ heading: 'store', value: ({ load }) => load.sweep.name }, ...conditions];
+  const needsNames = conditions.length === 0 || lines.some(({ load, phase }) => load.step !== '' || phase);
+  return needsNames ? [nameColumn(MAX_EVENTS_LENGTH), ...conditions] : conditions;
 }
 
-/** The first line of a load has the name of its step, and each further one the events that began it. */
+/** The line of a load has the name of its step, and the line of a phase the events that began it. */
 function nameColumn(maxEventsLength: number): LoadColumn {
-  const value = ({ load, phase, isTotal }: Line): string => {
-    if (isTotal) return 'whole load';
-    return phase?.index ? `+${secondsText(phase.from_ms)} s ${shortened(eventsText(phase), maxEventsLength - 1)}` : load.sweep.step;
+  const value = ({ load, phase }: Line): string => {
+    if (phase === undefined) return load.sweep.step;
+    return phase.index === 0 ? 'at first' : `+${secondsText(phase.from_ms)} s ${shortened(eventsText(phase), maxEventsLength - 1)}`;
   };
-  return { heading: 'load', value };
+  return { heading: 'load', value, isIndented: ({ phase }) => phase !== undefined };
 }
 
 /**
- * The quorum and the nodes that are down can change during a load, so each phase shows them. Any other condition is shown only in the first
+ * The quorum and the nodes that are down can change during a load, so each phase shows them. Any other condition is shown only in the
  * line of its load. A narrow terminal keeps the quorum, and what was swept.
  */
 function conditionColumns(names: readonly ConditionName[], lines: readonly Line[]): LoadColumn[] {
   const cellOf = (name: ConditionName, line: Line): string | null | undefined => {
-    if (line.isTotal) return '';
-    if (name === 'quorum') return `${line.quorum}`;
-    if (name === 'down') return line.load.swept.down ?? line.down;
-    return beginsLoad(line) ? conditionIn(line.load, name) : '';
+    const isAbovePhases = line.phase === undefined && lines.some(({ load, phase }) => phase && load === line.load);
+    if (name === 'quorum') return isAbovePhases && line.quorum === undefined ? '' : `${line.quorum}`;
+    if (name === 'down') return line.load.swept.down ?? (isAbovePhases ? '' : line.down);
+    return line.phase ? '' : conditionIn(line.load, name);
   };
   return [...new Set(variesInQuorum(lines) && lines.some(({ phase }) => phase) ? [...names, 'quorum' as const] : names)].map((name) => ({
     ...conditionColumn(name, (line: Line) => cellOf(name, line)),
@@ -163,8 +184,8 @@ function conditionColumns(names: readonly ConditionName[], lines: readonly Line[
   }));
 }
 
-/** Returns a note for each step with the conditions of its load that neither the title nor a column has, and with the actions that no line shows. */
-function stepNotes(loads: readonly LabelledLoad[], inColumns: readonly ConditionName[]): string[] {
+/** Returns a line for each step with the conditions of its load that neither the title nor a column has. */
+function stepLines(loads: readonly LabelledLoad[], inColumns: readonly ConditionName[]): string[] {
   const differing = differingConditions(loads).filter((name) => CONDITIONS[name].of === 'load' && !inColumns.includes(name));
   const steps = [...Map.groupBy(loads, ({ sweep }) => sweep.step)].flatMap(([step, ofStep]) => {
     const shared = sharedConditions(ofStep);
@@ -172,42 +193,40 @@ function stepNotes(loads: readonly LabelledLoad[], inColumns: readonly Condition
     const isNamed = (name: ConditionName): boolean =>
       differing.includes(name) || (name === 'read_from' && differing.includes('read_share') && Number(shared.read_share) > 0);
     const phrases = describeConditions(pickConditions(shared, isNamed));
-    if (shared.actions != null && ofStep.some(({ sweep }) => hasCurve(sweep))) phrases.push(`during each row, ${shared.actions}`);
-    if (shared.after != null) phrases.push(`after ${ofStep.some(isOneOfRows) ? 'each row' : 'the load'}, ${shared.after}`);
     return phrases.length === 0 ? [] : [{ step, text: phrases.join(', ') }];
   });
-  const notes = [...Map.groupBy(steps, ({ text }) => text)].map(([text, same]) =>
-    loads[0]?.step === '' ? `${capitalised(text)}.` : `${same.map(({ step }) => step).join(', ')}: ${text}.`,
+  return [...Map.groupBy(steps, ({ text }) => text)].map(([text, same]) =>
+    loads[0]?.step === '' ? capitalised(text) : `${same.map(({ step }) => step).join(', ')}: ${text}`,
   );
-  const hasHiddenPhases = loads.some(({ sweep, timeline }) => hasCurve(sweep) && timeline !== undefined);
-  return hasHiddenPhases ? [...notes, 'The phases of each row are in the report, and in the output of --wide.'] : notes;
 }
 
-/** Explains row locks, failed writes and unreliable means. */
-export function sweepNotes(sweeps: readonly BenchResult[]): string[] {
+/** Explains failed writes, and for the means, row locks and why they are unreliable. */
+export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, means = true } = {}): string[] {
   const all = sweeps.map(analyseSweep);
-  const remarks = [...new Set(all.map(explainRowLocks)), explainFailures({ rows: all.flatMap(({ rows }) => rows) })];
-  return [...remarks.filter((note) => note !== null), ...explainCaveats(all)];
+  const causes = failures ? explainFailures({ rows: all.flatMap(({ rows }) => rows) }) : null;
+  const notes = means ? [...new Set(all.map(explainRowLocks)), causes, ...explainCaveats(all)] : [causes];
+  return notes.filter((note) => note !== null);
 }
 
-/** For a load with phases, `cellNotes` explains the long failures instead. */
-function rowNotes(loads: readonly LabelledLoad[]): string[] {
+/** For a load with phases, `meanNotes` explains the long failures, so its rows lose that caveat. */
+function sweepsOf(lines: readonly Line[]): BenchResult[] {
+  const loads = lines.map(({ load }) => load);
   const withPhases = new Set(loads.flatMap(({ timeline }) => timeline?.load ?? []));
   const withoutRepeatedNote = (row: Row): Row => (withPhases.has(row.load.name) ? withoutFailureCaveat(row) : row);
-  return sweepNotes(distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(withoutRepeatedNote) })));
+  return distinctSweeps(loads).map((sweep) => ({ ...sweep, results: sweep.results.map(withoutRepeatedNote) }));
 }
 
-/** Explains the signs in the cells, and the lines that could be misread. table.ts removes the note of a sign that no shown cell has. */
-function cellNotes(lines: readonly Line[]): string[] {
-  const notes: string[] = [];
-  // A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `rowNotes` explains the mark instead.
-  if (lines.some(({ load, phase }) => phase?.is_unreliable && isRowReliable(load, phase.from_ms))) notes.push(OVERHEAD_NOTE);
-  if (lines.some(omitsTimeouts)) notes.push(LONG_FAILURES_NOTE);
-  if (lines.some(({ phase }) => phase?.failed_later)) notes.push(DUE_NOTE);
-  const timelines = lines.flatMap(({ load }) => load.timeline ?? []);
+/** A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `sweepNotes` explains the mark instead. */
+function meanNotes(lines: readonly Line[]): string[] {
+  const hasOverhead = lines.some(({ load, phase }) => phase?.is_unreliable && isRowReliable(load, phase.from_ms));
+  return [...(hasOverhead ? [OVERHEAD_NOTE] : []), ...(lines.some(omitsTimeouts) ? [LONG_FAILURES_NOTE] : [])];
+}
+
+/** Explains the lines that could be misread. */
+function phaseNotes(lines: readonly Line[]): string[] {
   // A missed fault is a caveat of its row.
   const hasUnfinishedAction = ({ phases, ended_ms: endedMs }: Timeline): boolean =>
     phases.some(({ done_ms: doneMs, events }) => doneMs > endedMs && !events.every(isFault));
-  if (timelines.some(hasUnfinishedAction)) notes.push(UNFINISHED_NOTE);
-  return [...notes, THIN_NOTE, NOISE_NOTE, BOUND_NOTE];
+  const isUnfinished = lines.some(({ load }) => load.timeline && hasUnfinishedAction(load.timeline));
+  return [...(lines.some(({ phase }) => phase?.failed_later) ? [DUE_NOTE] : []), ...(isUnfinished ? [UNFINISHED_NOTE] : [])];
 }

@@ -9,7 +9,8 @@ import { hasLost, lostIn, reportedSuccesses } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeUnreplicated } from '../../analysis/writes/loss-total.ts';
 import { lostText } from '../format.ts';
-import { inStep, isOneOfRows, type LabelledLoad, whereClause } from './labels.ts';
+import { describeRows, placeOf } from '../headline/by-row.ts';
+import { isOneOfRows, type LabelledLoad, whereClause } from './labels.ts';
 
 /** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
@@ -68,21 +69,18 @@ function namedLoads({ lost_writes: total }: RunResult, loads: readonly LabelledL
 
 /** Returns a sentence like `Lost: 20 of 73 writes at quorum 0, none at quorum 1.` */
 function describeByLoad({ lost_writes: total }: RunResult, named: readonly LabelledLoad[], all: readonly LabelledLoad[]): string {
-  const commonStep = inStep(named);
-  const firstWithLoss = named.find((load) => comparableLosses(load)?.lost);
-  const clauses = named.map((load) => {
-    const place = whereClause(commonStep === '' ? load : { ...load, step: '' });
+  const rows = named.map((load) => {
+    const place = placeOf(load);
     const losses = comparableLosses(load);
-    if (!losses?.lost) return `${losses?.is_exact ? 'none' : 'an unknown number'}${place}`;
+    if (!losses?.lost) return { place, text: losses?.is_exact ? 'none' : 'an unknown number' };
     // The lost writes can include those of the load's `warmup`, which its rows do not count.
-    const acknowledged = Math.max(losses.lost, reportedSuccesses(load.rows));
-    return `${lostText(losses)} of ${load === firstWithLoss ? count(acknowledged, 'write') : acknowledged}${place}`;
+    return { place, text: `${lostText(losses)} of ${count(Math.max(losses.lost, reportedSuccesses(load.rows)), 'write')}` };
   });
   // The other writes are those of steps such as `put`. Writes that a later row destroyed have their own sentence.
   const counted = all.flatMap(({ lastRow }) => [lostInAllSteps(lastRow), lastRow.lost_writes?.of_earlier_rows]);
   const others = (total?.lost ?? 0) - counted.reduce((sum, losses) => sum + (losses?.lost ?? 0), 0);
-  if (others > 0) clauses.push(`${lostText({ lost: others, is_exact: total?.is_exact === true })} of other steps`);
-  return `Lost${commonStep}: ${clauses.join(', ')}.`;
+  const ofOthers = others > 0 ? `; ${lostText({ lost: others, is_exact: total?.is_exact === true })} of other steps` : '';
+  return `Lost${describeRows(rows)}${ofOthers}.`;
 }
 
 /** Names the loads whose count is a lower bound of 0, unless the sentence about the losses does. They would seem to have lost nothing. */
@@ -99,7 +97,7 @@ export function explainUnknownLosses(result: RunResult, loads: readonly Labelled
 }
 
 /** The rows of a sweep are compared by what each has lost itself. */
-function comparableLosses(load: LabelledLoad): LossCount | undefined {
+export function comparableLosses(load: LabelledLoad): LossCount | undefined {
   return isOneOfRows(load) ? lostIn(load.lastRow) : lostInAllSteps(load.lastRow);
 }
 

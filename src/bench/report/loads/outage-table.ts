@@ -1,10 +1,10 @@
 /** The outages of a scenario's loads, with their times and events. */
 
 import { hasLost, lostIn, totalOf } from '../../analysis/loads.ts';
+import { lostBound } from '../../analysis/metrics/step-metrics.ts';
 import type { Outage } from '../../analysis/schemas/result-schema.ts';
-import { BOUND_NOTE, secondsText } from '../format.ts';
+import { secondsText } from '../format.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../tables/table.ts';
-import { lostCell } from './columns.ts';
 import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
 
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
@@ -38,7 +38,8 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     { ...loadColumn('failed', ({ rows }) => `${totalOf(rows, 'fails')}`), isBrief: true },
     ...(hasUnreplicated ? [unreplicated] : []),
     {
-      ...loadColumn('lost', ({ lastRow }) => lostCell(lostIn(lastRow))),
+      ...loadColumn('lost', ({ lastRow }) => lostIn(lastRow)?.lost.toString() ?? null),
+      bound: ({ load }) => lostBound(lostIn(load.lastRow)),
       isBrief: true,
       isBad: ({ load, isFirst }) => isFirst && hasLost(load),
     },
@@ -46,7 +47,7 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
     ...(entries.some(alreadyDown) ? [down] : []),
     { heading: 'events', isWrapped: true, value: outageEvents },
   ];
-  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, entries, [EVENTS_NOTE, LONGEST_NOTE, BOUND_NOTE]) };
+  return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, entries, [EVENTS_NOTE, LONGEST_NOTE]) };
 }
 
 /** Returns the nodes that were down both in the first phase of the outage and before it. */

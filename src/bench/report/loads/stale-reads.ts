@@ -8,13 +8,20 @@
 
 import { list } from '../../../lib/text.ts';
 import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
+import type { MetricValue } from '../../analysis/metrics/measurement.ts';
+import { plainValue } from '../../analysis/metrics/row-metric.ts';
+import { findRowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { STALE_METRICS, STALE_SHARE, type StaleMetric } from '../../analysis/metrics/step-metrics.ts';
+import { termNamed } from '../../analysis/metrics/threshold.ts';
 import { injectedFaults, networkConditions } from '../../analysis/rows/row-conditions.ts';
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
-import { staleByQuorumChart, staleCurvesChart, staleReadsChart } from '../charts/stale-reads.ts';
+import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-reads.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
-import { numberText } from '../format.ts';
+import { slug } from '../format.ts';
+import { explainMetric, type Place, placeOf } from '../headline/by-row.ts';
+import { shownColumn } from '../metric-text.ts';
 import { staleTable } from '../tables/run-tables.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { chartNote, loadLabel, whereClause } from './labels.ts';
@@ -44,7 +51,37 @@ function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   });
 }
 
-function failureNotes(result: RunResult): string[] {
+function staleMetrics(names: readonly string[] = []): StaleMetric[] {
+  return [...new Set(names.flatMap((name) => termNamed(STALE_METRICS, name) ?? []))];
+}
+
+function readPoint({ value }: StaleMetric, { measured }: StaleRow, point: StalePoint | undefined): MetricValue | null {
+  const found = point === undefined ? null : plainValue(value({ ...measured, ...point }, 0));
+  return found === null ? null : { value: found };
+}
+
+/** Returns the sentence about one metric; nothing if the steps do not have it. */
+export function explainStaleSteps(result: RunResult, name = 'share'): string[] {
+  const rows = staleRows(result);
+  const hasOneTime = timesOf(rows).length === 1;
+  const byTime = (row: StaleRow, { after_ms: afterMs }: StalePoint): Place => ({
+    line: whereClause(rows.length > 1 ? row : { step: '', swept: {} }),
+    value: `${afterMs}`,
+    name: (times) => ` after ${list(times)} ms`,
+  });
+  return staleMetrics([name]).flatMap((metric) => {
+    const values = rows.flatMap((row) =>
+      row.measured.points.map((point) => ({ place: hasOneTime ? placeOf(row) : byTime(row, point), found: readPoint(metric, row, point) })),
+    );
+    return explainMetric(metric, values);
+  });
+}
+
+function timesOf(rows: readonly StaleRow[]): number[] {
+  return [...new Set(rows.flatMap(({ measured }) => measured.points.map(({ after_ms: afterMs }) => afterMs)))].sort((a, b) => a - b);
+}
+
+export function staleFailures(result: RunResult): string[] {
   return staleRows(result).flatMap((row) => {
     const { step, writes = 0, failed = 0, points } = row.measured;
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
@@ -58,42 +95,41 @@ function failureNotes(result: RunResult): string[] {
   });
 }
 
-/** Returns the chart and the table; nothing if no step counts stale reads. */
+/** Returns the table, and a chart for each metric that the scenario names; nothing if no step counts stale reads. */
 export function staleBlocks(result: RunResult): Block[] {
   const rows = staleRows(result);
   const [first] = rows;
   if (first === undefined) return [];
-  const failures = failureNotes(result);
-  return isSingleCurve(result.stale_reads) ? singleCurveBlocks(first, failures) : comparisonBlocks(rows, failures);
-}
-
-/** Shows the only row of a run in full, with a line of the table for each time of reading. */
-function singleCurveBlocks(row: StaleRow, failures: readonly string[]): Block[] {
-  const { measured } = row;
-  const place = measured.nodes === undefined ? [] : [`Read at ${readNodesText(measured)}.`];
-  const table = { ...staleTable(measured), notes: [...place, `Cluster: ${clusterNote([row])}.`, ...failures] };
-  return [...chartBlocks(curveChart(row)), ...titledBlocks({ title: TITLE, table })];
-}
-
-/** Shows all rows in one chart, and in one table with a line for each row. */
-function comparisonBlocks(rows: readonly StaleRow[], failures: readonly string[]): Block[] {
-  const points = rows.flatMap(({ measured }) => measured.points);
-  const times = [...new Set(points.map(({ after_ms: afterMs }) => afterMs))].sort((a, b) => a - b);
-  const chart = comparisonChart(rows, times);
-  const byTime = tableByTime(labelColumns(rows), rows, times, clusterNote(rows));
-  const table = { ...byTime, notes: [...byTime.notes, ...failures] };
+  const named = staleMetrics(result.metrics);
+  const charts = staleMetrics([...named.map(({ names }) => names[0]), 'share']).map((metric) => {
+    // The loads of the run may have a chart of a metric with the same name.
+    const prefix = result.sweeps.length > 0 && findRowMetric(metric.names[0]) ? 'stale-reads-' : '';
+    return comparisonChart(rows, metric, prefix + metric.names[0]);
+  });
+  const table = isShownInFull(result) ? fullTable(first) : comparisonTable(rows, named);
+  const title = named[0] === undefined ? TITLE : `${named[0].title} at followers`;
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
-  return [...chartBlocks(chart), { kind: 'table', title: TITLE, table, isTitleShown: true, isWhole: true }];
+  const blocks = titledBlocks({
+    title,
+    table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(rows)}.`, ...staleFailures(result)] },
+  });
+  return [...chartBlocks(...charts), ...blocks.map((block) => ({ ...block, isWhole: !isShownInFull(result) }))];
+}
+
+/** Has a line for each time of reading. */
+function fullTable({ measured }: StaleRow): Table {
+  return { ...staleTable(measured), notes: measured.nodes === undefined ? [] : [`Read at ${readNodesText(measured)}.`] };
 }
 
 /** With several times of reading, each row is a curve over these times. With one time, each step is a curve over its quorums. */
-function comparisonChart(rows: readonly StaleRow[], times: readonly number[]): Chart | null {
-  if (times.length > 1) {
-    const curvePerRow = rows.map((row) => ({ ...row, reads: row.measured, label: loadLabel(row) }));
-    return staleCurvesChart(curvePerRow, chartNote(rows));
+function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: string): Chart | null {
+  const frame = { metric, cluster: chartNote(rows) };
+  if (timesOf(rows).length > 1) {
+    const curvePerRow = rows.map((row) => ({ reads: row.measured, label: rows.length > 1 ? loadLabel(row) : '' }));
+    return staleCurvesChart(`${name}-vs-after`, curvePerRow, frame);
   }
-  const curvePerStep = rows.map((row) => ({ ...row, reads: row.measured, label: row.step }));
-  return staleByQuorumChart(curvePerStep, chartNote(rows));
+  const curvePerStep = rows.map((row) => ({ reads: row.measured, label: row.step }));
+  return staleByQuorumChart(`${name}-vs-quorum`, curvePerStep, frame);
 }
 
 /** Returns the columns that identify a row. The quorum is always shown, and comes last. */
@@ -109,7 +145,7 @@ function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
 
 /** Returns the chart and all values of each row, unless the report begins with them. */
 export function staleSections(result: RunResult): ReportSection[] {
-  if (isSingleCurve(result.stale_reads)) return [];
+  if (isShownInFull(result)) return [];
   return staleRows(result).map((row) => {
     const { measured } = row;
     const chart = measured.points.length > 1 ? curveChart(row) : null;
@@ -119,41 +155,36 @@ export function staleSections(result: RunResult): ReportSection[] {
 }
 
 function curveChart({ measured, conditions }: StaleRow): Chart | null {
-  return staleReadsChart(measured, describeConditions(conditions).join(' · '));
+  const frame = { metric: STALE_SHARE, cluster: describeConditions(conditions).join(' · ') };
+  return staleCurvesChart(`${slug(measured.name)}-stale-reads`, [{ reads: measured, label: '' }], frame);
 }
 
-function isSingleCurve(all: readonly StaleReads[]): boolean {
-  return all.length === 1 && all.every(({ points }) => points.length > 1);
+/** True for the only row of a run, if it has several times, and the scenario names none of its metrics. */
+function isShownInFull({ stale_reads: all, metrics }: RunResult): boolean {
+  return staleMetrics(metrics).length === 0 && all.length === 1 && all.every(({ points }) => points.length > 1);
 }
 
 function readNodesText({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
 }
 
-/** With one time of reading, the table has the counts and the model. With several times, it has a column of percentages for each time. */
-function tableByTime(labels: readonly StaleColumn[], rows: readonly StaleRow[], times: readonly number[], cluster: string): Table {
-  const percentage = (share: number | null): string | null => (share === null ? null : numberText(share * 100));
-  if (times.length > 1) {
-    const percentages = times.map((afterMs) => pointColumn(`${afterMs}`, 'ms', afterMs, ({ share }) => percentage(share)));
-    return tableOf([...labels, ...percentages], rows, ['Stale reads in %, by the time after the acknowledgement.', `Cluster: ${cluster}.`]);
-  }
-  const [afterMs = 0] = times;
-  const valueColumns = [
-    pointColumn('reads', '', afterMs, ({ reads }) => `${reads}`),
-    pointColumn('stale', '', afterMs, ({ stale }) => `${stale}`),
-    pointColumn('share', '%', afterMs, ({ share }) => percentage(share)),
-    pointColumn('model', '%', afterMs, ({ model }) => percentage(model)),
-  ];
-  return tableOf([...labels, ...valueColumns], rows, [
-    `Each read was due ${afterMs} ms after the acknowledgement.`,
-    `Cluster: ${cluster}.`,
-  ]);
-}
-
-function pointColumn(heading: string, unit: string, afterMs: number, textOf: (point: StalePoint) => string | null): StaleColumn {
-  const value = ({ measured }: StaleRow): string | null => {
-    const point = measured.points.find((each) => each.after_ms === afterMs);
-    return point === undefined ? null : textOf(point);
-  };
-  return { heading, unit, isNumber: true, value };
+/** Has a line for each row, and a column for each metric and time of reading. */
+function comparisonTable(rows: readonly StaleRow[], named: readonly StaleMetric[]): Table {
+  const times = timesOf(rows);
+  const metrics = named.length > 0 ? named : staleMetrics(times.length > 1 ? ['share'] : ['reads', 'stale', 'share', 'model']);
+  const values = metrics.flatMap((metric) =>
+    times.map((afterMs): StaleColumn => {
+      const column = shownColumn(metric, (row: StaleRow) =>
+        readPoint(
+          metric,
+          row,
+          row.measured.points.find((each) => each.after_ms === afterMs),
+        ),
+      );
+      return times.length === 1 ? column : { ...column, heading: `${metrics.length > 1 ? `${metric.heading} ` : ''}${afterMs} ms` };
+    }),
+  );
+  const note =
+    times.length > 1 ? 'The times count from the acknowledgement.' : `Each read was due ${times[0] ?? 0} ms after the acknowledgement.`;
+  return tableOf([...labelColumns(rows), ...values], rows, [note]);
 }

@@ -11,8 +11,9 @@ import { greatestLag, type LagSample, type LagSamples, peakLags, sortKnownLags }
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
 import { lostIn } from '../../analysis/loads.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
+import { actionLines } from '../captions.ts';
 import { roundUp } from '../charts/axes.ts';
-import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackViews, TEXT, widthOf, wrapToWidth } from '../charts/chart.ts';
+import { type Chart, type ChartSpec, COLORS, lineColor, onAxis, stackedChart, TEXT, widthOf } from '../charts/chart.ts';
 import { addScaleRemark, type LatencyAxis, latencyAxis, outcomeText, requestsPanel } from '../charts/time.ts';
 import { assignLanes, type TimeScale } from '../charts/time-marks.ts';
 import { lagWithNode, lostClause, staleText } from '../format.ts';
@@ -48,6 +49,7 @@ const FAILED_LEGEND = '× marks when a failed request was due. A fault also hits
 interface LoadRecording {
   readonly load: LabelledLoad;
   readonly writes: readonly RawRequest[];
+  readonly lost: readonly RawRequest[];
   readonly reads: readonly RawRequest[];
   readonly lag: readonly LagSample[];
 }
@@ -94,8 +96,9 @@ export function timelineChart(candidates: readonly LabelledLoad[], requests: rea
   if (loads.length < candidates.length)
     notes.push(`Only ${loads.length} of ${candidates.length} loads are drawn. The tables of the report have all.`);
   notes.push(...legendNotes(all, lagSamples));
-  const subtitle = [wrapToWidth(startNote(loads), WIDTH, FONT_SIZE), notes].flat();
-  return { name: 'timeline', alt, spec: stackViews({ title, subtitle, alt }, WIDTH, views, 0) };
+  if (recordings.some(({ lost }) => lost.length > 0)) notes.push('A red ring marks a write that was acknowledged, and then lost.');
+  const subtitle = [startNote(loads), ...actionLines(loads, ['after']), ...notes];
+  return stackedChart({ name: 'timeline', title, subtitle, alt }, WIDTH, views, 0);
 }
 
 /** Explains only the signs that these requests and samples need. */
@@ -114,7 +117,11 @@ function loadRecording(load: LabelledLoad, byRow: ReadonlyMap<string, readonly R
   const requests = load.rows.flatMap(({ row }) => byRow.get(row) ?? []);
   const sinceStart = requests.map((request) => ({ ...request, at_ms: request.at_ms - load.row.began_ms }));
   const { put: writes = [], get: reads = [] } = Object.groupBy(sinceStart, ({ op }) => op);
-  return { load, writes, reads, lag };
+  const ranges = load.lastRow.lost_versions ?? [];
+  const versions = new Set(
+    ranges.flatMap(([epoch, first, last]) => Array.from({ length: last - first + 1 }, (_, i) => `${epoch}.${first + i}`)),
+  );
+  return { load, writes, lost: writes.filter(({ version }) => versions.has(version ?? '')), reads, lag };
 }
 
 function sharedAxes(recordings: readonly LoadRecording[]): Axes {
@@ -139,7 +146,7 @@ function sharedAxes(recordings: readonly LoadRecording[]): Axes {
   };
 }
 
-function loadStrips({ load, writes, reads, lag }: LoadRecording, axes: Axes): Strip[] {
+function loadStrips({ load, writes, lost, reads, lag }: LoadRecording, axes: Axes): Strip[] {
   const { time, maxPoints: most } = axes;
   const label = loadLabel(load) || load.name;
   const ids = load.sweep.cluster.nodes.map(({ id }) => id);
@@ -148,9 +155,9 @@ function loadStrips({ load, writes, reads, lag }: LoadRecording, axes: Axes): St
   const strips: Strip[] = [];
   if (writes.length > 0) {
     // `later` counts the writes of this load that were lost in a step after its sweep.
-    const lost = lostClause([lostIn(load.lastRow), load.lastRow.lost_writes?.later]);
-    const heading = addScaleRemark(`${label}: ${outcomeText(writes, 'write')}${lost}`, axes.writes);
-    strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most }) });
+    const losses = lostClause([lostIn(load.lastRow), load.lastRow.lost_writes?.later]);
+    const heading = addScaleRemark(`${label}: ${outcomeText(writes, 'write')}${losses}`, axes.writes);
+    strips.push({ heading, ...requestsPanel(writes, time, axes.writes, { most, lost }) });
   }
   if (lag.length > 0) {
     const greatest = lagWithNode(greatestLag(peakLags(lag))) ?? 'unknown';

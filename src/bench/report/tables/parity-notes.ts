@@ -12,7 +12,7 @@ import { followersOf } from '../../analysis/rows/row-values.ts';
 import { keepsSync, traitsOfStep } from '../../analysis/step-kinds.ts';
 import { ms } from '../format.ts';
 import { totalReordering } from '../race.ts';
-import type { ColumnDefinition, Table } from './table.ts';
+import type { ColumnDefinition } from './table.ts';
 
 export const IN_SYNC = '✓';
 export const UNKNOWN = '?';
@@ -63,18 +63,14 @@ export function readDelayText(loads: readonly Load[]): string {
   return `read up to ${ms(latestMs)} after the last write`;
 }
 
-export function legendNotes({ rows }: Table, isByPosition: boolean): string[] {
-  const cells = rows.flatMap((row) => row.slice(1));
-  const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
-  const change = cells.find((cell) => cell.includes('→'));
-  const notes = change === undefined ? [] : [describeChange(change)];
-  return cells.some((cell) => cell.includes(UNKNOWN)) ? [...notes, `${UNKNOWN} ${unknown}`] : notes;
-}
+/** What a follower lacked at the last acknowledgement, and in the end unless it caught up. A state that did not change is given once. */
+export type ParityCell = readonly string[];
 
-/** Explains the arrow with a cell of the table, like `7→3`. */
-function describeChange(cell: string): string {
-  const [first, last] = cell.split('→');
-  return `${cell} means ${first} at first, and ${last} when kvctl stopped waiting`;
+export function legendNotes(cells: readonly ParityCell[], isByPosition: boolean): string[] {
+  const unknown = isByPosition ? 'the server did not report the position of this replica' : 'the data of the node could not be read';
+  const [first, last] = cells.find(({ length }) => length === 2) ?? [];
+  const notes = last === undefined ? [] : [`${first}→${last} means ${first} at first, and ${last} when kvctl stopped waiting`];
+  return cells.flat().includes(UNKNOWN) ? [...notes, `${UNKNOWN} ${unknown}`] : notes;
 }
 
 export function accuracyNotes(loads: readonly Load[], isByPosition: boolean): string[] {

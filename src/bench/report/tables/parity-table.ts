@@ -28,6 +28,7 @@ import {
   legendNotes,
   NOT_WAITED,
   outcomeNotes,
+  type ParityCell,
   parityTitle,
   reachableRows,
   readDelayText,
@@ -86,15 +87,18 @@ function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks 
   const hasMixedMethods = acknowledged.some(isParityFromTrace) && !acknowledged.every(isParityFromTrace) && !isByPosition;
   const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
   const label = labelColumn(run.loads);
-  const cellOf = (load: Load, node: string): string | null => loadCell(load, node, absenceWord(node, load.name, run));
-  const followers = isByFollower ? followerColumns(compared, cellOf, ({ settled }) => settled) : summaryColumns(loads);
+  const cellOf = (load: Load, node: string): ParityCell => loadCell(load, node, absenceWord(node, load.name, run));
+  const textOf = (load: Load, node: string): string | null => cellOf(load, node).join('→') || null;
+  const followers = isByFollower ? followerColumns(compared, textOf, ({ settled }) => settled) : summaryColumns(loads);
+  const nodes = isByFollower ? [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds) : [];
+  const cells = loads.flatMap((load) => nodes.map((node) => cellOf(load, node)));
   const columns: ColumnDefinition<Load>[] = [label, ...followers, { heading: 'in sync', isNumber: true, value: inSyncText }];
   if (hasMixedMethods) columns.push({ heading: 'read after', wrapAt: 5, isNumber: true, value: readAfterText });
   const timeHeading = loads.some(reachedOnlySome) ? 'reachable nodes in sync after' : 'all in sync after';
   columns.push({ heading: timeHeading, wrapAt: 11, isNumber: true, isBrief: true, value: inSyncAfterText });
   const table = tableOf(columns, loads);
   const outcome = finalStepNotes(run) ?? outcomeNotes(run);
-  const notes = [...legendNotes(table, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
+  const notes = [...legendNotes(cells, isByPosition), ...accuracyNotes(loads, isByPosition), ...remarks, ...outcome];
   // `answer` is the note that a web page shows above the table, as its result.
   return { title: parityTitle(loads, isByPosition), table: { ...table, notes, answer: outcome[0] } };
 }
@@ -283,25 +287,25 @@ function differingKeys({ missing, stale, extra, corrupt }: ParityRow): number {
   return missing + stale + extra + corrupt;
 }
 
-/** Returns the state at the last acknowledgement, like `3`, and adds the final state if the follower did not catch up, like `3→1`. */
-function loadCell(load: Load, node: string, absence: string): string | null {
+/** Returns the state at the last acknowledgement, and the final state if the follower did not catch up. */
+function loadCell(load: Load, node: string, absence: string): ParityCell {
   const atLastAck = load.atLastAck.find((row) => row.node === node);
   const settled = load.settled.find((row) => row.node === node);
   const away = load.lastRow.away?.[node];
   // A follower that was away for the whole load has only that state. The trace may show that another was in sync until it went away.
   if (away !== undefined && settled !== undefined && !hasCaughtUp(settled) && settled.status !== 'mismatch')
-    return hasAcknowledgedWrite(load) && atLastAck?.status === 'match' ? `${IN_SYNC}→${away}` : away;
+    return hasAcknowledgedWrite(load) && atLastAck?.status === 'match' ? [IN_SYNC, away] : [away];
   // Without an acknowledged write there is no last acknowledgement, so the cell begins with a state only for an unreachable node.
   const initialText = hasAcknowledgedWrite(load) || atLastAck?.status === 'unreachable' ? stateText(atLastAck, absence) : null;
   // If Ctrl-C has ended the wait, a follower that still lags might have caught up.
   const wasCatchingUp = load.isInterrupted && settled?.status === 'lag';
-  if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText;
-  const settledText = stateText(settled, absence);
+  if (settled === undefined || hasCaughtUp(settled) || wasCatchingUp) return initialText === null ? [] : [initialText];
+  const settledText = stateText(settled, absence) ?? '';
   // A number alone would mean that the follower caught up.
-  if (initialText === null) return settled.status === 'lag' && differingKeys(settled) > 0 ? `${settledText} behind` : settledText;
+  if (initialText === null) return [settled.status === 'lag' && differingKeys(settled) > 0 ? `${settledText} behind` : settledText];
   // `down→down` is shortened to `down`. `3→3` is not, because `3` alone means that the follower caught up.
   const stayedUncompared = !isCompared(settled) && initialText === settledText;
-  return stayedUncompared ? initialText : `${initialText}→${settledText}`;
+  return stayedUncompared ? [initialText] : [initialText, settledText];
 }
 
 /** Returns why a node did not respond to the comparison of this step: `down`, `paused`, or `unreachable` if it may have been running. */
@@ -373,7 +377,7 @@ function inSyncAfterText(load: Load): string | null {
   const settleMs = allMs ?? reachableMs;
   // `is_settle_bound` says that the trace lacks an acknowledgement, so that it gives no exact time.
   const isTimeExact = method.source === 'trace' && settleMs !== null && !method.is_settle_bound;
-  if (isTimeExact) return settleMs === 0 ? '0 ms' : ms(settleMs);
+  if (isTimeExact) return ms(settleMs);
   // If the first reading after the load found them in sync, its time is the bound. Otherwise it is the end of the wait.
   const wereInSync = reachableRows(settled).every(({ node }) => areInSync(atLastAck.filter((row) => row.node === node)));
   const boundMs = wereInSync ? (method.read_after_ms ?? waitedMs) : waitedMs;

@@ -20,6 +20,8 @@ const FAILOVER_COLUMNS: readonly TradeoffColumn[] = [
   { heading: 'lost by an unsafe promotion', isNumber: true, wrapAt: 16, value: (tradeoff) => percent(tradeoff.lost_alone) },
 ];
 
+const LOSS_NOTE = 'The percentage is calculated: it is the most that a random follower lacks of the writes that were just acknowledged.';
+
 const MEAN: TradeoffColumn = { heading: 'mean', unit: 'ms', isNumber: true, isBrief: true, value: ({ ms }) => ms };
 /** `more` is the increase of the mean over the quorum before. */
 const INCREASE: TradeoffColumn = {
@@ -57,7 +59,10 @@ const QUORUM_LEGENDS = {
 
 /** Returns what a failover needs at each quorum. It follows from the rules of the store, for a cluster whose followers are all up. */
 export function failoverTable({ quorums }: QuorumTradeoffs): TitledTable {
-  return { title: 'What a failover needs to keep acknowledged writes', table: tableOf([QUORUM, ...FAILOVER_COLUMNS], quorums) };
+  return {
+    title: 'What a failover needs to keep acknowledged writes',
+    table: tableOf([QUORUM, ...FAILOVER_COLUMNS], quorums, [LOSS_NOTE]),
+  };
 }
 
 /** Returns the table of --dry-run: the latency that the delays predict for each quorum, and what the quorum protects. */

@@ -1,16 +1,17 @@
 /** The reads of all loads of a run: a line for each row and node. */
 
-import { lagBound, type PeakLag } from '../../analysis/followers/lag.ts';
-import { staleBound } from '../../analysis/followers/staleness.ts';
+import type { PeakLag } from '../../analysis/followers/lag.ts';
+import { type Measurement, NO_REQUESTS, readCounts } from '../../analysis/metrics/measurement.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, ReadResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
-import { BOUND_NOTE, lagText, latencyCell } from '../format.ts';
-import { stalePercentageCell } from '../metric-text.ts';
+import { latencyCell } from '../format.ts';
+import { metricColumn } from '../metric-text.ts';
 import { sweptHeading } from '../sweep.ts';
 import { readNotes } from './read-notes.ts';
-import { type ColumnDefinition, THIN_NOTE, type TitledTable, tableOf } from './table.ts';
+import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
 interface NodeReads extends ReadResult {
   readonly row: Row;
@@ -41,8 +42,8 @@ const COLUMNS: readonly ReadsColumn[] = [
   { ...percentileColumn('p999_latency_ms'), priority: 'lowest' },
 ];
 /** These are left out if they have no value. */
-const STALE: ReadsColumn = { heading: 'stale', isNumber: true, isBrief: true, value: stalePercentageCell };
-const LAG: ReadsColumn = { heading: 'max lag', isNumber: true, priority: 'high', value: ({ lag }) => (lag ? lagText(lag) : null) };
+const STALE: ReadsColumn = { ...metricColumn(rowMetric('reads_stale_share'), measurementOf), heading: 'stale', isBrief: true };
+const LAG: ReadsColumn = { ...metricColumn(rowMetric('lag_max'), measurementOf), priority: 'high' };
 
 /** Returns null if there were no reads. */
 export function readsTable(result: RunResult): TitledTable | null {
@@ -53,13 +54,15 @@ export function readsTable(result: RunResult): TitledTable | null {
   const notes: string[] = [];
   if (measured.includes(STALE)) notes.push(STALE_NOTE);
   notes.push(...readNotes(result));
-  if (entries.some(({ lag, unjudged }) => lagBound(lag) ?? staleBound(unjudged))) notes.push(BOUND_NOTE);
   if (sweeps.some(spreadsReadsOnOneMachine)) notes.push(MACHINE_NOTE);
-  if (entries.some((entry) => COLUMNS.some(({ isThin }) => isThin?.(entry)))) notes.push(THIN_NOTE);
   return {
     title: 'Reads by node, with their latency in ms',
     table: tableOf([labelColumn(sweeps), ...COLUMNS, ...measured], entries, notes),
   };
+}
+
+function measurementOf(entry: NodeReads): Measurement {
+  return { ...NO_REQUESTS, ...readCounts(entry), lag: entry.lag };
 }
 
 function readsByNode(row: Row): NodeReads[] {

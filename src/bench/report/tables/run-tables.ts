@@ -129,7 +129,7 @@ export function staleTable({ points }: StaleReads): Table {
     { heading: 'after the ack', unit: 'ms', isNumber: true, value: (row) => `${Number(row.after_ms.toPrecision(6))}` },
     { heading: 'sent', unit: 'ms', isNumber: true, priority: 'low', value: (row) => row.sent_ms },
     { heading: 'reads', isNumber: true, priority: 'high', value: (row) => `${row.reads}` },
-    { heading: 'missed the write', isNumber: true, value: (row) => `${row.stale}` },
+    { heading: 'stale', isNumber: true, value: (row) => `${row.stale}` },
     { heading: 'share', unit: '%', isNumber: true, value: (row) => percentage(row.share) },
     { heading: '95 % from', unit: '%', isNumber: true, priority: 'medium', value: (row) => percentage(row.ci95?.[0]) },
     { heading: 'to', unit: '%', isNumber: true, priority: 'medium', value: (row) => percentage(row.ci95?.[1]) },

@@ -7,19 +7,22 @@
 import { list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
 import { withLoads } from '../../analysis/loads.ts';
+import { toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { readMetric } from '../../analysis/metrics/row-metric.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithWorkload } from '../captions.ts';
 import { estimatedQuorums } from '../existing-database.ts';
 import { type Spread, seriesSpread } from '../exports/series-rows.ts';
-import { BOUND_NOTE, latencyCell, quorums } from '../format.ts';
-import { type Line, valueColumns } from '../loads/columns.ts';
+import { latencyCell, quorums } from '../format.ts';
+import { type Line, plannedColumns } from '../loads/columns.ts';
 import { labelledLoads } from '../loads/labels.ts';
-import { loadMeasurements } from '../loads/load-measurements.ts';
 import { sweepNotes } from '../loads/load-table.ts';
+import { shownColumn } from '../metric-text.ts';
 import { isOneQuorumSweep } from '../sweep.ts';
-import { lagCellNotes } from './metric-notes.ts';
+import { metricNotes } from './metric-notes.ts';
 import { readNotes } from './read-notes.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from './table.ts';
 
@@ -31,12 +34,15 @@ interface SeriesEntry {
 
 type SeriesColumn = ColumnDefinition<SeriesEntry>;
 
+/** The table takes only these metrics from the columns of a single run. */
+const POOLED = ['failed', 'lag_max', 'reads', 'reads_mean', 'reads_failed', 'reads_stale_share'].map(rowMetric);
+
 const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the runs.';
 
 export function seriesTable(pooled: PooledRuns): TitledTable {
   const { results, sweeps } = pooled;
   const loads = labelledLoads(withLoads({ ...(results[0] as RunResult), sweeps, timelines: [] }));
-  const lines = loadMeasurements(loads);
+  const lines = loads.flatMap((load) => load.rows.map((row): Line => ({ ...toMeasurement(row), load })));
   const rows = loads.flatMap((load) => load.rows);
   const entries = seriesSpread(pooled).map(
     (spread): SeriesEntry => ({ spread, line: lines[rows.findIndex(({ row }) => row === spread.row)] }),
@@ -47,13 +53,12 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
     ? { heading: 'quorum', isNumber: true, value: ({ line }) => `${line?.quorum}` }
     : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  // The table takes only the failed writes, the reads and the lag from the columns of a single run.
-  const countColumns = valueColumns(loads, ['reads'])
-    .filter(({ isPooled }) => isPooled)
-    .flatMap(({ value, isBad: _, isThin: __, isUnreliable: ___, ...column }): SeriesColumn[] => [
-      { ...column, value: ({ line }) => (line === undefined ? null : value(line)) },
-      ...(column.heading === 'stale reads' ? staleIntervalColumns(entries) : []),
-    ]);
+  const countColumns = plannedColumns(lines, ['reads']).flatMap(({ metric, priority = 'essential', isBrief = false }): SeriesColumn[] => {
+    if (metric === undefined || !POOLED.includes(metric)) return [];
+    const column = shownColumn(metric, ({ line }: SeriesEntry) => (line === undefined ? null : readMetric(metric, line)));
+    const intervals = metric === rowMetric('reads_stale_share') ? staleIntervalColumns(entries) : [];
+    return [{ ...column, unit: '', priority, isBrief, notes: metricNotes(metric, lines) }, ...intervals];
+  });
   const readMean: SeriesColumn = {
     heading: 'read mean',
     isNumber: true,
@@ -61,13 +66,7 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
   };
   const columns = hasWrites ? [label, ...latencyColumns(entries), ...countColumns] : [label, readMean, ...countColumns];
   const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...sweepNotes(sweeps)] : [];
-  const notes = [
-    ...leftOutNotes(pooled.rows),
-    ...writeNotes,
-    ...new Set(results.flatMap(readNotes)),
-    ...lagCellNotes(lines.map(({ lag }) => lag)),
-    BOUND_NOTE,
-  ];
+  const notes = [...leftOutNotes(pooled.rows), ...writeNotes, ...new Set(results.flatMap(readNotes))];
   return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, entries, notes) };
 }
 

@@ -4,7 +4,8 @@
  * All numbers of a column get the same number of decimals, so that their decimal points are aligned.
  */
 import { wrapWords } from '../../../lib/text.ts';
-import { BOUND_MARK, decimalsFor } from '../format.ts';
+import { BOUND_MARKS, type Bound, withBound } from '../../analysis/metrics/bound.ts';
+import { decimalsFor } from '../format.ts';
 
 export interface Table {
   readonly columns: readonly TableColumn[];
@@ -12,8 +13,6 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
   /** Lines below the table. They explain its marks, and why a row cannot be trusted. */
   readonly notes: readonly string[];
-  /** For each of `notes` that is about one column, the `headingOf` that column. A table without the column loses the note, too. */
-  readonly columnsOfNotes?: ReadonlyMap<string, string>;
   /** The one of `notes` that is the result of the table. A page shows it before the table. */
   readonly answer?: string | undefined;
   /** Index of the row that a page highlights. */
@@ -23,6 +22,8 @@ export interface Table {
 export interface TitledTable {
   /** Says what the values are, like `Latency: 100 writes per quorum`. */
   readonly title: string;
+  /** Lines below the title, with the conditions and the faults of single steps. */
+  readonly subtitle?: readonly string[];
   readonly table: Table;
 }
 
@@ -43,14 +44,20 @@ export interface TableColumn {
   readonly isWrapped?: boolean;
   /** The indexes of the rows whose cell a page highlights as a bad result. */
   readonly badRows?: readonly number[];
+  /** The indexes of the rows that are a part of a row above. Their cells begin with spaces, which only a terminal keeps. */
+  readonly indentedRows?: readonly number[];
+  /** The notes of the table that explain this column. A table loses a note together with the last column that has it. */
+  readonly notes?: readonly string[];
 }
 
 export const THIN_MARK = '*';
-export const THIN_NOTE = `${THIN_MARK} too few requests for this percentile, so it is the slowest one`;
+const THIN_NOTE = `${THIN_MARK} too few requests for this percentile, so it is the slowest one`;
 /** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
 export const CAVEAT_MARK = '?';
-export const NOISE_MARK = '~';
-export const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
+const BOUND_NOTES = {
+  lower: `${BOUND_MARKS.lower} marks what the run can prove; the true value may be greater.`,
+  upper: `${BOUND_MARKS.upper} marks what the run can prove; the true value may be less.`,
+};
 const NO_VALUE = '-';
 
 /** A table that is too wide loses columns from the end of this list on. An `essential` one always stays, and a `wide` one is on no page. */
@@ -65,28 +72,19 @@ export interface ColumnDefinition<Row> extends Partial<TableColumn> {
   readonly isThin?: (row: Row) => boolean;
   /** Returns true if the value of this row cannot be trusted, so that its cell is marked. */
   readonly isUnreliable?: (row: Row) => boolean;
+  readonly bound?: (row: Row) => Pick<Bound, 'side'> | null | undefined;
   readonly isBad?: (row: Row) => boolean;
+  readonly isIndented?: (row: Row) => boolean;
 }
 
-/** A note about the cells of one column, such as `max lag`. */
-export interface ColumnNote {
-  readonly column: string;
-  readonly text: string;
+/** Returns a table with one row for each of `rows`. The notes of its columns follow `notes`. */
+export function tableOf<Row>(definitions: readonly ColumnDefinition<Row>[], rows: readonly Row[], notes: readonly string[] = []): Table {
+  const columns = definitions.map((column) => resolveColumn(column, rows));
+  return { columns, rows: formatCells(definitions, rows), notes: [...notes, ...new Set(notesOf(columns))] };
 }
 
-/** Returns a table with one row for each of `rows`. */
-export function tableOf<Row>(
-  columns: readonly ColumnDefinition<Row>[],
-  rows: readonly Row[],
-  notes: readonly (string | ColumnNote)[] = [],
-): Table {
-  const ofColumns = notes.filter((note) => typeof note !== 'string');
-  return selectColumns({
-    columns: columns.map((column) => resolveColumn(column, rows)),
-    rows: formatCells(columns, rows),
-    notes: notes.map((note) => (typeof note === 'string' ? note : note.text)),
-    ...(ofColumns.length > 0 && { columnsOfNotes: new Map(ofColumns.map(({ text, column }) => [text, column])) }),
-  });
+function notesOf(columns: readonly TableColumn[]): string[] {
+  return columns.flatMap(({ notes = [] }) => notes);
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
@@ -105,7 +103,7 @@ export function headingLines(column: TableColumn): readonly string[] {
  * @param gap characters between two columns
  */
 export function fitTable(table: Table, width: number, gap: number): Table {
-  if (fits(unwrapped(table), width, gap)) return selectColumns(unwrapped(table));
+  if (fits(unwrapped(table), width, gap)) return unwrapped(table);
   const widths = columnWidths(table, gap);
   const kept = table.columns.map((_, i) => i);
   const rankOf = (i: number): number => PRIORITIES.indexOf((table.columns[i] as TableColumn).priority);
@@ -147,7 +145,7 @@ export function mainColumns(table: Table): Table {
  * @param gap characters between two columns
  */
 export function splitTable(table: Table, width: number, gap: number): readonly Table[] {
-  if (fits(unwrapped(table), width, gap)) return [selectColumns(unwrapped(table))];
+  if (fits(unwrapped(table), width, gap)) return [unwrapped(table)];
   const groups = groupColumns(columnWidths(table, gap), width);
   return groups.map((kept, i) => ({ ...selectColumns(table, kept), notes: i === groups.length - 1 ? table.notes : [] }));
 }
@@ -183,26 +181,28 @@ function columnWidths({ columns, rows }: Table, gap: number): number[] {
   });
 }
 
-/** Returns the table with only the `kept` columns, and without the notes about other columns, or about a sign that no cell has any more. */
-function selectColumns(table: Table, kept: readonly number[] = [...table.columns.keys()]): Table {
+/** Returns the table with only the `kept` columns, and without the notes of the others. */
+function selectColumns(table: Table, kept: readonly number[]): Table {
   const columns = kept.map((i) => table.columns[i] as TableColumn);
   const rows = table.rows.map((row) => kept.map((i) => row[i] as string));
-  const unused = [THIN_MARK, NOISE_MARK, BOUND_MARK].filter((mark) => !rows.flat().some((cell) => cell.includes(mark)));
-  const isNeeded = (note: string): boolean => {
-    const heading = table.columnsOfNotes?.get(note);
-    if (heading !== undefined) return columns.some((column) => headingOf(column) === heading);
-    return !unused.some((mark) => note.startsWith(mark));
-  };
-  return { ...table, columns, rows, notes: table.notes.filter(isNeeded) };
+  const dropped = new Set(notesOf(table.columns)).difference(new Set(notesOf(columns)));
+  return { ...table, columns, rows, notes: table.notes.filter((note) => !dropped.has(note)) };
 }
 
 function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[]): TableColumn {
-  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad } = column;
-  let resolved: TableColumn = { heading, unit, isNumber, priority, isBrief, ...(column.isLabel && { isLabel: true }) };
-  if (wrapAt) resolved = { ...resolved, wrapAt };
-  if (isWrapped) resolved = { ...resolved, isWrapped };
-  if (isBad) resolved = { ...resolved, badRows: rows.flatMap((row, index) => (isBad(row) ? [index] : [])) };
-  return resolved;
+  const { heading, unit = '', isNumber = false, priority = 'essential', isBrief = false, wrapAt, isWrapped, isBad, isIndented } = column;
+  const indexesOf = (test: (row: Row) => boolean): number[] => rows.flatMap((row, index) => (test(row) ? [index] : []));
+  const bounds = rows.flatMap((row) => column.bound?.(row) ?? []).map(({ side }) => BOUND_NOTES[side]);
+  const notes = [...(column.isThin && rows.some(column.isThin) ? [THIN_NOTE] : []), ...new Set(bounds), ...(column.notes ?? [])];
+  return {
+    ...{ heading, unit, isNumber, priority, isBrief },
+    ...(column.isLabel && { isLabel: true }),
+    ...(wrapAt && { wrapAt }),
+    ...(isWrapped && { isWrapped }),
+    ...(isBad && { badRows: indexesOf(isBad) }),
+    ...(isIndented && { indentedRows: indexesOf(isIndented) }),
+    ...(notes.length > 0 && { notes }),
+  };
 }
 
 function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: readonly Row[]): string[][] {
@@ -211,11 +211,11 @@ function formatCells<Row>(columns: readonly ColumnDefinition<Row>[], rows: reado
     return decimalsFor(Math.max(0, ...numbers.map(Math.abs)));
   });
   return rows.map((row) =>
-    columns.map(({ value, isThin, isUnreliable }, i) => {
+    columns.map(({ value, isThin, isUnreliable, bound, isIndented }, i) => {
       const cell = value(row);
       if (cell === null || cell === '') return cell ?? NO_VALUE;
       const text = typeof cell === 'string' ? cell : cell.toFixed(decimals[i]);
-      return `${text}${isThin?.(row) ? THIN_MARK : ''}${isUnreliable?.(row) ? CAVEAT_MARK : ''}`;
+      return `${isIndented?.(row) ? '  ' : ''}${withBound(text, bound?.(row) ?? null)}${isThin?.(row) ? THIN_MARK : ''}${isUnreliable?.(row) ? CAVEAT_MARK : ''}`;
     }),
   );
 }

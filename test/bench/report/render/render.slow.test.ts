@@ -3,11 +3,13 @@ import { Resvg } from '@resvg/resvg-js';
 import { describe, expect, test } from 'vitest';
 import type { Chart } from '../../../../src/bench/report/charts/chart.ts';
 import { sweptBands } from '../../../../src/bench/report/charts/swept-axis.ts';
+import { chartsOf } from '../../../../src/bench/report/document.ts';
 import { renderPng, renderSvg } from '../../../../src/bench/report/render/chart.ts';
 import { FONT_FAMILY, FONT_FILES, textWidth } from '../../../../src/bench/report/render/font.ts';
+import { documentOf } from '../../../../src/bench/report/report.ts';
 import { type Lab, type MadeBench, makeSweep, type SweptLab } from '../bench-fixture.ts';
 import { CHARTS, chartsOfLab } from '../chart-cases.ts';
-import { sweepCharts } from '../run-fixture.ts';
+import { makeRun, quorumSweep, singleLoad, sweepCharts } from '../run-fixture.ts';
 
 const SWEPT: Readonly<Record<string, SweptLab>> = {
   'delays of which one is long': { parameter: 'delay', values: ['0-10', '0-100,n2=5,n3=1000,n4=0.5-2', '3'], each: (delay) => ({ delay }) },
@@ -62,7 +64,7 @@ test('a chart that asks for a file or an address is refused, and the next one is
     encoding: {},
   });
   for (const url of [import.meta.filename, import.meta.url]) await expect(renderSvg(asking(url))).rejects.toThrow('must carry its data');
-  expect((await picturesOf({ quorums: [1, 2] })).size).toBe(2);
+  expect((await picturesOf({ quorums: [1, 2] })).size).toBe(6);
 });
 
 describe('the font', () => {
@@ -132,4 +134,23 @@ test('a label with a delay for each node has a line for each', async () => {
   const data = { values: labels.map((label) => ({ x: label, y: 1 })) };
   const svg = await renderSvg({ width: 400, height: 100, data, mark: 'bar', encoding: { x, y } } as never);
   expect([...svg.matchAll(/<tspan[^>]*>([^<]*)</g)].map(([, line]) => line)).toEqual(['0-10', 'n2=5', 'n3=lognormal:20,0.5']);
+});
+
+test.each([2, 12])('with %i long names and faults, each figure of one metric is at least 1.2 times as wide as tall', async (steps) => {
+  const names = Array.from({ length: steps }, (_, index) => `step-${index}-with-a-slow-follower`);
+  const lab = { writes: 5, failShare: () => 0.2 };
+  const { input, result } = makeRun({
+    sweeps: [quorumSweep({ ...lab, values: ['1', '2'] }), ...names.map((name) => singleLoad(name, lab))],
+  });
+  const sweeps = result.sweeps.map((sweep, index) => ({
+    ...sweep,
+    results: sweep.results.map((row) => ({ ...row, conditions: { ...row.conditions, after: `kill n${index}; promote n3 by force` } })),
+  }));
+  const charts = chartsOf(documentOf({ ...input, result: { ...result, sweeps, metrics: ['failed', 'lag_max'] } }));
+  const figures = await paintAll(charts.filter(({ name }) => /-vs-|^changes-by-/.test(name)));
+  expect(figures.size).toBe(6);
+  for (const [name, svg] of figures) {
+    const { width, height } = new Resvg(svg, { font: { loadSystemFonts: false } });
+    expect(width / height, name).toBeGreaterThanOrEqual(1.2);
+  }
 });

@@ -90,7 +90,7 @@ test('30 low histograms have room for the counts of their slowest writes', async
   const values = Array.from({ length: 30 }, (_, index) => `${index + 1}`);
   const { result, distributions } = makeSweep({ parameter: 'keys', values, each: () => ({ writes: WRITES }) });
   const withOutliers = distributions.map((each) => ({ ...each, latencies: [...new Array<number>(200).fill(5), 900] }));
-  const overview = sweepCharts(result, withOutliers).at(-1)!;
+  const overview = sweepCharts(result, withOutliers).find(({ name }) => name === 'overview')!;
   expect(JSON.stringify(overview.spec)).toContain('2 writes beyond');
   expect(await problemsOf([overview])).toEqual([]);
 });
@@ -133,5 +133,5 @@ test.each([2, 30])('%i lines whose long names differ at their ends get distinct 
   const situations = chartsOf(documentOf(makeRun({ sweeps }).input)).find(({ name }) => name === 'latency-vs-quorum')!;
   const names = labelsOf(await renderSvg(situations.spec)).flatMap(({ text }) => /^(with.*): /.exec(text)?.[1] ?? []);
   expect(new Set(names).size).toBe(size);
-  expect(await problemsOf([situations, ...situations.onPage!])).toEqual([]);
+  expect(await problemsOf([situations, situations.onPage!])).toEqual([]);
 });

@@ -48,7 +48,7 @@ concat:
             - 400
           nice: false
         axis:
-          title: "latency of a write, ms (bars: 95 % interval of the mean)"
+          title: "latency of a write, ms (whiskers: 95 % interval of the mean)"
           tickCount: 5
           labels: true
     layer:
@@ -419,22 +419,13 @@ concat:
       offset: 22
     width: 400
     height: 240
-    data:
-      values:
-        - x: 1
-          height: 93.1001
-          text: "93.1"
-          color: "#0072B2"
-        - x: 3
-          height: 40.5014
-          text: "40.5"
-          color: "#0072B2"
     encoding:
       x:
         field: x
         type: ordinal
         sort: null
         scale:
+          type: band
           padding: 0
           domain:
             - 1
@@ -448,9 +439,11 @@ concat:
           labelOverlap: false
           labelFlush: false
           labelAngle: 0
-          title: write quorum k
+          title:
+            - "write quorum k: followers that must hold a write before it is"
+            - acknowledged
       y:
-        field: height
+        field: y
         type: quantitative
         scale:
           domain:
@@ -461,24 +454,68 @@ concat:
           title: acknowledged writes per second
           tickCount: 5
           labels: true
-      color:
-        field: color
-        type: nominal
-        scale: null
     layer:
-      - mark:
+      - data:
+          values:
+            - x: 1
+              y: 93.1001
+            - x: 3
+              y: 40.5014
+        mark:
           type: bar
-          width:
-            band: 0.33
-      - mark:
+          color: "#0072B2"
+          size: 64.4
+          opacity: 1
+          xOffset: 0
+      - data:
+          values:
+            - x: 1
+              y: 93.1001
+              text: "93.1"
+              color: "#0072B2"
+              dx: 0
+            - x: 3
+              y: 40.5014
+              text: "40.5"
+              color: "#0072B2"
+              dx: 0
+        mark:
           type: text
-          baseline: bottom
-          dy: -4
           fontWeight: bold
+          baseline: bottom
+          dx:
+            expr: datum.dx
+          dy: -4
         encoding:
           text:
             field: text
             type: nominal
+          color:
+            field: color
+            type: nominal
+            scale: null
+      - data:
+          values: []
+        mark:
+          type: text
+          fontWeight: bold
+          align: left
+          baseline: top
+          dx: 12
+          dy:
+            expr: datum.dy
+        encoding:
+          text:
+            field: text
+            type: nominal
+          color:
+            field: color
+            type: nominal
+            scale: null
+          x:
+            value: 400
+          y:
+            value: 0
   - title:
       text: Followers in sync when the last write was acknowledged
       fontSize: 13
@@ -491,6 +528,7 @@ concat:
         type: ordinal
         sort: null
         scale:
+          type: band
           padding: 0
           domain:
             - 1
@@ -504,7 +542,9 @@ concat:
           labelOverlap: false
           labelFlush: false
           labelAngle: 0
-          title: write quorum k
+          title:
+            - "write quorum k: followers that must hold a write before it is"
+            - acknowledged
     layer:
       - data:
           values:

@@ -1,9 +1,6 @@
 alt: "10 of 34 writes failed. Latency against the time since the run began: 34 writes, the slowest took 315 ms; 26 reads, the slowest took
-  0.800 ms. Marks: pause n0 at 0.000 ms; pause n1 at 300 ms; pause n2 at 600 ms; pause n3 at 900 ms; pause n4 at 1.20 s; pause n5 at 1.50 s;
+  0.800 ms. Marks: pause n0 at 0 ms; pause n1 at 300 ms; pause n2 at 600 ms; pause n3 at 900 ms; pause n4 at 1.20 s; pause n5 at 1.50 s;
   pause n6 at 1.80 s; pause n7 at 2.10 s; pause n8 at 2.40 s."
-title:
-  text: 10 of 34 writes failed
-  subtitle: 34 writes, 26 reads, each at the time when it was to start
 spacing: 30
 bounds: flush
 vconcat:
@@ -556,3 +553,7 @@ vconcat:
           title: time since the run began, s
           tickCount: 10
           grid: false
+title:
+  text: 10 of 34 writes failed
+  subtitle:
+    - 34 writes, 26 reads, each at the time when it was to start

@@ -1,8 +1,5 @@
 alt: "All 80 writes succeeded. Latency against the time since the run began: 80 writes, the slowest took 348 ms. Marks: kill n6 at 2.00 s;
   quorum 3 → 5 at 4.00 s."
-title:
-  text: All 80 writes succeeded
-  subtitle: 80 writes, each at the time when it was to start
 spacing: 30
 bounds: flush
 vconcat:
@@ -300,3 +297,7 @@ vconcat:
           title: time since the run began, s
           tickCount: 10
           grid: false
+title:
+  text: All 80 writes succeeded
+  subtitle:
+    - 80 writes, each at the time when it was to start

@@ -1,8 +1,4 @@
 alt: "Latency of requests in ms, by their start time. quorum 1: All 40 writes succeeded; quorum 3: All 40 writes succeeded."
-title:
-  text: Latency of requests in ms, by their start time
-  subtitle:
-    - "At the start: leader n1, 40 writes, 10 at a time, on 10 keys, 5 followers, delay 0-400 ms, sqlite."
 spacing: 0
 bounds: flush
 vconcat:
@@ -352,3 +348,7 @@ vconcat:
           text:
             field: text
             type: nominal
+title:
+  text: Latency of requests in ms, by their start time
+  subtitle:
+    - "At the start: leader n1, 40 writes, 10 at a time, on 10 keys, 5 followers, delay 0-400 ms, sqlite."

@@ -1,4 +1,4 @@
-alt: "Stale reads 0 ms after the acknowledgement, by write quorum. at-1: 79.2 % at quorum 1; at-3: 38.3 % at quorum 3."
+alt: "Stale reads 0 ms after the acknowledgement, by write quorum. at-1: 79 % at quorum 1; at-3: 38 % at quorum 3."
 title:
   text: Stale reads 0 ms after the acknowledgement, by write quorum
   subtitle:
@@ -90,7 +90,7 @@ layer:
           y: 0.791667
     mark:
       type: text
-      text: "at-1: 79.2 %"
+      text: "at-1: 79 %"
       align: left
       baseline: middle
       dx: 12
@@ -102,7 +102,7 @@ layer:
           y: 0.383333
     mark:
       type: text
-      text: "at-3: 38.3 %"
+      text: "at-3: 38 %"
       align: left
       baseline: middle
       dx: 12

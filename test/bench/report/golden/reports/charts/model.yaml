@@ -1,0 +1,204 @@
+alt: "What the drawn delays cost. 1: 82.6 ms; 3: 216 ms."
+title:
+  text: The mean, the model, and the delays that this run drew
+  subtitle:
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
+    - "delays: what the drawn delays cost, without any overhead"
+width: 600
+height: 320
+encoding:
+  x:
+    field: x
+    type: quantitative
+    scale:
+      domain:
+        - 0.7
+        - 3.3
+      nice: false
+      zero: false
+    axis:
+      values:
+        - 1
+        - 3
+      labelExpr: '["1","3"][indexof([1,3], datum.value)]'
+      labelLimit: 0
+      labelOverlap: false
+      labelFlush: false
+      labelAngle: 0
+      title: "write quorum k: followers that must hold a write before it is acknowledged"
+  y:
+    field: y
+    type: quantitative
+    scale:
+      domain:
+        - 0
+        - 300
+      nice: false
+    axis:
+      title: "latency of a write, ms (whiskers: 95 % interval of the mean)"
+      tickCount: 5
+      labels: true
+layer:
+  - data:
+      values:
+        - x: 1
+          y: 82.6472
+        - x: 3
+          y: 215.673
+    mark:
+      type: point
+      opacity: 1
+      color: "#222222"
+      size: 150
+      strokeWidth: 1.5
+  - data:
+      values:
+        - x: 1
+          y: 66.6667
+        - x: 3
+          y: 200
+    mark:
+      type: line
+      color: "#D55E00"
+      strokeWidth: 1.75
+      strokeDash:
+        - 5
+        - 4
+  - data:
+      values:
+        - x: 1
+          y: 84.7323
+        - x: 3
+          y: 217.422
+    mark:
+      type: line
+      color: "#0072B2"
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 1
+          y: 84.7323
+        - x: 3
+          y: 217.422
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      color: "#0072B2"
+      size: 64
+  - data:
+      values:
+        - x: 1
+          y: 66.2452
+          high: 103.219
+        - x: 3
+          y: 183.503
+          high: 251.341
+    mark:
+      type: rule
+      color: "#0072B2"
+    encoding:
+      y2:
+        field: high
+  - data:
+      values:
+        - x: 1
+          y: 66.2452
+        - x: 1
+          y: 103.219
+        - x: 3
+          y: 183.503
+        - x: 3
+          y: 251.341
+    mark:
+      type: point
+      shape: stroke
+      color: "#0072B2"
+      opacity: 1
+      size: 80
+      strokeWidth: 1
+  - data:
+      values:
+        - x: 1
+          y: 84.7323
+          text: "84.7"
+          dx: -35
+          dy: -19
+    encoding:
+      text:
+        field: text
+        type: nominal
+    layer:
+      - mark:
+          type: text
+          align: left
+          baseline: top
+          dx:
+            expr: datum.dx
+          dy:
+            expr: datum.dy
+          color: white
+          fontWeight: bold
+          stroke: white
+          strokeWidth: 5
+          strokeJoin: round
+      - mark:
+          type: text
+          align: left
+          baseline: top
+          dx:
+            expr: datum.dx
+          dy:
+            expr: datum.dy
+          color: "#0072B2"
+          fontWeight: bold
+  - data:
+      values:
+        - x: 3
+          y: 211.031
+    mark:
+      type: text
+      text: delays 216
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#222222"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          y: 196.969
+    mark:
+      type: text
+      text: model 200
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#D55E00"
+      fontWeight: normal
+  - data:
+      values:
+        - x: 3
+          y: 225.094
+    mark:
+      type: text
+      text: mean 217
+      align: left
+      baseline: middle
+      dx: 12
+      color: "#0072B2"
+      fontWeight: bold
+  - data:
+      values: []
+    mark:
+      type: text
+      color: "#CC3311"
+      baseline: bottom
+      dx:
+        expr: datum.dx
+      dy: -5
+      fontWeight: bold
+    encoding:
+      text:
+        field: text
+        type: nominal
