@@ -18,11 +18,22 @@ nested-converted: override URL := mysql2:$(URL)
 nested-converted: nested
 replica:
 \t@URL="$$REPLICA" $(MAKE) -s print
-targeted: export URL = $(REPLICA)
+targeted: override URL = $(REPLICA)
 targeted: print
+literal: export URL = other
+literal: print
+nested-literal:
+\t@$(MAKE) -s literal
+replica-literal:
+\t@URL="$$REPLICA" $(MAKE) -s nested-literal
+parsing:
+\t@echo '$(PARSED)'
+PARSED := $(if $(filter parsing,$(MAKECMDGOALS)),$(shell $(MAKE) -s literal))
+arguments:
+\t@echo $(MAKEOVERRIDES)
 files:
 \t@echo $(MAKEFILE_LIST) $(MINE)
-.PHONY: converted nested-converted targeted
+.PHONY: converted nested-converted targeted literal
 Makefile .env mine.mk force: ;
 %: force
 \t@echo remade $@
@@ -39,7 +50,16 @@ test.for([
   { way: 'an assignment in a recipe', line: 'make replica', printed: 'replica||file' },
   { way: 'an argument with a reference', line: "make nested URL='$(REPLICA)'", printed: 'replica||file' },
   { way: 'override before a nested make', line: 'make nested-converted', printed: 'mysql2:cluster||file' },
-  { way: 'a variable of a target', line: 'make targeted', printed: 'replica||file' },
+  { way: 'override for a target', line: 'make targeted', printed: 'replica||file' },
+  { way: 'a variable of a target', line: 'make literal', printed: 'cluster||file' },
+  { way: 'a variable of a target in a nested make', line: 'make nested-literal', printed: 'cluster||file' },
+  { way: 'a variable of a target after an assignment in a recipe', line: 'make replica-literal', printed: 'replica||file' },
+  { way: 'a variable of a target and emptied MAKEOVERRIDES', line: 'make nested-literal MAKEOVERRIDES=', printed: 'cluster||file' },
+  { way: 'a variable of a target and make -e', line: 'make -e replica-literal', printed: 'replica||shell' },
+  { way: 'a variable of a target in $(shell make)', line: 'make parsing', printed: 'cluster||file' },
+  { way: 'white space in a value', line: "URL='a  $b\\ \tc\nd ' make replica OTHER='x  $$y'", printed: 'replica||x  $y' },
+  { way: 'a recipe that uses MAKEOVERRIDES', line: 'make arguments OTHER=typed', printed: 'OTHER=typed' },
+  { way: 'make without GNUMAKEFLAGS, as version 3.81', line: 'GNUMAKEFLAGS= make', printed: 'cluster||file' },
   { way: 'emptied MAKEOVERRIDES', line: 'make nested MAKEOVERRIDES=', printed: 'cluster||file' },
   { way: 'make -e', line: 'make -e nested', printed: 'cluster||shell' },
   { way: 'a variable that is unset', line: 'unset URL; make nested', printed: 'file||file' },
