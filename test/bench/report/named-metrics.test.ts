@@ -150,3 +150,12 @@ test('a timeline has a ring for each lost write', () => {
   expect(lost).toHaveLength(2);
   expect(views[1]!.layer.at(-1)!.data.values.map(({ ms }) => ms)).toEqual(lost.map(({ latency_ms: ms }) => ms));
 });
+
+test.each([
+  [[50, 40, 30, 20, 10], 'from 50.0 ms at quorum 1 to 10.0 ms at quorum 5'],
+  [[30, 10, 20, 50, 40], 'between 10.0 ms at quorum 2 and 50.0 ms at quorum 4'],
+  [[30, 30, 30, 50, 30], '30.0 ms at quorums 1 to 3 and 5, 50.0 ms at quorum 4'],
+])('the headline words the values %j as "%s"', (values, words) => {
+  const document = reportOf(['max'], {}, ({ quorum }) => ({ max_latency_ms: values[quorum - 1]! }));
+  expect(document.headline.text).toBe(`Highest latency of a write: ${words}.`);
+});

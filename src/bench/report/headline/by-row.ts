@@ -81,6 +81,8 @@ function describeLine(rows: readonly PlacedText[], hasName: boolean): string {
   if (hasName && groups.length === 1 && rows.length > 1) return `${groups[0]?.text}`;
   const ranked = groups.filter(({ rank }) => !Number.isNaN(rank)).sort((a, b) => a.rank - b.rank);
   if (ranked.length <= MAX_VALUES) return groups.map(({ clause }) => clause).join(', ');
-  const ends = groups.filter((group) => group === ranked[0] || group === ranked.at(-1));
-  return `from ${ends.map(({ clause }) => clause).join(' to ')}`;
+  const [first, last] = groups.filter((group) => group === ranked[0] || group === ranked.at(-1));
+  // "From … to …" would suggest a trend if the extremes lie between other rows.
+  const areAtEnds = first === groups[0] && last === groups.at(-1);
+  return areAtEnds ? `from ${first?.clause} to ${last?.clause}` : `between ${first?.clause} and ${last?.clause}`;
 }

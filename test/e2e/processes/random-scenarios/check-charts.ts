@@ -20,8 +20,7 @@ interface Drawn {
 }
 
 const FIGURES =
-  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost acknowledged writes|Failed writes|Failed reads|Greatest lag of a follower|Mean latency of a read|(?:Median|p95|p99) latency of a write';
-const NOUN = '(?:failed writes|failed reads|stale reads|throughput|latency|outages|lost writes)';
+  'Latency|Stale reads|Throughput|Latency, throughput and parity|Mean latency of a write|Longest time without a successful write|Lost writes|Failed writes|Failed reads|Mean latency of a read';
 const MEAN = String.raw`([\d.]+ ms) at quorum (\d)`;
 const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]+ m?s)?`;
 
@@ -29,7 +28,7 @@ const PREDICTION = String.raw`(?:, although the delays predict a change of [\d.]
 const PLAIN = [
   FIGURES,
   'Distribution of the write latency',
-  'Latency by load',
+  'The mean, the model, and the delays that this run drew',
   'Latency of requests, by their start time, and lag of followers, in ms',
   'Followers in sync when (?:the last write was acknowledged|they were read after the last write)',
   'Stale reads 0 ms after the acknowledgement, by write quorum',
@@ -39,12 +38,9 @@ const CLAIMS: readonly (readonly [pattern: string, check: (words: readonly strin
   [PLAIN.join('|'), () => true],
   [
     String.raw`(${FIGURES}) by (?:write )?(\w+)(, over all phases of a row)?`,
-    ([figure, noun, blended], { loads }) =>
-      loads.every((load) => parameterOf(load) === noun) && (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
-  ],
-  [
-    String.raw`${NOUN}(?:, ${NOUN})* and ${NOUN} by (?:write )?(\w+)`,
-    ([noun], { loads }) => loads.every((load) => (parameterOf(load) ?? 'load') === noun),
+    ([figure, noun, blended], { loads, run }) =>
+      loads.every((load) => (noun === 'load' ? sweptLoads({ ...run, loads }).length === 0 : parameterOf(load) === noun)) &&
+      (figure !== 'Latency' || loads.some(hasPhases) === (blended !== undefined)),
   ],
   [
     String.raw`((?:All|\d+ of) \d+ writes \w+)(?:; acknowledged but lost: (?:at least )?(\d+))?`,
@@ -83,7 +79,9 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
     const titles = [spec, ...(spec.concat ?? [])].map(({ title }) => [title.text].flat().join(' '));
     const own = [
       ...titles.filter((title) => !isTrue(title, drawn)).map((title) => `false, or without a check: ${title}`),
-      ...(name === 'time' || name.endsWith('stale-reads') ? [] : unsharedParts(settingsIn(spec), drawn.loads, run)),
+      ...(name === 'time' || /stale-reads$|^share-vs-/.test(name) ? [] : unsharedParts(settingsIn(spec), drawn.loads, run)),
+      ...(/-vs-|^changes-by-/.test(name) && spec.concat !== undefined ? ['has several panels'] : []),
+      ...(/-vs-(?!load)|^changes-by-(?!load)/.test(name) && lacksActions(spec, drawn) ? ['does not name its actions'] : []),
       ...(name === 'timeline' ? checkTimelines(spec, drawn) : []),
     ];
     return own.map((problem) => `${name}: ${problem}`);
@@ -92,12 +90,19 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
   const parameter = sweptLoads(run).map(parameterOf)[0];
   const ofSweep = parameter && (parameter === 'quorum' ? 'latency-vs-quorum' : `changes-by-${parameter}`);
   const expected = ofSweep ?? (run.loads.some(hasPhases) ? 'timeline' : first);
-  const unshown = files.filter((file) => !markdown.includes(`(charts/${file.replace('.vl.json', '.svg')})`));
+  // The page shows the panels of an overview, and the Markdown the overview itself.
+  const page = readFileSync(join(folder, 'report.html'), 'utf8');
+  const isShown = (name: string): boolean => markdown.includes(`(charts/${name}.svg)`) || page.includes(`"figure-${name}-small"`);
+  const unshown = files.filter((file) => !isShown(file.replace('.vl.json', '')));
   return [
     ...problems,
     ...(first === expected ? [] : [`the first chart is ${first}`]),
     ...unshown.map((file) => `the report lacks ${file}`),
   ];
+}
+
+function lacksActions({ title }: Spec, { name, loads }: Drawn): boolean {
+  return !name.startsWith('share-') && loads.some(hasPhases) && !`${title.subtitle}`.includes('During each row');
 }
 
 function sweptLoads({ loads }: RawRun): RawLoad[] {
@@ -115,7 +120,7 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
   return text
-    .replace(/(?: ·)? (?:[?×△]|rings:|bars:|Greatest lag of a follower:|A line of lag|Until a new leader|A read has no ring).*/, '')
+    .replace(/(?: ·)? (?:[?×△]|delays:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/, '')
     .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
@@ -152,8 +157,9 @@ function loadsIn(name: string, run: RawRun, spec: Spec): readonly RawLoad[] {
   const { loads } = run;
   if (name === 'time' || loads.length === 1) return loads;
   if (name === 'timeline') return loads.filter((load) => hasPhases(load) || JSON.stringify(spec).includes(`"${load.name}: `));
-  if (name === 'changes-by-load') return loads.filter((load) => !sweptLoads(run).includes(load) && load.during.length === 0);
-  const [, parameter] = /^(?:changes-by|latency-vs)-(\w+)$/.exec(name) ?? [];
+  if (name === 'changes-by-load' || name.endsWith('-vs-load'))
+    return loads.filter((load) => !sweptLoads(run).includes(load) && load.during.length === 0);
+  const [, parameter] = /^(?:changes-by|\w+-vs)-(\w+)$/.exec(name) ?? [];
   if (parameter !== undefined) return sweptLoads(run).filter((load) => parameterOf(load) === parameter);
   const named = loads.filter(({ sweep }) => name.startsWith(slugOf(sweep)));
   return named.length > 0 ? named : loads.filter((load) => parameterOf(load) !== undefined);

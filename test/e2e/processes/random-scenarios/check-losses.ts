@@ -2,6 +2,7 @@
 
 import { expect } from 'vitest';
 import { runHere } from '../../../cli/here.ts';
+import { clausesIn, namesRow } from './check-row-values.ts';
 import { drawLossScenario } from './draw-losses.ts';
 import { LossJudge } from './loss-judge.ts';
 import { runWatched } from './run-watched.ts';
@@ -31,7 +32,13 @@ export async function checkLosses(seed: number, store: string): Promise<string> 
     /(At least )?(\d+) of (\d+) acknowledged writes? w(?:as|ere) lost, after "/.exec(screen) ?? [];
   // If loads have lost their own writes, a sentence has their counts instead of the total.
   const [byLoad] = /^Lost\b.*/m.exec(stdout)?.[0].split(/\.(?: |$)/) ?? [];
-  const counts = [...(byLoad ?? '').matchAll(/(\d+) of /g)].map(([, lostWrites]) => Number(lostWrites));
+  // A count stands for each of the rows that its clause names.
+  const rows = result.sweeps.flatMap(({ results }) => results).filter(({ row }) => isRow(row));
+  const counts = clausesIn(byLoad?.replace('Lost', '') ?? '').clauses.map(({ text: count, place }) => {
+    const ofSweep = place.includes(' at ') ? rows.filter(({ row }) => namesRow(place, row, undefined)).length : 0;
+    return Number(/(\d+) of /.exec(count)?.[1] ?? 0) * (ofSweep || Math.max(1, place.match(/"[^"]*"/g)?.length ?? 0));
+  });
+  counts.push(Number(/(\d+) of other steps/.exec(byLoad ?? '')?.[1] ?? 0));
   const named = byLoad === undefined ? Number(ofTotal) : counts.reduce((sum, each) => sum + each, 0);
   const bound = boundOfTotal ?? /at least|unknown/.exec(byLoad ?? '')?.[0];
   const isUnchecked = /Not checked .*whether [^:]*\blost/.test(screen);
@@ -40,7 +47,6 @@ export async function checkLosses(seed: number, store: string): Promise<string> 
   if (lost > 0 || !judge.hasLeader) expect(screen, story).not.toContain('no acknowledged write was lost');
   if (!judge.hasLeader) expect(isUnchecked, story).toBe(true);
 
-  const rows = result.sweeps.flatMap(({ results }) => results).filter(({ row }) => isRow(row));
   // The judge cannot see what a row has destroyed of an earlier one, if it has written the same key afterwards.
   const destroyed = rows.reduce((sum, row) => sum + (row.lost_writes?.of_earlier_rows.lost ?? 0), 0);
   const seenDestroyed = judge.losses.filter(({ of, after }) => of !== after && isRow(of) && isRow(after)).length;

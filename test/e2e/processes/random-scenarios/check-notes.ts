@@ -2,9 +2,9 @@
 
 import { peakOf, staleAmong } from './check-followers.ts';
 import { unsharedParts } from './check-labels.ts';
-import { hasPhases, isPeak, phasesOf } from './check-tables.ts';
+import { hasPhases, phasesOf } from './check-tables.ts';
 import { endOf, failuresIn, meanOf, type RawLoad, type RawRun, type Write } from './raw-run.ts';
-import { showsPhases, tableLines } from './table-lines.ts';
+import { showsPhases } from './table-lines.ts';
 
 /** The comparisons of the replicas are recorded only in summary.json. */
 interface Stored {
@@ -27,13 +27,11 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^\* too few requests for this percentile/, (_, { table }) => table.includes('*')],
   [/^At quorum k, a write waits for k followers, and fails if fewer are up\.$/, (_, { run }) => run.loads.every(hasItsQuorum)],
   [/^~ the mean differs from that of the line above/, (_, { table }) => table.includes('~')],
-  [/^The phases of each row are in the report/, (_, { run }) => run.loads.some((load) => hidesPhases(load, run))],
   [LATER_EVENT, (_, { run }) => hasLaterFailure(run)],
   [/^A load ended before an action was done/, (_, { run }) => run.loads.some(endedBeforeAction)],
   [/^\? The overhead of a write is more than a sixth of this mean/, (_, { run }) => run.loads.some(hasPhaseOfOverhead)],
   [/^\? This mean leaves out writes that waited longer than it, and then failed\.$/, (_, { run }) => run.loads.some(omitsLongFailures)],
   [/^\? .*?: (.*)\.$/, ([reason = ''], { run }) => isTrueCaveat(reason, run)],
-  [/^The lags? of (.*) (?:is that|are those) of (n\d), which was (down|paused|cut off)\.$/, isLagOfAbsentNode],
   [/^A lag of ≥0 ms means that no poll saw a lag/, (_, { table }) => table.includes('≥0 ms')],
   [/^((?:Writes|\d+ writes?) failed with .*)\.$/, ([causes = ''], { run }) => areTrueFailures(causes, run)],
   [
@@ -57,7 +55,8 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^(?:Quorum \d|".*") left (\d) in sync, because the fastest followers differ/, ([n], { stored }) => leftInSync(stored, Number(n))],
   [/^(?:In the end|After (?:the load|each load|each wait)|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
   [/^Afterwards, at step "(.*)", all followers matched the leader\.$/, ([step], { stored }) => isInSyncAt(stored, step)],
-  [/^(?:([\w, -]+): )?(.*)\.$/, ([steps, text = ''], { run }) => describesSteps(steps, text, run)],
+  [/^During each row(?: of (.*?))?: (.*)$/, ([steps, text = ''], { run }) => namesActions(steps, text, run)],
+  [/^(?:([\w, -]+): )?(.*)$/, ([steps, text = ''], { run }) => describesSteps(steps, text, run)],
 ];
 
 /** Also checks that the notes without which a table would mislead are there. */
@@ -67,20 +66,22 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
     const [pattern, check] = CHECKS.find(([each]) => each.test(note)) ?? [];
     return !check?.(pattern?.exec(note)?.slice(1) ?? [], { run, stored, table });
   });
-  const owed = [...(hasLaterFailure(run) ? [LATER_EVENT] : [])];
+  const hasSweptActions = run.loads.some((load) => hasPhases(load) && !showsPhases(load, run));
+  const owed = [...(hasLaterFailure(run) ? [LATER_EVENT] : []), ...(hasSweptActions ? [/^During each row/] : [])];
   return [
     ...wrong.map(({ note }) => `the note "${note}" is false, or has no check`),
     ...owed.filter((pattern) => !printed.some(({ note }) => pattern.test(note))).map((pattern) => `no note matches ${pattern}`),
   ];
 }
 
-/** The cells of a table are at least two spaces apart, and its notes follow its last row. The parity can also be a single line. */
+/** The cells of a table are at least two spaces apart, and its notes precede its headings or follow its last row. The parity can also be a single line. */
 function notesIn(block: string): { readonly note: string; readonly table: string }[] {
   const lines = block.trimEnd().split('\n');
   if (lines.length === 1 && block.startsWith('Parity: ')) return [{ note: block, table: '' }];
-  if (!/^(?:Latency in ms|Parity|Stale reads)\b/.test(block)) return [];
+  if (!/^(?:Latency in ms|Parity|Stale reads: reads)\b/.test(block)) return [];
   const end = lines.findLastIndex((line) => line.includes('  ')) + 1;
-  return lines.slice(end).map((note) => ({ note, table: lines.slice(1, end).join('\n') }));
+  const start = lines.findIndex((line) => line.includes('  '));
+  return [...lines.slice(1, start), ...lines.slice(end)].map((note) => ({ note, table: lines.slice(start, end).join('\n') }));
 }
 
 function loadNamed({ loads }: RawRun, name: string | undefined): RawLoad | undefined {
@@ -95,18 +96,18 @@ function hasItsQuorum({ writes, quorum }: RawLoad): boolean {
   return writes.every(({ ok, acks }) => !ok || (acks ?? 0) >= quorum);
 }
 
-/** Accepts a text like `12 writes, 4 at a time, during each row, kill n3 at 0.5 s; quorum 1 at 1 s`. */
+/** Accepts a text like `12 writes, 4 at a time`. */
 function describesSteps(steps: string | undefined, text: string, run: RawRun): boolean {
   const loads = run.loads.filter(({ step }) => steps?.split(', ').includes(step) ?? true);
-  const [settings = '', actions] = text.split(/(?:^D|, d|^d)uring each row, /);
-  const timesOf = ({ during }: RawLoad): string => during.map(({ at }) => Number.parseFloat(at) / (at.endsWith('ms') ? 1000 : 1)).join();
-  const named = [...(actions ?? '').matchAll(/ at ([\d.]+) s(?:;|$)/g)].map(([, atS]) => atS).join();
-  const hasActions = actions === undefined || loads.every((load) => timesOf(load) === named);
-  return loads.length > 0 && hasActions && unsharedParts(settings, loads, run).length === 0;
+  return loads.length > 0 && unsharedParts(text, loads, run).length === 0;
 }
 
-function hidesPhases(load: RawLoad, run: RawRun): boolean {
-  return hasPhases(load) && !showsPhases(load, run);
+/** Accepts a text like `kill n3 at 0.5 s; quorum 1 at 1 s`. */
+function namesActions(steps: string | undefined, actions: string, run: RawRun): boolean {
+  const loads = run.loads.filter(({ step }) => steps?.includes(`"${step}"`) ?? true);
+  const timesOf = ({ during }: RawLoad): string => during.map(({ at }) => Number.parseFloat(at) / (at.endsWith('ms') ? 1000 : 1)).join();
+  const named = [...actions.matchAll(/ at ([\d.]+) s(?:;|$)/g)].map(([, atS]) => atS).join();
+  return loads.length > 0 && loads.every((load) => timesOf(load) === named);
 }
 
 function hasLaterFailure(run: RawRun): boolean {
@@ -151,17 +152,6 @@ function isTrueCaveat(reason: string, { loads }: RawRun): boolean {
   return /^(?:other programs kept|the (?:leader|load generator) (?:was busy|did not run)|the clients saturate|the disk is slow)/.test(
     reason,
   );
-}
-
-function isLagOfAbsentNode([lags = '', node = '', state]: readonly string[], { run, table }: Evidence): boolean {
-  const kind = { down: 'kill', paused: 'pause', 'cut off': 'partition' }[state ?? ''];
-  const wasAbsent = ({ down, events }: RawLoad): boolean =>
-    (state === 'down' && down.includes(node)) ||
-    events.some((each) => each.kind === kind && (kind === 'partition' || each.nodes.includes(node)));
-  const lines = tableLines(run).filter(
-    ({ load, lag }) => wasAbsent(load) && peakOf(lag.filter((each) => each.node === node)) === peakOf(lag),
-  );
-  return lags.split(/, | and /).every((text) => table.includes(text) && lines.some(({ lag }) => isPeak(text, lag)));
 }
 
 /** What each code may be explained with. A code says nothing about why too few followers responded. */

@@ -1,10 +1,11 @@
-/** Holds the headline of a scenario against the raw data: it names each loss, outage and steady sweep of the quorum, has the totals, and nothing else. It shares no code with kvctl. */
+/** Holds the headline of a scenario against the raw data: it names each loss, outage and steady sweep of the quorum, has the failed and stale requests of each row, and nothing else. It shares no code with kvctl. */
 
 import { isTrue } from './check-charts.ts';
 import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
 import { checkOutages, outagesIn } from './check-outages.ts';
-import { hasPhases, loadOf, type PrintedTable } from './check-tables.ts';
+import { checkRowValues, clausesIn, namesRow } from './check-row-values.ts';
+import { hasPhases, isFigure, loadOf, type PrintedTable } from './check-tables.ts';
 import { failuresIn, type RawLoad, type RawRun } from './raw-run.ts';
 
 /** `words` is how the headline must name the count of a load, with # in place of the number. */
@@ -41,7 +42,7 @@ export function checkSentences(run: RawRun, conclusion: string, tables: readonly
   ];
 }
 
-/** `sentences` are those about the sweeps of the quorum, and then the totals. `all` counts the sentences of the whole headline. */
+/** `sentences` are those about the sweeps of the quorum, and then those about the requests. `all` counts the sentences of the whole headline. */
 function checkFacts(run: RawRun, sentences: readonly string[], all: number): string[] {
   const steady = run.loads.filter(({ name, during }) => / quorum=\d$/.test(name) && during.length === 0);
   const sweeps = [...Map.groupBy(steady, ({ sweep }) => sweep).values()].filter((loads) => loads.length > 1 && !loads.some(hasPhases));
@@ -51,35 +52,50 @@ function checkFacts(run: RawRun, sentences: readonly string[], all: number): str
     return !isTrue(trend, { name: '', loads, run });
   });
   const problems = wrong.map(([load]) => `the headline has no true sentence about ${load?.sweep}`);
-  const said = sentences.slice(sweeps.length).join(' ');
-  const totals = totalsOf(run);
-  // A headline without any other fact has the result of a parity step, or the total of the writes.
-  const uneventful =
-    all === 1 && sweeps.length === 0 && totals.length === 0 ? /^(?:At step ".*", \d of \d followers matched|0 of \d+ writes failed)/ : /^$/;
-  const isRight = totals.length > 0 ? new RegExp(`^${totals.join(' ')}$`).test(said) : uneventful.test(said);
-  return isRight ? problems : [...problems, `"${said}" does not have the totals ${totals}`];
+  const said = sentences.slice(sweeps.length);
+  // A headline without any other fact has the result of a parity step, or says that no write failed.
+  const isUneventful = all === 1 && /^(?:At step ".*", \d of \d followers matched|No write failed)/.test(said[0] ?? '');
+  return [...problems, ...checkRequests(run, isUneventful ? [] : said)];
 }
 
-/** Returns patterns, because the raw data do not have the writes of a `stale-reads` step. */
-function totalsOf(run: RawRun): string[] {
-  const [writes, reads] = [run.loads.flatMap((load) => load.writes), run.loads.flatMap((load) => load.reads)];
-  const ofStep = run.staleReads.filter(({ isStale }) => isStale !== null);
+function checkRequests(run: RawRun, sentences: readonly string[]): string[] {
+  const rest = [...sentences];
+  const next = (subject: string, owed: readonly RawLoad[], isTrue: (text: string, load: RawLoad) => boolean): string[] => {
+    if (owed.length === 0) return [];
+    return rest[0]?.startsWith(subject) ? checkRowValues(rest.shift() ?? '', run, owed, isTrue) : [`the headline lacks "${subject}"`];
+  };
+  const ofFailures = (['writes', 'reads'] as const).flatMap((kind) => {
+    const failedIn = (load: RawLoad): number => failuresIn(load[kind]);
+    const textOf = (load: RawLoad): string => (failedIn(load) === 0 ? 'none' : `${failedIn(load)} of ${load[kind].length}`);
+    return next(`Failed ${kind}`, run.loads.filter(failedIn), (text, load) => text === textOf(load));
+  });
+  const isShare = (text: string, stale: number, reads: number): boolean =>
+    text === 'none' ? stale === 0 : isFigure(text.replace(/≥| %/g, ''), (100 * stale) / reads);
   const staleIn = (load: RawLoad): number => staleAmong(load.reads, load, run) || 0;
-  const judged = run.loads.filter((load) => staleIn(load) > 0 || (load.readFrom ?? 'leader') !== 'leader');
-  const stale = judged.reduce((sum, load) => sum + staleIn(load), ofStep.filter(({ isStale }) => isStale).length);
-  const successes = judged.flatMap((load) => load.reads).filter(({ ok }) => ok).length + ofStep.length;
-  const total = (requests: readonly unknown[]): string => (run.staleReads.length > 0 ? String.raw`\d+` : `${requests.length}`);
+  const successesIn = ({ reads }: RawLoad): number => reads.length - failuresIn(reads);
+  const judged = run.loads.filter((load) => successesIn(load) > 0 && (staleIn(load) > 0 || (load.readFrom ?? 'leader') !== 'leader'));
+  const ofLoads = next('Stale reads', judged, (text, load) => isShare(text, staleIn(load), successesIn(load)));
+  const { clauses } = clausesIn(run.staleQuorums.length === 0 ? '' : (rest.shift() ?? '').replace('Stale reads', ''));
+  const wrongQuorums = run.staleQuorums.filter((quorum) => {
+    const name = `stale-reads quorum=${quorum}`;
+    const reads = run.staleReads.filter(({ row, isStale }) => row === name && isStale !== null);
+    const text = clauses.find(({ place }) => namesRow(place, name, undefined))?.text ?? '';
+    return !isShare(text, reads.filter(({ isStale }) => isStale).length, reads.length);
+  });
   return [
-    ...(failuresIn(writes) > 0 ? [`${failuresIn(writes)} of ${total(writes)} writes failed.`] : []),
-    ...(failuresIn(reads) > 0 ? [`${failuresIn(reads)} of ${total(reads)} reads failed.`] : []),
-    ...(successes > 0 ? [`(?:At least )?${stale} of ${successes} reads w(?:as|ere) stale.`] : []),
+    ...ofFailures,
+    ...ofLoads,
+    ...wrongQuorums.map((quorum) => `the headline lacks the stale reads at quorum ${quorum}`),
+    ...rest.map((sentence) => `"${sentence}" has no check`),
   ];
 }
 
 /** A load whose cell is `≥0` must be named, because it would otherwise seem to have lost nothing. */
 function checkUnknownLosses(run: RawRun, sentence: string, counted: readonly Reading[]): string[] {
   const unknown = counted.filter(({ value, words }) => value === 0 && words !== '#');
-  const unnamed = unknown.filter(({ where }) => sentence === '' || (run.loads.length > 1 && !sentence.includes(where.trim())));
+  const isNamed = ({ where, load, step }: Reading): boolean =>
+    sentence.includes(where.trim()) || clausesIn(sentence).clauses.some(({ place }) => namesRow(place, load.name, step));
+  const unnamed = unknown.filter((reading) => sentence === '' || (run.loads.length > 1 && !isNamed(reading)));
   return unnamed.map(({ where }) => `the headline does not say that the loss${where} is unknown`);
 }
 
@@ -96,16 +112,12 @@ function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): st
   const mayLose = ({ value, load }: Reading): boolean =>
     value > 0 || load.events.some(({ kind }) => kind === 'promote' || kind === 'takeover');
   const steps = new Set(counted.filter(mayLose).map(({ step }) => step));
-  const inStep = (step: string | undefined): string => (step === undefined ? '' : ` in "${step}"`);
-  const clauses = counted
-    .filter(({ step }) => steps.has(step))
-    .map(({ value, words, where, step, load }) => {
-      const zero = words === '#' ? 'none' : 'an unknown number';
-      const number = value === 0 ? zero : `${words.replace('#', `${value}`)} of ${acknowledgedIn(load)}`;
-      return number + where + (steps.size > 1 ? inStep(step) : '');
-    });
-  const wanted = `Lost${steps.size > 1 ? '' : inStep([...steps][0])}: ${clauses.join(', ')}.`;
-  return text.replace(/(?<=\d) writes?\b/, '') === wanted ? [] : [`"${text}" is not "${wanted}"`];
+  const owed = counted.filter(({ step }) => steps.has(step)).map(({ load }) => load);
+  return checkRowValues(text, run, owed, (said, load) => {
+    const { value = 0, words = '#' } = counted.find((each) => each.load === load) ?? {};
+    const zero = words === '#' ? 'none' : 'an unknown number';
+    return said.replace(/ writes?$/, '') === (value === 0 ? zero : `${words.replace('#', `${value}`)} of ${acknowledgedIn(load)}`);
+  });
 }
 
 function lossesIn(run: RawRun, tables: readonly PrintedTable[]): Reading[] {

@@ -23,6 +23,8 @@ type Row = Readonly<Record<string, string>>;
 /** A number is compared as far as it is printed, and NaN is `-`. A function accepts a cell. */
 type Cells = Readonly<Record<string, string | number | ((cell: string) => boolean)>>;
 
+/** Marks the line of a phase. */
+const INDENT = '> ';
 export const OUTAGE = 'no write acknowledged';
 
 export interface PrintedTable {
@@ -33,7 +35,7 @@ export interface PrintedTable {
 /** Returns the first table below each heading of summary.md. */
 export function tablesOf(markdown: string): PrintedTable[] {
   return markdown.split(/^###? /m).flatMap((section) => {
-    const cellsOf = (line: string): string[] => line.slice(2, -2).replaceAll('\\', '').split(' | ');
+    const cellsOf = (line: string): string[] => line.slice(2, -2).replaceAll('\\', '').replace('&emsp;', INDENT).split(' | ');
     const [headings = [], , ...rows] = (/(?:^\|.*\n)+/m.exec(section)?.[0] ?? '').trim().split('\n').map(cellsOf);
     const title = section.slice(0, section.indexOf('\n'));
     return rows.length === 0
@@ -210,31 +212,34 @@ function isLostCell(cell: string, load: RawLoad): boolean {
 
 /** The columns in which only a whole load has a value. */
 const OF_WHOLE_LOAD = { 'writes/s': '', 'requests/s': '', 'read mean': '', lost: '' };
-const NO_LATENCIES = { mean: '-', median: '-', p95: '-', p99: '-', 'read mean': '-', 'max lag': '-' };
+const NO_LATENCIES = { mean: '-', median: '-', p95: '-', p99: '-', 'read mean': '-', 'max lag': '-', 'lag of': '-' };
 
 function wholeLoadCells(load: RawLoad, run: RawRun): Cells {
   return { ...latencyCells(load, run), lost: (cell) => isLostCell(cell, load) };
 }
 
-/** The line below the phases of a load. A split load has no latencies there. */
+/** The line above the phases of a load. A split load has no latencies there. */
 function totalCells(load: RawLoad, run: RawRun): Cells {
-  const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
   const isSplit = new Set(load.requests.map(({ row }) => row)).size > 1;
   // Each segment of an open loop counts its own wait for late responses, so only the planned rate is a certain bound.
-  const ofSplit = { ...NO_LATENCIES, ...(load.concurrency === undefined && { 'writes/s': (cell: string) => Number(cell) <= 20.5 }) };
-  return { ...wholeLoadCells(load, run), ...blanks, ...(isSplit && ofSplit), load: 'whole load', 'write outage': '', increase: '' };
+  const ofSplit = {
+    ...NO_LATENCIES,
+    quorum: '',
+    ...(load.concurrency === undefined && { 'writes/s': (cell: string) => Number(cell) <= 20.5 }),
+  };
+  return { ...wholeLoadCells(load, run), ...(isSplit && ofSplit), 'nodes down': '', 'done s': '', leader: '' };
 }
 
 function phaseCells(load: RawLoad, run: RawRun): Cells[] {
   return phasesOf(load).map((phase, index): Cells => {
     const past = eventsUntil(load, index);
     const blanks = Object.fromEntries(Object.keys(labelsOf(load)).map((heading) => [heading, '']));
-    const labels = index === 0 ? labelsOf(load) : { ...blanks, load: (cell: string) => namesPhase(cell, phase) };
+    const labels = { ...blanks, load: index === 0 ? `${INDENT}at first` : (cell: string) => namesPhase(cell, phase) };
     return {
       ...labels,
       ...countedCells(phase, load, run),
       ...OF_WHOLE_LOAD,
-      'done s': index === 0 ? '-' : Math.max(...phase.events.map(({ doneMs }) => doneMs)) / 1000,
+      'done s': index === 0 ? '' : Math.max(...phase.events.map(({ doneMs }) => doneMs)) / 1000,
       quorum: Number(past.findLast(({ kind }) => kind === 'quorum')?.text.split(' ')[1] ?? load.quorum),
       leader: past.findLast(({ kind }) => kind === 'promote' || kind === 'takeover')?.nodes[0] ?? 'n1',
       'nodes down': downIn(load, index).join(' and ') || '-',
@@ -244,23 +249,23 @@ function phaseCells(load: RawLoad, run: RawRun): Cells[] {
 
 /** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut. */
 function namesPhase(cell: string, { fromMs, events }: RawPhase): boolean {
-  const [, time = '', named = ''] = /^\+([\d.]+) s (.*)/.exec(cell) ?? [];
+  const [, time = '', named = ''] = /^> \+([\d.]+) s (.*)/.exec(cell) ?? [];
   const text = [...new Set(events.map((event) => event.text))].join(' + ');
   return isFigure(time, fromMs / 1000) && (named.endsWith('…') ? text.startsWith(named.slice(0, -1)) : named === text);
 }
 
-/** The first table has the loads in the order of the file. A sweep has one line for each row, and begins a new comparison of the means. */
+/** The first table has the loads in the order of the file. A sweep has one line for each row, and an increase unless it has actions. */
 function firstTableCells(run: RawRun): Cells[] {
-  const lines = run.loads.flatMap((load): Cells[] => {
+  return run.loads.flatMap((load, index): Cells[] => {
     const ofSweep = run.loads.filter(({ sweep }) => sweep === load.sweep);
-    if (ofSweep.length === 1 && hasPhases(load)) return [...phaseCells(load, run), totalCells(load, run)];
-    return [{ ...wholeLoadCells(load, run), ...(ofSweep.length > 1 && ofSweep[0] === load && { increase: '' }) }];
-  });
-  return lines.map((line, index) => {
-    const increaseMs = Number(line['mean']) - Number(lines[index - 1]?.['mean']);
+    if (ofSweep.length === 1 && hasPhases(load))
+      return [totalCells(load, run), ...phaseCells(load, run)].map((line) => ({ ...line, increase: '' }));
+    const above = run.loads[index - 1];
+    const isCompared = above?.sweep === load.sweep && load.during.length === 0;
+    const increaseMs = meanOf(load.writes) - meanOf(above?.writes ?? []);
     const isIncrease = (cell: string): boolean =>
-      ['~', '-'].includes(cell) || (cell.startsWith(increaseMs > 0 ? '+' : '−') && isFigure(cell.slice(1), Math.abs(increaseMs)));
-    return { increase: index === 0 ? '' : isIncrease, ...line };
+      isFigure(cell.replace(increaseMs > 0 ? /^\+/ : /^−/, '').replace('~', ''), Math.abs(increaseMs));
+    return [{ ...wholeLoadCells(load, run), increase: isCompared ? isIncrease : '' }];
   });
 }
 
@@ -312,7 +317,8 @@ function outageCells(load: RawLoad, isFirst: boolean, row: Row): Cells {
 function staleCells({ staleReads }: RawRun, quorum: number): Cells {
   const reads = staleReads.filter(({ row, isStale }) => row === `stale-reads quorum=${quorum}` && isStale !== null);
   const stale = reads.filter(({ isStale }) => isStale).length;
-  return { quorum, reads: reads.length, stale, 'share %': (100 * stale) / reads.length, 'model %': (cell) => Number(cell) <= 100 };
+  const share = (cell: string): boolean => isFigure(cell.replace(' %', ''), (100 * stale) / reads.length);
+  return { quorum, reads: reads.length, stale, share, model: (cell) => Number.parseFloat(cell) <= 100 };
 }
 
 export function firstTableOf(tables: readonly PrintedTable[]): PrintedTable {
@@ -324,7 +330,7 @@ export function checkTables(run: RawRun, tables: readonly PrintedTable[]): strin
   const titled = (start: string): PrintedTable => tables.find(({ title }) => title.startsWith(start)) ?? { title: start, rows: [] };
   const first = firstTableOf(tables);
   const phased = run.loads.filter(hasPhases);
-  const phases = phased.flatMap((load) => phaseCells(load, run));
+  const phases = phased.flatMap((load) => [totalCells(load, run), ...phaseCells(load, run)]);
   const staleLines = run.staleQuorums.map((quorum) => staleCells(run, quorum));
   return [
     ...unsharedParts(first.title.split(': ')[1] ?? '', run.loads, run),

@@ -21,7 +21,8 @@ function hiddenRows(stdout: string, { title, rows }: PrintedTable): string[] {
   const cellsByLine = lines.map((line) => line.trim().split(/ {2,}/));
   const hidden = rows.filter((row) => {
     const required = NEVER_HIDDEN.flatMap((heading) => row[heading] || []);
-    const isRow = (cells: string[]): boolean => cells.every((cell) => Object.values(row).includes(cell));
+    const isRow = (cells: string[]): boolean =>
+      cells.every((cell) => Object.values(row).some((value) => value.replace(/^> /, '') === cell));
     return !cellsByLine.some((cells) => isRow(cells) && required.every((cell) => cells.includes(cell)));
   });
   return hidden.map((row) => JSON.stringify(row));

@@ -1,13 +1,9 @@
 /** The lines of a scenario's first table. It shares no code with kvctl. */
 
-import { hasPhases, phasesOf } from './check-tables.ts';
+import { hasPhases } from './check-tables.ts';
 import type { RawLoad, RawRun } from './raw-run.ts';
 
 /** The first table has no lines for the phases of a sweep. */
 export function showsPhases(load: RawLoad, run: RawRun): boolean {
   return hasPhases(load) && run.loads.filter(({ sweep }) => sweep === load.sweep).length === 1;
-}
-
-export function tableLines(run: RawRun): (Pick<RawLoad, 'lag'> & { readonly load: RawLoad })[] {
-  return run.loads.flatMap((load) => [...(showsPhases(load, run) ? phasesOf(load) : []), load].map(({ lag }) => ({ load, lag })));
 }
