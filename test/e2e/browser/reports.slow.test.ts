@@ -141,7 +141,7 @@ test('in a window of 1280 px, a timeline has the whole width, so that its text c
   await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
   const scale = await tab.evaluate<number>(`
-    [...document.querySelectorAll('#figure-timeline svg')].map((svg) => svg.getBoundingClientRect().width / svg.viewBox.baseVal.width)[0]`);
+    [...document.querySelectorAll('#figure-timeline-wide svg')].map((svg) => svg.getBoundingClientRect().width / svg.viewBox.baseVal.width)[0]`);
   expect(scale).toBeGreaterThan(0.95);
 });
 

@@ -15,7 +15,7 @@ import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
 import { CAVEAT_MARK } from '../tables/table.ts';
 import { COLORS, type Panel } from './chart.ts';
 import type { ChartCurve, ChartPoint, IntervalPoint } from './curves.ts';
-import { failureLegend, sweptPlot } from './line-plot.ts';
+import { failureLegend, intervalLegend, sweptPlot } from './line-plot.ts';
 
 export function latencyPanel(facts: SweepFacts): Panel {
   return {
@@ -50,7 +50,7 @@ function drawLatency(facts: SweepFacts, background: readonly ChartCurve[]): Pane
   const mean: ChartCurve = { label: 'mean', color: COLORS.measured, style: 'strong', points: meanPoints(facts.measured) };
   const series = [...background, ...modelCurves(facts.measured), mean];
   const intervals = meanIntervals(facts.measured);
-  const axis = intervals.length === 0 ? 'latency of a write, ms' : 'latency of a write, ms (whiskers: 95 % interval of the mean)';
+  const axis = intervals.length === 0 ? 'latency of a write, ms' : `latency of a write, ms (${intervalLegend(facts)})`;
   return sweptPlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
 }
 

@@ -28,7 +28,15 @@ const FAILURES_HEIGHT = 18;
 
 /** Stores and other categories get bars, because a line would suggest values between them. */
 export function sweptPlot(facts: Swept<SweptRow>, plot: Plot): Panel['draw'] {
-  return facts.rows.every(({ x }) => typeof x === 'number') ? linePlot(facts, plot) : barPlot(facts, plot);
+  return hasNumbers(facts) ? linePlot(facts, plot) : barPlot(facts, plot);
+}
+
+function hasNumbers({ rows }: Pick<Swept, 'rows'>): boolean {
+  return rows.every(({ x }) => typeof x === 'number');
+}
+
+export function intervalLegend(facts: Pick<Swept, 'rows'>): string {
+  return `${hasNumbers(facts) ? 'bars' : 'whiskers'}: 95 % interval of the mean`;
 }
 
 function linePlot(facts: Swept<SweptRow>, { axis, series, intervals, marksFailures, ...format }: Plot): Panel['draw'] {

@@ -17,7 +17,7 @@ import { barPlot } from './bars.ts';
 import { type Chart, chart, lineColor, type Panel } from './chart.ts';
 import { type ChartCurve, type IntervalPoint, pointText } from './curves.ts';
 import { meanIntervals, modelCurves } from './latency.ts';
-import { failureLegend, sweptPlot } from './line-plot.ts';
+import { failureLegend, intervalLegend, sweptPlot } from './line-plot.ts';
 import { axisTitle, metricPoint, type PlottedRow, valueFormatter } from './metric-points.ts';
 import { shortLabels } from './short-labels.ts';
 
@@ -87,7 +87,7 @@ export function metricPanel(plotted: PlottedLines, metric: RowMetric, hasBars = 
   const points = strong.flatMap((curve) => curve.points);
   const legend = [
     ...(runs.length > 0 ? ['faint lines: the single runs'] : []),
-    ...(intervals.flat().length > 0 ? ['whiskers: 95 % interval of the mean'] : []),
+    ...(intervals.flat().length > 0 ? [intervalLegend({ rows })] : []),
     ...(points.some(({ mark }) => mark) ? [`${CAVEAT_MARK} or a hollow point: not reliable`] : []),
     ...(points.some(({ bound }) => bound) ? ['≥, ≤ or a triangle: only a bound of the true value'] : []),
     ...(marksFailures ? failureLegend({ rows }) : []),

@@ -120,7 +120,7 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
   return text
-    .replace(/(?: ·)? (?:[?×△]|delays:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/, '')
+    .replace(/(?: ·)? (?:[?×△]|delays:|bars:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/, '')
     .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 

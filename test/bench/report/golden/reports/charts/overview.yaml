@@ -50,7 +50,7 @@ concat:
             - 400
           nice: false
         axis:
-          title: "latency of a write, ms (whiskers: 95 % interval of the mean)"
+          title: "latency of a write, ms (bars: 95 % interval of the mean)"
           tickCount: 5
           labels: true
     layer:
