@@ -21,7 +21,8 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
   const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
   const blocks = summary.map((block) => {
     if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
-    const html = block.kind === 'chart' ? summaryChart(block, pictures, block === summary[0]) : blockHtml(block, pictures, 'h2');
+    const html =
+      block.kind === 'chart' ? summaryChart(block, pictures, parts.length === 0 && block === summary[0]) : blockHtml(block, pictures, 'h2');
     return `<div class="${block.kind}">${html}</div>`;
   });
   const adviceHtml = advice.map((text) => paragraph(text));

@@ -178,7 +178,8 @@ function layOut(
     outOfOrderSection(result, { isExplained: explained !== undefined }),
     ...measuredSweeps(result).map((sweep) => detailsSection(input, sweep, sweep === explained)),
   ];
-  if (explained !== undefined) return { parts: sweepParts(result, explained, [...charts, ...first], parity), summary: [], sections };
+  if (explained !== undefined)
+    return { parts: sweepParts(result, explained, [...charts.slice(0, 1), ...first], parity), summary: charts.slice(1), sections };
   // The table comes first, because a chart can be higher than the screen.
   const kinds = [[...first, ...charts], staleBlocks(result)];
   // The terminal names the first chart, so a metric of `stale-reads` steps puts these steps first.
