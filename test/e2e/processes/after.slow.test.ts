@@ -53,6 +53,19 @@ test('a row loses as many writes as a scenario of that row alone, in any order o
   await fc.assert(law, { numRuns: 3, endOnFailure: true, examples });
 });
 
+test('an action that fails may have lost writes, so the count is unknown without a leader', async () => {
+  const home = homeOfTest();
+  // The restart empties n1, and no follower has its writes, so no node leads again.
+  const steps = [{ partition: 'n1' }, { load: { writes: 10 }, after: [{ restart: 'n1' }] }];
+  const cluster = { followers: 2, quorum: 0, store: 'memory', delay: 0 };
+  writeFileSync(join(home.path, 's.yaml'), JSON.stringify({ name: 's', cluster, steps, expect: { all: ['lost==0'] } }));
+  const { exitCode, stdout } = await home.kvctl('run s.yaml --initial-warmup 0 --no-report --out run --json'.split(' '));
+  const { sweeps, expectations }: RunResult = JSON.parse(stdout);
+  expect(exitCode).toBe(4);
+  expect(sweeps[0]?.results[0]?.lost_writes?.own).toEqual({ lost: 0, is_exact: false });
+  expect(expectations).toMatchObject([{ threshold: 'lost==0', got: null, is_met: false }]);
+});
+
 test('a fault after a sweep is in the headline, and in no column or chart of its rows', async () => {
   const steps = [
     { partition: 'n1' },

@@ -108,9 +108,11 @@ export class ClusterTestbed implements Testbed {
     const { leader } = context.cluster;
     const isLeaderDown = control.faults.unavailable.has(leader.id);
     const outcome = await this.#runStep(step, context).catch((error: unknown) => {
+      this.#audit.afterUnfinished(context, step);
       const isUnreachable = error instanceof KvctlError && error.code === 'unreachable';
       throw isLeaderDown && isUnreachable ? leaderDownError(leader.id, step, error) : error;
     });
+    if (run.signal.aborted) this.#audit.afterUnfinished(context, step);
     noteBadNetwork(context);
     if (outcome === null) return null;
     const details = [outcome.detail, ...leaderChange].filter((text) => text !== '');

@@ -106,6 +106,13 @@ export class WriteAudit {
     this.#steps.push(new StepTally(step.step, sweep?.scenarioStep ?? sweep?.name));
   }
 
+  /** Call it for a step that failed or was interrupted. Its action has no mark then, but may have lost writes. */
+  afterUnfinished(context: AuditedRun, step: Step): void {
+    if (step.kind !== 'undo' && !mayLoseWrites(step)) return;
+    this.#ledger.addThreat(this.#step);
+    this.#enterNewMarks(context);
+  }
+
   /** Call it right before a load, whose reads depend on what the leader has now. */
   async beforeLoad(context: AuditedRun, { load }: MeasureStep): Promise<void> {
     this.#enterNewMarks(context);
