@@ -41,6 +41,7 @@ test('writes that later steps lose are the headline, even if a load overwrites t
   const loss = '27 of 48 acknowledged writes were lost, after "partition n1", "kill n1" and "promote n2 by force"';
   expect(result.answer).toEqual({ sentence: `${loss}.`, reason: 'It has ended. 2 of 2 `get` steps missed an acknowledged write.' });
   expect(warnings).toContain(loss);
+  expect(screen).not.toContain('all writes were acknowledged');
   expect(stderr).not.toContain('were lost');
   // The load and its warm-up have lost 25 consecutive versions.
   const [first, second] = result.sweeps.map(({ results: [row] }) => row);

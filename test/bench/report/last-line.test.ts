@@ -37,8 +37,8 @@ test.each([
 test.each([
   [0, true, 'ok: all writes were acknowledged; no acknowledged write was lost', 'The scenario ran to its end.'],
   [0, false, 'ok: all writes were acknowledged', 'The scenario ran to its end.'],
-  [2, false, 'ok: all writes were acknowledged', 'At least 2 of 3 acknowledged writes were lost, after "kill n1".'],
-  [3, false, 'ok: all writes were acknowledged', '3 of 3 acknowledged writes were lost, after "kill n1".'],
+  [2, false, 'ok: the run has no expectations', 'At least 2 of 3 acknowledged writes were lost, after "kill n1".'],
+  [3, false, 'ok: the run has no expectations', '3 of 3 acknowledged writes were lost, after "kill n1".'],
 ])('with %d lost writes, exactly: %s, the last line is "%s"', (lost, isExact, line, headline) => {
   const result = runWith(['put answer==ok'], { lost_writes: { acknowledged: 3, lost, is_exact: isExact, after: ['kill n1'] } });
   expect([verdictLine(result).text, headlineOf(result).text]).toEqual([line, headline]);

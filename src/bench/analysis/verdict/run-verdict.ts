@@ -213,7 +213,8 @@ function passedChecks(run: UnconcludedRun): string[] {
   const hasWrites = kinds.has('put') || kinds.has('del') || rows.some(({ requests }) => requests > 0);
   const hasFailedWrites = rows.some(({ fails }) => fails > 0) || run.stale_reads.some(({ failed = 0 }) => failed > 0);
   const clauses: string[] = [];
-  if (hasWrites && !hasFailedWrites) clauses.push('all writes were acknowledged');
+  // An acknowledgement is no success if the write was lost.
+  if (hasWrites && !hasFailedWrites && !run.lost_writes?.lost) clauses.push('all writes were acknowledged');
   if (kinds.has('get')) clauses.push('each `get` returned a value');
   if (kinds.has('wait')) clauses.push('each `wait` ended in time');
   if (endsInSync(run)) clauses.push('the replicas came into sync');
