@@ -27,6 +27,8 @@ const CHARTS: Readonly<Record<string, ManualChart>> = {
   'loss-vs-latency': { command: 'bench --durability --quorums 0-5', chart: 'loss-vs-latency' },
   timeline: { command: 'run my-sweep.yaml', chart: 'timeline' },
   'replica-reads': { command: 'run replica-reads', chart: 'timeline' },
+  'read-quorum': { command: 'run read-quorum', chart: 'share-vs-quorum' },
+  'monotonic-reads': { command: 'run monotonic-reads', chart: 'reads_backwards_share-vs-read_from' },
 };
 
 const DOCS = join(packageRoot, 'docs');

@@ -2,8 +2,9 @@
  * Read quorums and reads that go back in time, on a cluster whose result is known: n4 is cut off, so exactly two of three followers have
  * each write.
  */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parse } from 'csv-parse/sync';
 import { expect } from 'vitest';
 import type { RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
 import type { Sample } from '../../src/store/client/sample.ts';
@@ -21,7 +22,12 @@ export async function expectReadQuorums(store: string): Promise<void> {
     { kill: 'n4' },
     { name: 'dead', load: { ...LOAD, read_from: 'followers', read_quorum: 3 } },
   ];
-  const scenario = { name: 's', cluster: { store, followers: 3, quorum: 2, delay: 0 }, steps, expect: { dead: ['reads_failed>0'] } };
+  const scenario = {
+    name: 's',
+    cluster: { store, followers: 3, quorum: 2, delay: 0 },
+    steps,
+    expect: { dead: ['reads_failed>0'], 'single read_from=n2': ['reads_backwards==0'] },
+  };
   writeFileSync(join(home.path, 's.yaml'), JSON.stringify(scenario));
   const { exitCode, stdout, stderr } = await home.kvctl('run s.yaml --initial-warmup 2 --no-report --out run --json'.split(' '));
   expect(exitCode, stderr).toBe(0);
@@ -50,4 +56,12 @@ export async function expectReadQuorums(store: string): Promise<void> {
     [30, 0],
   ]);
   expect(atDead).toMatchObject({ successes: 0, fails: atFollowers?.requests });
+
+  const screen = (await home.kvctl(['report', 'run', '--wide'])).stdout.replace(/ +/g, ' ');
+  expect(screen).toMatch(new RegExp(`time\\nsingle .* ${backwards.length}\\n`));
+  expect(screen).toMatch(/quorum read quorum reads stale share model\n 2 1 30 10 33 % .*\n 2 2 30 0 0 % /);
+  expect(readdirSync(join(home.path, 'run', 'charts'))).toContain('share-vs-read_quorum.png');
+  const table: Record<string, string>[] = parse(readFileSync(join(home.path, 'run', 'summary.csv')), { columns: true });
+  expect(table[0]?.['reads_backwards']).toBe(`${backwards.length}`);
+  expect(table.slice(-2).map((row) => row['read_quorum'])).toEqual(['1', '2']);
 }

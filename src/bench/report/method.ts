@@ -98,7 +98,8 @@ const STALE: Terms = {
   'Stale read':
     'a read at a follower that misses a write although the client had its acknowledgement before it sent the read. ' +
     'At quorum k, only k followers must have a write when it is acknowledged. The others return the old value until they get it. ' +
-    'The model predicts a stale read if the follower’s delay for this write had not passed when the read was sent.',
+    'The model predicts a stale read if the follower’s delay for this write had not passed when the read was sent. ' +
+    'A read that asks several followers is stale only if all of them miss the write.',
 };
 const EXPECTATION: Terms = {
   Expectation: 'a value and a limit from the scenario file. An expectation about a value that was not measured is not met.',

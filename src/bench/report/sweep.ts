@@ -10,7 +10,7 @@
 
 import { formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { list } from '../../lib/text.ts';
-import { CONDITIONS } from '../analysis/conditions.ts';
+import { CONDITIONS, readPlaceText } from '../analysis/conditions.ts';
 import type { Load } from '../analysis/loads.ts';
 import type { BenchResult, Parameter, Row } from '../analysis/schemas/result-schema.ts';
 import { quorums } from './format.ts';
@@ -94,6 +94,7 @@ export function nameRows(parameter: Parameter, rows: readonly SweptRow[]): strin
 
 export function nameValues(parameter: Parameter, texts: readonly string[]): string {
   if (parameter === 'quorum' && texts.every((text) => NUMBER.test(text))) return quorums(texts.map(Number));
+  if (parameter === 'read_from') return list(texts.map(readPlaceText));
   const { noun, unit = '', isCount } = PARAMETERS[parameter];
   const values = list(texts.map((text) => withoutUnit(parameter, text)));
   if (isCount) return values === '1' ? `1 ${noun.replace(/s\b/, '')}` : `${values} ${noun}`;

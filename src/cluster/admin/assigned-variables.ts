@@ -8,12 +8,10 @@ import { basename } from 'node:path';
 export type AssignmentFlaw =
   'after_program' | 'after_cd' | 'for_one_program' | 'not_exported' | 'expanded_before' | 'other_syntax' | 'only_argument';
 
-export interface Assignment {
-  readonly name: string;
-  /** Null if the assignment counts. */
-  readonly flaw: AssignmentFlaw | null;
-  readonly isEmpty: boolean;
-}
+/** The names that the text of a command assigns. The value is null if the assignment counts. */
+export type Assignments = ReadonlyMap<string, AssignmentFlaw | null>;
+
+type Assignment = readonly [name: string, flaw: AssignmentFlaw | null];
 
 interface ShellCommand {
   readonly words: readonly string[];
@@ -22,7 +20,6 @@ interface ShellCommand {
 }
 
 const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
-const EMPTY_ASSIGNMENT = /^\w+=(?:''|"")?$/;
 const SHELLS = ['sh', 'bash', 'dash', 'zsh', 'ksh'];
 /** The options of a shell that take the next argument as their value, as in `-euo pipefail`. */
 const OPTION_WITH_VALUE = /^(?:[-+](?=[a-zA-Z]{0,20}[oO])[a-zA-Z]+|--rcfile|--init-file)$/;
@@ -35,19 +32,18 @@ const OTHER_SYNTAX = /^(?:['"`\\&|()]|\|\|)$/;
 /** The tokens after which a command may run although a chain of `&&` has failed. A lone quote may hide such a token. */
 const LEAVES_CHAIN = /^(?:['"`\\&]|\|\|)$/;
 
-/** Returns the last assignment of each name in the text of a command. */
-export function assignmentsOf(command: readonly string[]): ReadonlyMap<string, Assignment> {
+export function assignmentsOf(command: readonly string[]): Assignments {
   const assignments = inCommand(command);
   // An assignment that counts wins over a further one that does not.
-  return new Map([...assignments, ...assignments.filter(({ flaw }) => flaw === null)].map((each) => [each.name, each]));
+  return new Map([...assignments, ...assignments.filter(([, flaw]) => flaw === null)]);
 }
 
 function inCommand([program = '', ...args]: readonly string[]): Assignment[] {
   const name = basename(program);
-  if (name === 'make') return assignmentsIn(args, null);
+  if (name === 'make') return counting(args.flatMap(assignedName));
   if (name === 'env') {
-    const leading = leadingAssignments(args);
-    return [...leading, ...inCommand(args.slice(leading.length))];
+    const names = leadingAssignments(args);
+    return [...counting(names), ...inCommand(args.slice(names.length))];
   }
   const script = SHELLS.includes(name) ? scriptOf(args) : undefined;
   return script === undefined ? mentioned(args, 'only_argument') : inScript(splitCommands(script));
@@ -82,7 +78,7 @@ function inScript(commands: readonly ShellCommand[]): Assignment[] {
     if (words[0] === 'cd') dependsOnCd = true;
     else if (words[0] === 'export') {
       const canBeSkipped = dependsOnCd && (later.some((each) => !each.isChained) || laterWords.some((word) => LEAVES_CHAIN.test(word)));
-      assignments.push(...assignmentsIn(words, canBeSkipped ? 'after_cd' : null));
+      assignments.push(...words.flatMap(assignedName).map((name): Assignment => [name, canBeSkipped ? 'after_cd' : null]));
     } else if (words.every((word) => ASSIGNMENT.test(word))) assignments.push(...mentioned(words, 'not_exported'));
     else if (words[0] !== 'set') {
       const own = later.length === 0 ? forCommand(words) : mentioned(words, 'for_one_program');
@@ -100,10 +96,10 @@ function isCdOrExit(words: readonly string[]): boolean {
 
 /** In `URL="$DATABASE_URL" psql "$URL"`, the shell inserts the earlier value of `URL`. */
 function forCommand(words: readonly string[]): Assignment[] {
-  const leading = leadingAssignments(words);
-  const command = words.slice(leading.length);
+  const names = leadingAssignments(words);
+  const command = words.slice(names.length);
   const inserted = Array.from(command.join(' ').matchAll(/\$\{?(\w+)/g), ([, name]) => name);
-  return [...leading, ...inCommand(command)].map((each) => (inserted.includes(each.name) ? { ...each, flaw: 'expanded_before' } : each));
+  return [...counting(names), ...inCommand(command)].map(([name, flaw]) => [name, inserted.includes(name) ? 'expanded_before' : flaw]);
 }
 
 function splitCommands(script: string): ShellCommand[] {
@@ -121,19 +117,20 @@ function splitCommands(script: string): ShellCommand[] {
   return commands;
 }
 
+function counting(names: readonly string[]): Assignment[] {
+  return names.map((name) => [name, null]);
+}
+
 /** Returns everything in the words that looks like an assignment. */
 function mentioned(words: readonly string[], flaw: AssignmentFlaw): Assignment[] {
-  return words.flatMap((word) => assignmentsIn(word.split(/[\s;&|('"]/), flaw));
+  return words.flatMap((word) => word.split(/[\s;&|('"]/).flatMap(assignedName)).map((name) => [name, flaw]);
 }
 
-function leadingAssignments(words: readonly string[]): Assignment[] {
+function leadingAssignments(words: readonly string[]): string[] {
   const end = words.findIndex((word) => !ASSIGNMENT.test(word));
-  return assignmentsIn(end === -1 ? words : words.slice(0, end), null);
+  return (end === -1 ? words : words.slice(0, end)).flatMap(assignedName);
 }
 
-function assignmentsIn(words: readonly string[], flaw: AssignmentFlaw | null): Assignment[] {
-  return words.flatMap((word) => {
-    const [, name] = ASSIGNMENT.exec(word) ?? [];
-    return name === undefined ? [] : [{ name, flaw, isEmpty: EMPTY_ASSIGNMENT.test(word) }];
-  });
+function assignedName(word: string): string[] {
+  return ASSIGNMENT.exec(word)?.slice(1) ?? [];
 }

@@ -17,6 +17,7 @@ test.each<[string, Partial<ReadResult>, Partial<Workload>, string[]]>([
   const reads = { ...ROW.reads!, successes: 100, stale: 10, span_ms: 10_000, ...ofReads };
   const row = { ...ROW, reads, reads_by_node: [{ ...reads, node: 'n2' }], lag: [{ node: 'n2', max_ms: 500, has_gaps: false }] };
   const workload: Workload = { ...SWEEP.workload, loop: 'open', read_from: 'followers', ...ofWorkload };
-  const notes = readNotes({ ...result, sweeps: [{ ...SWEEP, workload, results: [row] }] });
+  const conditions = { ...ROW.conditions, read_from: workload.read_from };
+  const notes = readNotes({ ...result, sweeps: [{ ...SWEEP, workload, results: [{ ...row, conditions }] }] });
   expect(notes).toEqual(options.map((option) => expect.stringContaining(option)));
 });

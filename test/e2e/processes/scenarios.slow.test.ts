@@ -62,6 +62,8 @@ const CASES: readonly Case[] = [
       'steps.no-leader.during.0.at=500ms',
     ],
   },
+  { scenario: 'read-quorum', shorter: ['steps.reads.stale-reads.writes=60'] },
+  { scenario: 'monotonic-reads', shorter: ['steps.reads.load.duration=2s'] },
   { scenario: 'anomalies', shorter: [] },
   { scenario: 'lost-writes', shorter: [] },
   { scenario: 'split-brain', shorter: [] },

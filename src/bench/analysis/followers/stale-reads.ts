@@ -13,7 +13,12 @@ import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { wilson } from '../../stats/confidence-intervals.ts';
 import { mean } from '../../stats/statistics.ts';
-import type { StalePoint } from '../schemas/result-schema.ts';
+import type { StalePoint, StaleReads } from '../schemas/result-schema.ts';
+
+/** A result stores its read quorum only if it is above 1. */
+export function readQuorumOf({ read_quorum: readQuorum = 1 }: StaleReads): number {
+  return readQuorum;
+}
 
 export interface StaleRead {
   /** Version of the acknowledged write that the read should see, `epoch.seq`. */

@@ -32,6 +32,8 @@ export interface RowMetric extends ShownMetric<RowEvidence> {
   readonly read?: (measurement: Measurement) => MetricValue | null;
   /** True if each phase of a load has a value. */
   readonly isOfPhases?: true;
+  /** True if a threshold on it gives it a column, as the field `metrics` does. */
+  readonly isShownIfJudged?: true;
   /** True if `value` needs the single requests. A row then stores the value only if the field `metrics` names the metric. */
   readonly needsRequests?: true;
   /** Its name in the field `thin` of a row. */

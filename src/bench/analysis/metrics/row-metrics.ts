@@ -458,6 +458,25 @@ export const ROW_METRICS: readonly RowMetric[] = [
     },
   },
   {
+    names: ['reads_backwards'],
+    heading: 'back in time',
+    title: 'Reads that went back in time',
+    unit: 'count',
+    meaning: 'number of [reads that went back in time](scenarios.md#reads-that-go-back-in-time)',
+    column: 'reads_backwards',
+    share: 'reads_backwards_share',
+    ...backwardReads(countOf),
+  },
+  {
+    names: ['reads_backwards_share'],
+    heading: 'reads back in time',
+    title: 'Reads that went back in time',
+    axis: 'reads older than an earlier read',
+    meaning: 'fraction of the successful reads that went back in time',
+    ...FRACTION,
+    ...backwardReads(fractionOf),
+  },
+  {
     names: ['lag_max'],
     heading: 'max lag',
     title: 'Greatest lag',
@@ -547,6 +566,18 @@ function staleReads(toValue: typeof fractionOf): NonNullable<RowMetric['read']> 
   return ({ reads, reads_failed: failed, reads_stale: stale, reads_unjudged: unjudged }) => {
     const found = stale === undefined ? null : toValue(stale, reads - failed);
     return found && { ...found, bound: staleBound(unjudged) };
+  };
+}
+
+/** Of the successful reads of a whole load. */
+function backwardReads(toValue: typeof fractionOf): Pick<RowMetric, 'read' | 'value'> & Partial<Omit<RowMetric, 'unit'>> {
+  const ofReads = (reads: RowValues['reads'] | undefined): MetricValue | null =>
+    reads?.backwards === undefined ? null : toValue(reads.backwards, reads.successes);
+  return {
+    ...STALE_READS,
+    isShownIfJudged: true,
+    read: ({ wholeRow }) => ofReads(wholeRow?.reads),
+    value: ({ row }) => ofReads(row.reads)?.value ?? null,
   };
 }
 

@@ -55,6 +55,8 @@ const STROKE = {
   faint: { strokeWidth: 1, opacity: 0.3 },
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
+/** For a copy of a text that is drawn behind it. */
+export const WHITE_EDGE = { color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } as const;
 /** With more points than this, their values would hide the line. */
 const MAX_LABELLED_POINTS = 8;
 /** A curve that falls by less than this fraction of the axis counts as flat. */
@@ -238,6 +240,6 @@ export function labelsBeside(values: readonly PointLabel[], color: string, basel
   return {
     data: { values },
     encoding: TEXT,
-    layer: [{ mark: { ...mark, color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } }, { mark }],
+    layer: [{ mark: { ...mark, ...WHITE_EDGE } }, { mark }],
   };
 }

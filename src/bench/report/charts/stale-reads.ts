@@ -5,15 +5,26 @@
  * `share` is the fraction of stale reads, which is null if no read was answered. Its `model` is the fraction that the simulated delays
  * predict.
  */
-import { list } from '../../../lib/text.ts';
+import { count, list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
+import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import { STALE_SHARE, type StaleMetric } from '../../analysis/metrics/step-metrics.ts';
 import type { StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 import { valueText } from '../metric-text.ts';
+import { nameValues, PARAMETERS } from '../sweep.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
-import { type ChartCurve, curveLayers, endLabels, intervalBars, labelsAtEachEnd, namesBeside, type PlotArea } from './curves.ts';
+import {
+  type ChartCurve,
+  curveLayers,
+  endLabels,
+  intervalBars,
+  labelsAtEachEnd,
+  namesBeside,
+  type PlotArea,
+  WHITE_EDGE,
+} from './curves.ts';
 import { shortLabels } from './short-labels.ts';
 import { quorumAxis } from './swept-axis.ts';
 
@@ -26,7 +37,8 @@ const NAME_OFFSET = 8;
 /** The axis is this much higher than the values, so that a name has room above the highest one. */
 const NAME_ROOM = 1.06;
 const MAX_LABEL = 32;
-const LEGEND = 'shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes';
+const INTERVAL_LEGEND = 'shaded: 95 % interval (Wilson)';
+const MODEL_LEGEND = 'from the delays that were drawn for these very writes';
 
 type AnsweredPoint = StalePoint & { readonly share: number };
 
@@ -60,12 +72,21 @@ export function staleCurvesChart(name: string, steps: readonly LabelledReads[], 
   return curvesChart(name, points, { ...frame, title, axis: timeAxis, names: only ? endLabels : namesAbove });
 }
 
-/** Returns a chart by the quorum, for steps that read at a single time after the ack. Steps with the same label share a line. */
-export function staleByQuorumChart(name: string, steps: readonly LabelledReads[], frame: StaleChartFrame): Chart | null {
-  const points = placed(steps, frame, (_, { quorum }) => ({ x: quorum, place: `quorum ${quorum}` })).sort((a, b) => a.x - b.x);
+/** Returns a chart by one of the two quorums, for steps that read at a single time after the ack. Steps with the same label share a line. */
+export function staleByQuorumChart(
+  name: string,
+  steps: readonly LabelledReads[],
+  parameter: 'quorum' | 'read_quorum',
+  frame: StaleChartFrame,
+): Chart | null {
+  const points = placed(steps, frame, (_, reads) => {
+    const x = parameter === 'quorum' ? reads.quorum : readQuorumOf(reads);
+    return { x, place: nameValues(parameter, [`${x}`]) };
+  }).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
-  const title = `${frame.metric.title} ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by write quorum`;
-  return curvesChart(name, points, { ...frame, title, axis: (_, width) => quorumAxis(quorums, width).encoding, names: labelsAtEachEnd });
+  const title = `${frame.metric.title} ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by ${PARAMETERS[parameter].noun}`;
+  const names = new Set(steps.map(({ label }) => label)).size > 1 ? namesAbove : labelsAtEachEnd;
+  return curvesChart(name, points, { ...frame, title, axis: (_, width) => quorumAxis(quorums, width, parameter).encoding, names });
 }
 
 function placed(
@@ -87,7 +108,7 @@ function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
   return points.filter((point): point is AnsweredPoint => point.share !== null).sort((a, b) => a.sent_ms - b.sent_ms);
 }
 
-/** Draws a line for each label. Only a single line has room for its model and its intervals. Returns null if no read was answered. */
+/** Draws a line for each label. Beside several lines, the model is rings, and intervals have no room. Returns null if no read was answered. */
 function curvesChart(
   name: string,
   points: readonly PlacedPoint[],
@@ -102,11 +123,12 @@ function curvesChart(
   const measured = byLabel.map(([, ofLabel], index): ChartCurve => {
     return { label: labels[index] as string, color: lineColor(index), style: 'strong', points: ofLabel.map(({ x, y }) => ({ x, y })) };
   });
-  // The points that get their model and their interval.
-  const detailed = measured.length === 1 && metric === STALE_SHARE ? points : [];
-  const predicted = detailed.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
-  const intervals = detailed.flatMap(({ x, ci95 }) => (ci95 === null ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
-  const series: ChartCurve[] = [...measured, { label: 'model', color: COLORS.model, style: 'dashed', points: predicted }];
+  const isSingle = measured.length === 1;
+  const ofShare = metric === STALE_SHARE ? points : [];
+  const predicted = ofShare.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
+  const intervals = ofShare.flatMap(({ x, ci95 }) => (ci95 === null || !isSingle ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
+  const model: ChartCurve = { label: 'model', color: COLORS.model, style: isSingle ? 'dashed' : 'rings', points: predicted };
+  const legend = isSingle ? `${INTERVAL_LEGEND} · model: ${MODEL_LEGEND}` : `rings: the model, ${MODEL_LEGEND}`;
   const highest = Math.max(...[...points, ...predicted].map((point) => point.y), ...intervals.map(({ high }) => high));
   const isFraction = metric.unit === 'share';
   const top = Math.min(isFraction ? 1 : Infinity, roundUp(NAME_ROOM * highest));
@@ -123,11 +145,15 @@ function curvesChart(
   );
   return chart(name, {
     title,
-    subtitle: detailed.length === 0 ? [cluster] : [cluster, LEGEND],
+    subtitle: predicted.length + intervals.length === 0 ? [cluster] : [cluster, legend],
     alt: `${title}. ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: axis(points, width), y },
-      layer: [intervalBars(intervals), ...curveLayers(series), ...names(series, { top, height, xValues, formatValue })],
+      layer: [
+        intervalBars(intervals),
+        ...curveLayers([...measured, model]),
+        ...names(isSingle ? [...measured, model] : measured, { top, height, xValues, formatValue }),
+      ],
     }),
   });
 }
@@ -142,7 +168,9 @@ function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): C
     const hasRoomAbove = first.y + gap <= top;
     return [{ ...line, ...first, y: hasRoomAbove ? first.y + gap : first.y - gap }];
   });
-  return namesBeside(namePositions, { top, height }, NAME_OFFSET);
+  const names = namesBeside(namePositions, { top, height }, NAME_OFFSET);
+  // Another line may pass behind a name.
+  return names.flatMap((name) => [{ ...name, mark: { ...(name['mark'] as ChartSpec), ...WHITE_EDGE } }, name]);
 }
 
 /** Returns a title like `40 % of the reads at a follower miss the write right after its ack, none from 100 ms on`. */
@@ -150,7 +178,7 @@ function staleFinding(reads: StaleReads): string {
   const points = pointsWithResponses(reads);
   const first = points[0];
   if (first === undefined) return 'No read was answered';
-  const place = reads.nodes === undefined ? 'a follower' : list(reads.nodes);
+  const place = readQuorumOf(reads) > 1 ? count(readQuorumOf(reads), 'follower') : list(reads.nodes ?? ['a follower']);
   // From this point on, no read was stale. It is undefined if the last point still has stale reads.
   const freshFrom = points.find((_, i) => points.slice(i).every((point) => point.stale === 0));
   if (freshFrom === first) return `No read at ${place} missed the write`;

@@ -63,9 +63,9 @@ export function sweptAxis({ rows, result }: Swept, width: number): SweptAxis {
 }
 
 /** The axis is linear, so that the model of uniform delays is a straight line. */
-export function quorumAxis(quorums: readonly number[], width: number): SweptAxis {
+export function quorumAxis(quorums: readonly number[], width: number, parameter: 'quorum' | 'read_quorum' = 'quorum'): SweptAxis {
   const values = ascending(quorums);
-  return numberAxis(values, linearScale(values, 0.3), wrapToWidth(PARAMETERS.quorum.axis, width + TITLE_BEYOND, TITLE_SIZE), width);
+  return numberAxis(values, linearScale(values, 0.3), wrapToWidth(PARAMETERS[parameter].axis, width + TITLE_BEYOND, TITLE_SIZE), width);
 }
 
 /** Returns an axis with a band for each value, for bar charts. */

@@ -6,6 +6,7 @@
  */
 
 import { columnsOf } from '../../../lib/csv.ts';
+import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import type { BenchResult, Parameter, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { RawRequest } from '../input.ts';
 import { PARAMETERS, rowsInRunOrder, type SweptRow } from '../sweep.ts';
@@ -87,6 +88,7 @@ function sweepRows(result: RunResult): FlatRow[] {
 }
 
 function staleRows({ stale_reads }: RunResult): FlatRow[] {
+  const hasReadQuorums = stale_reads.some((reads) => readQuorumOf(reads) > 1);
   return stale_reads.flatMap((reads) =>
     reads.points.map(({ row, after_ms, sent_ms, reads: n, stale, share, ci95, model }) => ({
       sweep: reads.name,
@@ -100,6 +102,7 @@ function staleRows({ stale_reads }: RunResult): FlatRow[] {
       ci95_low: ci95?.[0] ?? null,
       ci95_high: ci95?.[1] ?? null,
       model_share: model,
+      ...(hasReadQuorums && { read_quorum: readQuorumOf(reads) }),
     })),
   );
 }

@@ -7,8 +7,9 @@
  */
 import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
-import { coveringMetric, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
-import type { LossCount, Outage } from '../../analysis/schemas/result-schema.ts';
+import { coveringMetric, REQUEST_RATE, ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { termsIn } from '../../analysis/metrics/threshold.ts';
+import type { LossCount, Outage, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import type { Finding } from '../../analysis/verdict/finding.ts';
 import { latencyCell, ms, secondsText, signed } from '../format.ts';
@@ -138,6 +139,13 @@ export function namedColumns(lines: readonly Line[], named: readonly RowMetric[]
   const ofFindings = [...open].flatMap((kind) => (kind === 'unreliable_mean' ? rowMetric('mean') : (coveringMetric(kind) ?? [])));
   const columns = [...new Set([...named, ...ofFindings])].map((metric) => columnOf(metric));
   return lines.some(hasLostLater) ? [...columns, LOST_LATER] : columns;
+}
+
+/** Adds the metrics that have a column because a threshold names them. */
+export function withJudgedColumns(columns: readonly LoadColumn[], { expectations }: Pick<RunResult, 'expectations'>): LoadColumn[] {
+  const judged = new Set(expectations.flatMap(({ threshold }) => termsIn(threshold, ROW_METRICS)));
+  const added = [...judged].filter((each) => each.isShownIfJudged && !columns.some(({ metric }) => metric === each));
+  return [...columns, ...added.map((metric) => columnOf(metric))];
 }
 
 export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGroup[]): LoadColumn[] {

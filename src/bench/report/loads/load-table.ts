@@ -30,7 +30,7 @@ import { secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK, type Table, type TitledTable, tableOf } from '../tables/table.ts';
-import { type ColumnGroup, type Line, type LoadColumn, namedColumns, plannedColumns } from './columns.ts';
+import { type ColumnGroup, type Line, type LoadColumn, namedColumns, plannedColumns, withJudgedColumns } from './columns.ts';
 import { hasWrites } from './exposure.ts';
 import { conditionIn, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, labelledLoads, startNote } from './labels.ts';
 import { isRowReliable, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
@@ -113,7 +113,7 @@ function titledTable(run: Run, subject: string, lines: readonly Line[], { values
   return {
     title: titleWithConditions(subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
     subtitle: [...stepLines(loads, inColumns), ...actionLines(withoutPhases, ['actions']), ...actionLines(loads, ['after'])],
-    table: tableOfLines([...labelColumns(lines, inColumns, run), ...values], lines, notes),
+    table: tableOfLines([...labelColumns(lines, inColumns, run), ...withJudgedColumns(values, run)], lines, notes),
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * The stale reads of a scenario: a row for each step and quorum, with the conditions in which the rows differ.
+ * The stale reads of a scenario: a row for each step, quorum and read quorum, with the conditions in which the rows differ.
  *
  * A `stale-reads` step writes keys, and reads each write at a follower at given times after its acknowledgement. Its result (`StaleReads`)
  * has one point for each of these times, with the number of `reads`, the number of `stale` ones, their fraction (`share`), and the fraction
@@ -7,7 +7,8 @@
  */
 
 import { list } from '../../../lib/text.ts';
-import { type Conditions, describeConditions, differingConditions } from '../../analysis/conditions.ts';
+import { type ConditionName, type Conditions, describeConditions, differingConditions, pickConditions } from '../../analysis/conditions.ts';
+import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { plainValue } from '../../analysis/metrics/row-metric.ts';
 import { findRowMetric } from '../../analysis/metrics/row-metrics.ts';
@@ -27,11 +28,10 @@ import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 import { chartNote, loadLabel, whereClause } from './labels.ts';
 
 interface StaleRow {
-  /** The stored result of one step at one quorum. */
   readonly measured: StaleReads;
   /** The name of its step; empty if no other step counts stale reads. */
   readonly step: string;
-  /** Only the quorum, which tells the rows of one step apart. `conditions` also has the network and the faults. */
+  /** The quorums, which tell the rows of one step apart. `conditions` also has the network and the faults. */
   readonly swept: Conditions;
   readonly conditions: Conditions;
 }
@@ -42,11 +42,13 @@ const TITLE = 'Stale reads: reads at followers that missed an acknowledged write
 
 function staleRows({ stale_reads: all, steps, marks }: RunResult): StaleRow[] {
   const hasSeveralSteps = new Set(all.map(({ step }) => step)).size > 1;
+  const hasReadQuorums = new Set(all.map(readQuorumOf)).size > 1;
   return all.map((measured) => {
-    // A step of the scenario file (`measured.step`) is executed as one step for each quorum, and `measured.name` is the name of that one.
+    // A step of the scenario file (`measured.step`) is executed as one step for each row, and `measured.name` is the name of that one.
     const beganMs = steps.find(({ step }) => step === measured.name)?.began_ms ?? 0;
-    const swept = { quorum: `${measured.quorum}` };
-    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...swept };
+    const quorums = { read_quorum: `${readQuorumOf(measured)}`, quorum: `${measured.quorum}` };
+    const swept = hasReadQuorums ? quorums : { quorum: quorums.quorum };
+    const conditions = { ...injectedFaults(marks, beganMs), ...networkConditions(measured), ...quorums };
     return { measured, step: hasSeveralSteps ? measured.step : '', swept, conditions };
   });
 }
@@ -86,7 +88,7 @@ export function staleFailures(result: RunResult): string[] {
     const { step, writes = 0, failed = 0, points } = row.measured;
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
-    // A note always names its step, but `row.step` is empty if there is only one. So `whereClause` supplies only the quorum.
+    // A note always names its step, but `row.step` is empty if there is only one. So `whereClause` supplies only the quorums.
     const place = `${whereClause({ ...row, step: '' })} in "${step}"`;
     const notes: string[] = [];
     if (failed > 0) notes.push(`${failed} of ${writes} writes failed${place}.`);
@@ -118,28 +120,40 @@ export function staleBlocks(result: RunResult): Block[] {
 
 /** Has a line for each time of reading. */
 function fullTable({ measured }: StaleRow): Table {
-  return { ...staleTable(measured), notes: measured.nodes === undefined ? [] : [`Read at ${readNodesText(measured)}.`] };
+  const readQuorum = readQuorumOf(measured);
+  const isUsual = measured.nodes === undefined && readQuorum === 1;
+  const place = readQuorum === 1 ? readNodesText(measured) : `${readNodesText(measured)}, with read quorum ${readQuorum}`;
+  return { ...staleTable(measured), notes: isUsual ? [] : [`Read at ${place}.`] };
 }
 
-/** With several times of reading, each row is a curve over these times. With one time, each step is a curve over its quorums. */
+/**
+ * With several times of reading, each row is a curve over these times. With one time, each step and read quorum is a curve over its quorums,
+ * unless only the read quorum varies.
+ */
 function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: string): Chart | null {
   const frame = { metric, cluster: chartNote(rows) };
   if (timesOf(rows).length > 1) {
     const curvePerRow = rows.map((row) => ({ reads: row.measured, label: rows.length > 1 ? loadLabel(row) : '' }));
     return staleCurvesChart(`${name}-vs-after`, curvePerRow, frame);
   }
-  const curvePerStep = rows.map((row) => ({ reads: row.measured, label: row.step }));
-  return staleByQuorumChart(`${name}-vs-quorum`, curvePerStep, frame);
+  const differing = differingConditions(rows);
+  const parameter = differing.includes('read_quorum') && !differing.includes('quorum') ? 'read_quorum' : 'quorum';
+  const curves = rows.map(({ measured, step, swept }) => ({
+    reads: measured,
+    label: loadLabel({ step, swept: pickConditions(swept, (each) => each !== parameter && differing.includes(each)) }),
+  }));
+  return staleByQuorumChart(`${name}-vs-${parameter}`, curves, parameter, frame);
 }
 
-/** Returns the columns that identify a row. The quorum is always shown, and comes last. */
+/** Returns the columns that identify a row. The quorum is always shown, and only the read quorum follows it. */
 function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
   const columns: StaleColumn[] = [];
   if (rows.some(({ step }) => step !== '')) columns.push({ heading: 'step', value: ({ step }) => step });
   if (rows.some(({ measured }) => measured.nodes))
     columns.push({ heading: 'read at', isLabel: true, value: ({ measured }) => readNodesText(measured) });
-  const others = differingConditions(rows).filter((name) => name !== 'quorum');
-  for (const name of [...others, 'quorum' as const]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
+  const quorums: ConditionName[] = rows.some(({ measured }) => readQuorumOf(measured) > 1) ? ['quorum', 'read_quorum'] : ['quorum'];
+  const others = differingConditions(rows).filter((name) => !quorums.includes(name));
+  for (const name of [...others, ...quorums]) columns.push(conditionColumn(name, (row) => row.conditions[name]));
   return columns;
 }
 

@@ -164,10 +164,9 @@ function loadStrips({ load, writes, lost, reads, lag }: LoadRecording, axes: Axe
     strips.push({ heading: `${label}: Lag of each follower; most: ${greatest}`, ...lagPlot(lag, axes.topLagMs, { ...time, colorOf }) });
   }
   if (reads.length === 0) return strips;
-  const { workload } = load.sweep;
   const stale = countStale(reads) ?? 0;
   // A lane shows the reads at one node. Reads that all go to the leader get that strip only to show stale reads.
-  const hasLanes = workload.read_from !== AT_LEADER || stale > 0;
+  const hasLanes = load.conditions.read_from !== AT_LEADER || stale > 0;
   if (hasLanes) {
     const heading = `${label}: Reads at each node; ${staleText(stale, countUnjudged(reads))} stale (rings), which missed an acknowledged write`;
     strips.push({ heading, ...readLanes(reads, { ...time, colorOf }) });

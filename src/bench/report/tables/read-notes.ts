@@ -58,12 +58,12 @@ function olderValuesNote({ row: { reads, load } }: RowWithWorkload): string | nu
   return `A row read older values of another size: kvctl did not write its keys in its size first, because ${WHY_OLDER_VALUES[load.older_values]}.`;
 }
 
-function shortLoadNote({ row, workload, option }: RowWithWorkload): string | null {
+function shortLoadNote({ row, option }: RowWithWorkload): string | null {
   // The lag that a fault causes grows with the load, so a longer load would not help. `settle_ms` is null if the followers did not all
   // catch up, or if kvctl did not wait for them.
   const isAnyAway = row.parity_method?.waited_ms === undefined ? row.lag?.some(({ away }) => away !== undefined) : row.settle_ms === null;
   const hasFault = isDisturbed(row.load) || isAnyAway;
-  if (hasFault || !readsCanMissWrites(row, workload)) return null;
+  if (hasFault || !readsCanMissWrites(row)) return null;
   const readNodes = new Set(row.reads_by_node?.map(({ node }) => node));
   const lagMs = greatestLag(row.lag?.filter(({ node }) => readNodes.has(node)))?.max_ms ?? 0;
   if ((row.reads?.span_ms ?? Number.POSITIVE_INFINITY) >= MIN_DURATION_PER_LAG * lagMs) return null;
@@ -72,12 +72,12 @@ function shortLoadNote({ row, workload, option }: RowWithWorkload): string | nul
 
 /** Without a fixed rate (an `open` loop), a client sends its next request as soon as its write is acknowledged. */
 function ownWritesNote({ row, workload, option }: RowWithWorkload): string | null {
-  if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row, workload)) return null;
+  if (workload.loop === 'open' || !row.reads?.stale || !readsCanMissWrites(row)) return null;
   return `Each client reads right after its own write, which raises the percentage of stale reads: set ${option('rate')}.`;
 }
 
-function readsCanMissWrites(row: Row, workload: Workload): boolean {
-  return workload.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
+function readsCanMissWrites(row: Row): boolean {
+  return row.conditions.read_from !== AT_LEADER && row.successes > 0 && row.quorum < followersOf(row);
 }
 
 /** Explains the unreliable means of loads that only read, and had no events. For other loads, the table of writes has these notes. */

@@ -83,7 +83,7 @@ function percentileColumn(field: keyof typeof LATENCY_PERCENTILES): ReadsColumn 
   return { heading: `p${rank}`, isNumber: true, isThin, value: (entry) => latencyCell(entry[field]) };
 }
 
-function spreadsReadsOnOneMachine({ workload, cluster }: BenchResult): boolean {
+function spreadsReadsOnOneMachine({ results, cluster }: BenchResult): boolean {
   const hosts = new Set(cluster.nodes.map(({ url }) => URL.parse(url)?.hostname));
-  return workload.read_from !== AT_LEADER && hosts.size === 1;
+  return results.some(({ conditions }) => conditions.read_from !== AT_LEADER) && hosts.size === 1;
 }

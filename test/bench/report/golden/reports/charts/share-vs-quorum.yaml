@@ -3,6 +3,7 @@ title:
   text: Stale reads 0 ms after the acknowledgement, by write quorum
   subtitle:
     - 5 followers, delay 0-400 ms
+    - "rings: the model, from the delays that were drawn for these very writes"
 width: 600
 height: 320
 encoding:
@@ -88,23 +89,65 @@ layer:
       values:
         - x: 1
           y: 0.791667
+        - x: 3
+          y: 0.383333
+    mark:
+      type: point
+      opacity: 1
+      color: "#D55E00"
+      size: 150
+      strokeWidth: 1.5
+  - data:
+      values:
+        - x: 1
+          y: 0.831667
     mark:
       type: text
-      text: "at-1: 79 %"
+      text: at-1
       align: left
       baseline: middle
-      dx: 12
+      dx: 8
+      color: white
+      fontWeight: bold
+      stroke: white
+      strokeWidth: 5
+      strokeJoin: round
+  - data:
+      values:
+        - x: 1
+          y: 0.831667
+    mark:
+      type: text
+      text: at-1
+      align: left
+      baseline: middle
+      dx: 8
       color: "#0072B2"
       fontWeight: bold
   - data:
       values:
         - x: 3
-          y: 0.383333
+          y: 0.423333
     mark:
       type: text
-      text: "at-3: 38 %"
+      text: at-3
       align: left
       baseline: middle
-      dx: 12
+      dx: 8
+      color: white
+      fontWeight: bold
+      stroke: white
+      strokeWidth: 5
+      strokeJoin: round
+  - data:
+      values:
+        - x: 3
+          y: 0.423333
+    mark:
+      type: text
+      text: at-3
+      align: left
+      baseline: middle
+      dx: 8
       color: "#E69F00"
       fontWeight: bold
