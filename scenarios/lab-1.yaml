@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-1
 description: >-
-  The median and p95 at quorum 3, within a sweep of 1 to 5. It makes 100 writes, 10 in flight, with delays of 0 to 1000 ms, and compares the
+  The median and p95 at quorum 3, within a sweep. It makes 100 writes, 10 in flight, with delays of 0 to 1000 ms, and compares the
   replicas at every quorum. A write at quorum 3 waits for the third of five independent delays, which takes 500 ms on average.
 metrics: [mean, median, p(95), parity]
 cluster:

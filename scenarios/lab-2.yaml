@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: lab-2
 description: >-
-  The mean at quorums 1 to 5, with delays of 0 to 1000 ms. As `kvctl bench` does, it makes 100 writes, 10 in flight, on 10 keys.
+  The mean at quorums 1 to 5, with delays of up to 1 s. As `kvctl bench` does, it makes 100 writes, 10 in flight, on 10 keys.
   Each higher quorum adds a sixth of a second to the mean latency, as the k-th smallest of five uniform delays predicts:
   166.7, 333.3, 500, 666.7, 833.3 ms.
 metrics: [mean, median, p(95), model, parity]

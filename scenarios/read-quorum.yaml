@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: read-quorum
 description: >-
-  How many followers must a read ask, so that it cannot miss an acknowledged write? Each write waits for W of the N = 5 followers.
+  How many followers must a read ask never to be stale? Each write waits for W of the N = 5 followers.
   Right after its acknowledgement, a read asks R of them, and returns the newest version.
 shows: >-
   Stale reads become rarer as W or R grows, and end at R + W > N.

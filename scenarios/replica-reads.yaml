@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=scenario.schema.json
 name: replica-reads
 description: >-
-  How many reads at the followers are stale at each quorum? The scenario also shows what a follower returns during
+  How many reads at followers are stale at each quorum? The scenario also shows what a follower returns during
   and after a partition, and whether reads go on without a leader.
 shows: >-
   Followers serve all reads, even during a partition and without a leader. Some reads are stale at quorum 1 and with a partition,
