@@ -55,9 +55,12 @@ export function ownPrefix(): string {
   return `${BENCHMARK_PREFIX}${hash.slice(0, PREFIX_DIGITS)}_`;
 }
 
-/** Call it only while this benchmark has the cluster. After Ctrl-C, it ends with the present page of keys. */
-export function removeOwnKeys(cluster: Cluster, atLeader: AtLeader, signal: AbortSignal): Promise<Cleanup> {
-  return new KeyRemover(ownPrefix(), () => !signal.aborted).run(cluster, atLeader);
+/**
+ * Call it only while this benchmark has the cluster. After Ctrl-C, it ends with the present page of keys.
+ * @param onKeys is called when the first key was removed
+ */
+export function removeOwnKeys(cluster: Cluster, atLeader: AtLeader, signal: AbortSignal, onKeys?: () => void): Promise<Cleanup> {
+  return new KeyRemover(ownPrefix(), () => !signal.aborted, onKeys).run(cluster, atLeader);
 }
 
 /** Removes the keys of all runs, but none while a benchmark is on record as running. */
@@ -74,12 +77,14 @@ class KeyRemover {
   readonly #prefix: string;
   /** Asked after each list. A benchmark is on record before its first write, so no listed key belongs to one that begins later. */
   readonly #mayDelete: () => boolean;
+  readonly #onKeys: (() => void) | undefined;
   #removed = 0;
   #hasStalled = false;
   #stopStallTimer = (): void => undefined;
 
-  constructor(prefix: string, mayDelete: () => boolean) {
+  constructor(prefix: string, mayDelete: () => boolean, onKeys?: () => void) {
     this.#prefix = prefix;
+    this.#onKeys = onKeys;
     this.#mayDelete = mayDelete;
   }
 
@@ -153,6 +158,7 @@ class KeyRemover {
       if (!isCommitted) throw error;
     });
     this.#removed += 1;
+    if (this.#removed === 1) this.#onKeys?.();
     this.#restartStallTimer(target);
   }
 

@@ -9,8 +9,8 @@ import type { StepContext } from './step-context.ts';
 /** Returns when the followers that the leader reaches have the deletes. */
 export async function removeEarlierKeys(context: StepContext, found: Cluster): Promise<void> {
   const { cluster, otherClients, progress, signal, warn } = context;
-  progress({ phase: 'acting', text: 'removing the keys of the previous benchmark' });
-  const { warnings } = await removeOwnKeys(found, createAtLeader(found), signal);
+  const onKeys = (): void => progress({ phase: 'acting', text: 'removing the keys of the previous benchmark' });
+  const { warnings } = await removeOwnKeys(found, createAtLeader(found), signal, onKeys);
   if (signal.aborted) return;
   for (const warning of warnings) warn(warning);
   await otherClients?.restartCount();
