@@ -190,7 +190,7 @@ test('the failures, the reads and the lag that a series prints are in its CSV an
   expect(printed).toMatch(/model +failed +max lag +reads +read mean +stale reads +its 95 % interval/);
   const { spread } = JSON.parse(await succeed(home, 'report', dir, '--json'));
   expectSameFigures(printed, readFileSync(join(dir, 'summary.csv'), 'utf8'), spread);
-  expect(readFileSync(join(dir, 'charts', 'latency-vs-quorum.vl.json'), 'utf8')).toContain(
+  expect(readFileSync(join(dir, 'charts', 'reads_stale_share-vs-quorum.vl.json'), 'utf8')).toContain(
     `"high": ${100 * spread[0].stale_share_ci95_high}`,
   );
 
