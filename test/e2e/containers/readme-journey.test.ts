@@ -29,14 +29,14 @@ const PROGRESS: readonly RegExp[] = [
   /^(?:cluster|warm-up|load|expected) {2}/,
   /^(?:starting|stopping) (?:cluster "default"|\d nodes)$/,
   /^(?:reading quorum and network|restoring its settings|removing the temporary cluster|writing the report|compare the replicas)/,
-  /^(?:warm-up: \d+ writes|quorum \d|(?:kill|restart) [n\d,]{2,5}|(?:crash, )?quorum \d: \d+ (?:writes|ms))(?:, then wait for followers)?(?:, about [\d.]+ m?s)?$/,
+  /^(?:warm-up: \d+ writes|quorum \d|(?:kill|restart) [n\d,]{2,5}|(?:crash, )?quorum \d: [\d.]+ (?:writes|m?s))(?:, then wait for followers)?(?:, about [\d.]+ m?s)?$/,
   /^(?:wait up to [\d.]+ s for the replicas|waiting until all replicas are in sync|waiting for a response from [n\d, ]+)$/,
 ];
 
 /** The notes that no transcript shows, each with the words in which README.md explains it. */
 const EXPLAINED: readonly (readonly [note: RegExp, explanation: string])[] = [
   [/^using the containers of Compose project "[\w-]+"$/, 'Each command says that it uses the containers'],
-  [/^version \d+\.\d+$/, 'Every write gets a *version*'],
+  [/^version \d+\.\d+$/, 'Every write gets a [*version*]'],
   [/^waiting for the (leader|followers)$/, 'waits for them if they are still starting'],
   [/^keys like kvctl_bench_\w+ stay until `kvctl bench --restore`$/, 'leaves its keys there'],
 ];
