@@ -54,6 +54,7 @@ const OF_LOAD: Readonly<Record<string, readonly [object, object, ...ConditionNam
   value_bytes: [LOAD, { value_bytes: 3 }, 'value_bytes'],
   read_share: [LOAD, { read_share: 0.5 }, 'read_share'],
   read_from: [READING, { read_from: 'n2' }, 'read_from'],
+  read_quorum: [{ ...READING, read_from: 'all' }, { read_quorum: 2 }, 'read_quorum'],
   rate: [OPEN, { rate: 200 }, 'rate'],
   duration: [OPEN, { duration: '30ms' }, 'duration_s'],
   start: [RAMP, { start: 1 }, 'stages'],
@@ -99,20 +100,22 @@ test('each action changes its own conditions in the next row', async () => {
 });
 
 test('each field of a step with a load changes its own condition, and so does each part of an action in `during`', async () => {
-  expect(Object.keys(STEPS.load.shape)).toEqual(['name', 'quorum', 'load', 'during']);
-  expect(Object.keys(STEPS.sweep.shape)).toEqual(['name', 'sweep', 'load', 'during']);
+  expect(Object.keys(STEPS.load.shape)).toEqual(['name', 'quorum', 'load', 'during', 'after']);
+  expect(Object.keys(STEPS.sweep.shape)).toEqual(['name', 'sweep', 'load', 'during', 'after']);
   const slowing = (at: string, by: number) => ({ load: LOAD, during: [{ at, 'slow-disk': { nodes: 'n2', by } }] });
   const slowed = [slowing('0ms', 1), slowing('0ms', 2), slowing('1ms', 2)].flatMap((step) => [step, { 'mend-disk': 'n2' }]);
   const steps = [
     ...slowed,
     { load: LOAD },
     { name: 'renamed', load: LOAD },
+    { load: LOAD, after: [{ wait: '1ms' }] },
+    { load: LOAD },
     { load: LOAD, quorum: 0 },
     { load: LOAD, sweep: { keys: [3] } },
   ];
   const rows = rowsIn(await run(homeOfTest(), { steps }));
   const found = rows.slice(1).map((row, index) => differingConditions([rows[index]!, row]));
-  expect(found).toEqual([['actions'], ['actions'], ['actions'], [], ['quorum'], ['keys']]);
+  expect(found).toEqual([['actions'], ['actions'], ['actions'], [], ['after'], ['after'], ['quorum'], ['keys']]);
 });
 
 /** Every field differs from `CLUSTER`, whose `delay` is another name for that of `network`. */
@@ -126,7 +129,17 @@ const OTHER_CLUSTER = {
   settings: { QUORUM_TIMEOUT_MS: 9_000 },
 };
 /** They describe or judge a run, and do not change it. */
-const WITHOUT_EFFECT = ['$schema', 'name', 'description', 'why', 'shows', 'expect', 'accept_slow_machine', 'accept_inconclusive'];
+const WITHOUT_EFFECT = [
+  '$schema',
+  'name',
+  'description',
+  'why',
+  'shows',
+  'metrics',
+  'expect',
+  'accept_slow_machine',
+  'accept_inconclusive',
+];
 
 test('the seed and each field of the cluster change their own conditions', async () => {
   const { shape } = scenarioSchema;
