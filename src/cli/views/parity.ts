@@ -10,7 +10,7 @@ export function wholeTableText(out: Output, table: Table): string {
 
 /** Shortens the headings `follower1`, `follower2`, … to `…1`, `…2`, …, with a note. Returns the table itself for other names. */
 function withNumberedNames(table: Table): Table {
-  const names = table.columns.map(({ heading }) => /^(\D{3,})(\d+)$/.exec(heading));
+  const names = table.columns.map(({ heading, isNode }) => (isNode ? /^(\D{3,})(\d+)$/.exec(heading) : null));
   const numbered = names.filter((name) => name !== null);
   const [first] = numbered;
   if (first === undefined || numbered.some(([, prefix]) => prefix !== first[1])) return table;

@@ -2,13 +2,13 @@
 import { expect, test } from 'vitest';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { STALE_METRICS } from '../../../src/bench/analysis/metrics/step-metrics.ts';
-import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { INTERRUPTED, type Row, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { findingAt, wholeStep } from '../../../src/bench/analysis/verdict/finding.ts';
 import { chartsOf, mainBlocks, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
-import { headingOf } from '../../../src/bench/report/tables/table.ts';
+import { headingOf, splitTable } from '../../../src/bench/report/tables/table.ts';
 import { loadFacts, type SweptLab } from './bench-fixture.ts';
-import { makeRun, makeStale, quorumSweep, type Story, singleLoad } from './run-fixture.ts';
+import { makeRun, makeStale, quorumSweep, type Story, singleLoad, stepOf } from './run-fixture.ts';
 
 const SMALL = { followers: 3, writes: 20, delay: '50-150' };
 const sweep = (more: Partial<SweptLab> = {}): SweptLab => quorumSweep({ ...SMALL, name: 'sweep', values: ['1', '2', '3'], ...more });
@@ -75,10 +75,19 @@ test('lost writes, and failures that change the exit code, are shown whatever th
   });
 });
 
+function withAllValues({ reads }: Row): Partial<Row> {
+  return {
+    lost: 0,
+    metrics: { min: 50, failed_max: 100 },
+    reads: reads && { ...reads, stale: 2, backwards: 1 },
+    lag: [{ node: 'n2', max_ms: 80, has_gaps: false }],
+  };
+}
+
 test.each(ROW_METRICS.map((metric) => ({ ...metric, name: metric.hasArgument ? 'p(99)' : metric.names[0] })))(
   'the entry of $name is enough for its column, its sentence and its chart',
   ({ name, heading, title, unit, hasArgument }) => {
-    const document = reportOf([name], { sweeps: [sweep({ readShare: 0.5 }), sweep({ name: 'other' })] });
+    const document = reportOf([name], { sweeps: [sweep({ readShare: 0.5 }), sweep({ name: 'other' })] }, withAllValues);
     const [table] = tablesOf(document);
     expect(table!.columns.at(-1)!.heading).toBe(hasArgument ? 'p99' : heading);
     expect(table!.title).toContain(title);
@@ -116,6 +125,49 @@ test('a value that was not measured is a dash, and a percentile that rows do not
   );
   expect(tablesOf(document)[0]!.rows.map((row) => row.join(' '))).toEqual(['1 81.5 -', '2 - -', '3 - -']);
   expect(document.headline.text).toBe('p75 latency of a write: 81.5 ms at quorum 1, not measured at quorums 2 and 3.');
+});
+
+test('a metric without any value has no chart', () => {
+  const names = chartsOf(reportOf(['reads_mean', 'rate'], { sweeps: [sweep()] })).map(({ name }) => name);
+  expect(names[0]).toBe('rate-vs-quorum');
+  expect(names).not.toContain('reads_mean-vs-quorum');
+});
+
+test('a load whose settings have changed has the counts of all its parts', () => {
+  const { input, result } = makeRun({ expectations: [], sweeps: [sweep({ readShare: 0.5 })] });
+  const [parts] = result.sweeps;
+  const results = parts!.results.map((row) => ({
+    ...row,
+    load: parts!.results[0]!.load,
+    dropped: row.quorum === 3 ? 4 : 0,
+    reads: { ...row.reads!, stale: 5, backwards: row.quorum },
+  }));
+  const sweeps = [{ ...parts!, is_split: true, results }];
+  const [table] = tablesOf(documentOf({ ...input, result: { ...result, sweeps, metrics: ['reads_backwards', 'dropped'] } }));
+  expect(table!.rows[0]!.slice(-2)).toEqual(['6', '4']);
+});
+
+test('the table and the chart name the row that Ctrl-C has ended', () => {
+  const { result } = makeRun({ sweeps: [sweep()] });
+  const step = { ...stepOf(result.sweeps[0]!.results[2]!.load.name, 'measure', 0, 1), detail: INTERRUPTED };
+  const document = reportOf(['rate'], { sweeps: [sweep()], steps: [step] });
+  expect(tablesOf(document)[0]!.subtitle).toEqual(['The load at quorum 3 was interrupted']);
+  expect(JSON.stringify(chartNamed(document, 'rate-vs-quorum'))).toContain('The load at quorum 3 was interrupted');
+});
+
+test('a single load has the first chart beside a stale-reads step, whose caption admits failed reads', () => {
+  const staleReads = STALE_STEPS.map((each) => ({ ...each, points: each.points.map((point) => ({ ...point, reads_failed: 1 })) }));
+  const document = reportOf(['rate', 'share'], { sweeps: [singleLoad('one')], staleReads });
+  expect(chartsOf(document)[0]!.name).toBe('timeline');
+  expect(JSON.stringify(chartNamed(document, 'share-vs-quorum'))).toContain('reads failed');
+});
+
+test('each part of a split table has the columns that tell its rows apart', () => {
+  const sweeps = [sweep({ name: 'near' }), sweep({ name: 'far' })];
+  const [table] = tablesOf(reportOf(['mean', 'median', 'max', 'rate'], { sweeps }));
+  const parts = splitTable(table!.table, 30, 2).map(({ columns }) => columns.slice(0, 2).map(headingOf));
+  expect(parts.length).toBeGreaterThan(1);
+  expect(parts).toEqual(parts.map(() => ['load', 'quorum']));
 });
 
 test('the latency of several lines has a percentile only if the list names it', () => {

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/tables/parity-table.ts';
+import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
@@ -115,6 +116,14 @@ test.each([5, 31])('a terminal of 80 columns shows the cells of %d followers wit
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/7→7(?! means)/g)).toHaveLength(followers);
   expect(text).toContain('…1 is follower1');
+  const ofReads = tableOf(
+    [
+      { heading: 'load', value: () => 'a'.repeat(80) },
+      { heading: 'read p95', value: () => 1 },
+    ],
+    [null],
+  );
+  expect(wholeTableText(out, ofReads)).toContain('read p95');
 });
 
 test.each([

@@ -14,7 +14,10 @@ export interface Measurement extends RequestCounts, Partial<OfPhase> {
   /** The mean latency beyond the simulated delays, without waits for row locks; absent if it is not known. */
   readonly overheadMs?: number | undefined;
   readonly isMeanUnreliable?: boolean;
+  /** Only a whole load has these three counts. */
   readonly lost?: LossCount | undefined;
+  readonly dropped?: number;
+  readonly readsBackwards?: number | undefined;
   readonly writesPerS?: number | null;
   readonly requestsPerS?: number | null;
   /** For the metrics that only a whole row has. */
@@ -56,10 +59,12 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     writesPerS: throughputIn(row),
     requestsPerS: requestsPerSecond(row),
     lost: lostIn(row),
+    dropped: row.dropped,
     wholeRow: row,
   };
 }
 
-export function readCounts(reads: RowValues['reads']): Omit<RequestCounts, 'writes' | 'failed'> {
-  return { reads: reads?.requests ?? 0, reads_failed: reads?.fails ?? 0, reads_stale: reads?.stale, reads_unjudged: reads?.unjudged };
+export function readCounts(reads: RowValues['reads']): Omit<RequestCounts, 'writes' | 'failed'> & Pick<Measurement, 'readsBackwards'> {
+  const { requests = 0, fails = 0, stale, unjudged, backwards } = reads ?? {};
+  return { reads: requests, reads_failed: fails, reads_stale: stale, reads_unjudged: unjudged, readsBackwards: backwards };
 }

@@ -22,7 +22,7 @@ import { isThinPercentile } from '../rows/row-reliability.ts';
 import { followersWith, hasOnlyFailures, requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
-import type { Measurement, MetricValue } from './measurement.ts';
+import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
 import type { Scope } from './metric.ts';
 import { isHigherFraction, isHigherLag } from './noise.ts';
 import {
@@ -273,6 +273,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     covers: 'dropped_requests',
     isClientFailure: true,
     value: ({ row }) => row.dropped,
+    read: ({ dropped }) => known(dropped),
   },
   {
     names: ['lost'],
@@ -571,14 +572,9 @@ function staleReads(toValue: typeof fractionOf): NonNullable<RowMetric['read']> 
 
 /** Of the successful reads of a whole load. */
 function backwardReads(toValue: typeof fractionOf): Pick<RowMetric, 'read' | 'value'> & Partial<Omit<RowMetric, 'unit'>> {
-  const ofReads = (reads: RowValues['reads'] | undefined): MetricValue | null =>
-    reads?.backwards === undefined ? null : toValue(reads.backwards, reads.successes);
-  return {
-    ...STALE_READS,
-    isShownIfJudged: true,
-    read: ({ wholeRow }) => ofReads(wholeRow?.reads),
-    value: ({ row }) => ofReads(row.reads)?.value ?? null,
-  };
+  const read = ({ reads, reads_failed: failed, readsBackwards }: Measurement): MetricValue | null =>
+    readsBackwards === undefined ? null : toValue(readsBackwards, reads - failed);
+  return { ...STALE_READS, isShownIfJudged: true, read, value: ({ row }) => read(toMeasurement(row))?.value ?? null };
 }
 
 /** The table of loads that only read has the percentiles of their reads in these fields. */

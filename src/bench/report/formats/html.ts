@@ -4,7 +4,7 @@
  * All text from outside passes escapeHtml. The policy also forbids all scripts and requests, in case something was forgotten.
  */
 import type { Picture } from '../charts/chart.ts';
-import { headingOf, type Table, type TableColumn } from '../tables/table.ts';
+import { headingOf, identifyingColumns, type Table, type TableColumn } from '../tables/table.ts';
 
 /** Forbids every request. `data:` is allowed for images because some browsers treat the download link as one. */
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; form-action 'none'; base-uri 'none'";
@@ -106,14 +106,6 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
     `<div class="wide" tabindex="0"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
     `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${allColumnsSwitch}${notesHtml}`
   );
-}
-
-/** Returns the indexes of the first column, and of each label that tells apart rows which the columns before it do not. */
-function identifyingColumns(columns: Table['columns'], rows: Table['rows']): number[] {
-  const distinct = (indexes: readonly number[]): number => new Set(rows.map((row) => JSON.stringify(indexes.map((i) => row[i])))).size;
-  const found = [0];
-  for (const [i, { isLabel }] of columns.entries()) if (isLabel && distinct([...found, i]) > distinct(found)) found.push(i);
-  return found;
 }
 
 /** On a phone, a table of the class `brief` begins with its brief columns, and one of the class `many` always has a list per row. */

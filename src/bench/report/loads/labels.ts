@@ -67,6 +67,11 @@ export function loadLabel({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>)
   return [step, ...sweptValueTexts(swept)].filter((part) => part !== '').join(', ');
 }
 
+/** Returns a line for the load that Ctrl-C has ended, because its row may have only a few of the planned requests. */
+export function interruptionLines(loads: readonly LabelledLoad[]): string[] {
+  return loads.filter(({ isInterrupted }) => isInterrupted).map((load) => `The load${whereClause(load)} was interrupted`);
+}
+
 /** Returns the place of a load for a sentence, like ` at quorum 2 in "crash"`. It begins with a space, unless it is empty. */
 export function whereClause({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): string {
   const values = sweptValueTexts(swept).join(' and ');

@@ -4,7 +4,7 @@
  */
 
 import { CONDITIONS } from '../../analysis/conditions.ts';
-import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
 import { actionLines, sweepsCaptionParts } from '../captions.ts';
@@ -16,7 +16,7 @@ import type { RunInput } from '../input.ts';
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
-import { chartNote, distinctSweeps, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
+import { chartNote, distinctSweeps, interruptionLines, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
 import { wholeMeasurement } from './load-measurements.ts';
 import { comparableLosses } from './losses.ts';
 import { timelineChart } from './timeline-chart.ts';
@@ -40,7 +40,7 @@ export function loadCharts({ result, requests, lag }: RunInput): { readonly main
   // A sweep is drawn as a whole, even if only some of its rows had an event.
   const withEvents = distinctSweeps(loads.filter((load) => !isSteady(load)));
   // A lone load has nothing to be compared with, so it is drawn over time.
-  const isLone = loads.length === 1 && swept.length + result.stale_reads.length === 0;
+  const isLone = loads.length === 1 && swept.length === 0 && (result.stale_reads.length === 0 || named.length > 0);
   const overTime = loads.filter(({ sweep, after }) => isLone || after.length > 0 || withEvents.includes(sweep));
   const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSteady(load)));
   const ofLoads = single.length > 1 ? [compareLoads(single)] : [];
@@ -51,7 +51,11 @@ export function loadCharts({ result, requests, lag }: RunInput): { readonly main
     all.flatMap((each) => plannedMetrics(each).flatMap((metric) => (isNamed(metric) ? [] : figure({ ...each, percentiles }, metric))));
   if (named.length === 0) return { main: [...plannedCharts(ofSweeps), ...timeline, ...plannedCharts(ofLoads)], others: [] };
   const all = [...ofSweeps, ...ofLoads];
-  const ofNamed = named.flatMap((metric) => all.map((each) => figure({ ...each, percentiles }, metric)));
+  const hasValues = ({ lines }: Comparison, metric: RowMetric): boolean =>
+    lines.some(({ rows }) => rows.some(({ measurement }) => measurement && readMetric(metric, measurement) !== null));
+  const ofNamed = named.flatMap((metric) =>
+    all.filter((each) => hasValues(each, metric)).map((each) => figure({ ...each, percentiles }, metric)),
+  );
   return { main: [...ofNamed, ...timeline], others: plannedCharts(all) };
 }
 
@@ -75,12 +79,17 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
     return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
   });
   const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
-  return { parameter, loads, lines, caption: [conditions, ...actionLines(loads)] };
+  return { parameter, loads, lines, caption: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
 }
 
 function compareLoads(loads: LabelledLoads): Comparison {
   const rows = loads.map((load) => ({ ...plottedRow(load), x: loadLabel(load) }));
-  return { parameter: 'load', loads, lines: [{ label: '', rows }], caption: [chartNote(loads), ...actionLines(loads)] };
+  return {
+    parameter: 'load',
+    loads,
+    lines: [{ label: '', rows }],
+    caption: [chartNote(loads), ...actionLines(loads), ...interruptionLines(loads)],
+  };
 }
 
 /** A split load has no mean, although its first row has one. */

@@ -46,6 +46,7 @@ export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
     unreplicated: totalOf(rows, 'unreplicated'),
     ...readCounts(poolReads(rows)),
     lost: lostIn(lastRow),
+    dropped: lastRow.dropped,
     writesPerS: meanRate(rows, throughputIn),
     requestsPerS: meanRate(rows, requestsPerSecond),
   };

@@ -32,7 +32,16 @@ import { analyseSweep } from '../sweep-analysis.ts';
 import { CAVEAT_MARK, type Table, type TitledTable, tableOf } from '../tables/table.ts';
 import { type ColumnGroup, type Line, type LoadColumn, namedColumns, plannedColumns, withJudgedColumns } from './columns.ts';
 import { hasWrites } from './exposure.ts';
-import { conditionIn, distinctSweeps, eventsText, type LabelledLoad, labelledConditions, labelledLoads, startNote } from './labels.ts';
+import {
+  conditionIn,
+  distinctSweeps,
+  eventsText,
+  interruptionLines,
+  type LabelledLoad,
+  labelledConditions,
+  labelledLoads,
+  startNote,
+} from './labels.ts';
 import { isRowReliable, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
 
 interface Contents {
@@ -112,7 +121,12 @@ function titledTable(run: Run, subject: string, lines: readonly Line[], { values
   const withoutPhases = loads.filter(({ sweep }) => hasCurve(sweep));
   return {
     title: titleWithConditions(subject, pickConditions(sharedConditions(loads), isInTitle), distinctSweeps(loads)),
-    subtitle: [...stepLines(loads, inColumns), ...actionLines(withoutPhases, ['actions']), ...actionLines(loads, ['after'])],
+    subtitle: [
+      ...stepLines(loads, inColumns),
+      ...actionLines(withoutPhases, ['actions']),
+      ...actionLines(loads, ['after']),
+      ...interruptionLines(loads),
+    ],
     table: tableOfLines([...labelColumns(lines, inColumns, run), ...withJudgedColumns(values, run)], lines, notes),
   };
 }

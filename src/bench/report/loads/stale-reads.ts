@@ -131,7 +131,8 @@ function fullTable({ measured }: StaleRow): Table {
  * unless only the read quorum varies.
  */
 function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: string): Chart | null {
-  const frame = { metric, cluster: chartNote(rows) };
+  const hasFailures = rows.some(({ measured }) => measured.failed || measured.points.some((point) => point.reads_failed));
+  const frame = { metric, cluster: chartNote(rows) + (hasFailures ? '; some writes or reads failed, as the table says' : '') };
   if (timesOf(rows).length > 1) {
     const curvePerRow = rows.map((row) => ({ reads: row.measured, label: rows.length > 1 ? loadLabel(row) : '' }));
     return staleCurvesChart(`${name}-vs-after`, curvePerRow, frame);

@@ -250,6 +250,7 @@ function followerColumns<Row>(
   const nodes = [...new Set(compared.map(({ node }) => node))].sort(compareNodeIds);
   return nodes.map((node) => ({
     heading: node,
+    isNode: true,
     isNumber: true,
     isBrief: true,
     value: (row) => cell(row, node),

@@ -38,6 +38,8 @@ export interface TableColumn {
   readonly isBrief: boolean;
   /** True if it says which row this is. A phone shows it if the rows cannot be told apart otherwise. */
   readonly isLabel?: true;
+  /** True if its heading is the name of a node, which a terminal may shorten. */
+  readonly isNode?: true;
   /** If the table is too wide, a terminal breaks the heading and its unit into lines of at most this many characters. */
   readonly wrapAt?: number;
   /** True for a last column with long texts. If the table is too wide, a terminal breaks them into lines. */
@@ -140,25 +142,34 @@ export function mainColumns(table: Table): Table {
 }
 
 /**
- * Splits a table into parts that fit the width. Each part begins with the first column, and the last one has the notes.
+ * Splits a table into parts that fit the width. Each part has the columns that identify a row, and the last one has the notes.
  * @param width in characters
  * @param gap characters between two columns
  */
 export function splitTable(table: Table, width: number, gap: number): readonly Table[] {
   if (fits(unwrapped(table), width, gap)) return [unwrapped(table)];
-  const groups = groupColumns(columnWidths(table, gap), width);
+  const groups = groupColumns(columnWidths(table, gap), identifyingColumns(table.columns, table.rows), width);
   return groups.map((kept, i) => ({ ...selectColumns(table, kept), notes: i === groups.length - 1 ? table.notes : [] }));
 }
 
-/** Returns the indexes of the columns of each part. A part has the first column and, if there is one, another, even if they do not fit. */
-function groupColumns(widths: readonly number[], width: number): number[][] {
+/** Returns the indexes of the first column, and of each label that tells apart rows which the columns before it do not. */
+export function identifyingColumns(columns: Table['columns'], rows: Table['rows']): number[] {
+  const distinct = (indexes: readonly number[]): number => new Set(rows.map((row) => JSON.stringify(indexes.map((i) => row[i])))).size;
+  const found = [0];
+  for (const [i, { isLabel }] of columns.entries()) if (isLabel && distinct([...found, i]) > distinct(found)) found.push(i);
+  return found;
+}
+
+/** Returns the indexes of the columns of each part. A part has the `labels` and, if there is one, another column, even if they do not fit. */
+function groupColumns(widths: readonly number[], labels: readonly number[], width: number): number[][] {
   const groups: number[][] = [];
-  for (let i = 1; i < widths.length; i++) {
+  for (const i of widths.keys()) {
+    if (labels.includes(i)) continue;
     const last = groups.at(-1);
     if (last !== undefined && totalWidth(widths, [...last, i]) <= width) last.push(i);
-    else groups.push([0, i]);
+    else groups.push([...labels, i]);
   }
-  return groups.length === 0 ? [[0]] : groups;
+  return groups.length === 0 ? [[...labels]] : groups.map((group) => group.sort((a, b) => a - b));
 }
 
 function totalWidth(widths: readonly number[], indexes: readonly number[]): number {
@@ -197,6 +208,7 @@ function resolveColumn<Row>(column: ColumnDefinition<Row>, rows: readonly Row[])
   return {
     ...{ heading, unit, isNumber, priority, isBrief },
     ...(column.isLabel && { isLabel: true }),
+    ...(column.isNode && { isNode: true }),
     ...(wrapAt && { wrapAt }),
     ...(isWrapped && { isWrapped }),
     ...(isBad && { badRows: indexesOf(isBad) }),
