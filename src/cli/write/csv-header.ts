@@ -112,15 +112,18 @@ export function parseHeader(header: readonly string[], fields: Fields): string[]
   return columns;
 }
 
-/** Throws `usage` for a row below the header that is not an entry. */
-export function checkedRow({ cells, line }: NumberedRow, columns: readonly string[], header: CsvRow): readonly string[] {
+/**
+ * Throws `usage` for a row below the header that is not an entry.
+ * @param isFirst true if only empty lines are between the header and this row
+ */
+export function checkedRow({ cells, line }: NumberedRow, columns: readonly string[], header: CsvRow, isFirst: boolean): readonly string[] {
   if (cells.length !== columns.length) throw usage(`line ${line} has ${count(cells.length, 'cell')}, but the header has ${columns.length}`);
   if (cells.every((cell, index) => columnName(cell) === columnName(columns[index] ?? '')))
     throw usage(`line ${line} repeats the header, as in files that were joined: delete that line`);
-  // Markdown's rule needs only one hyphen, but is directly below the header. In any other place, `-|-` is an entry.
+  // Markdown's rule needs only one hyphen, but is the first row below the header. In any other place, `-|-` is an entry.
   const isMarkdownRule =
     header.delimiter === '|' &&
-    line === header.line + 1 &&
+    isFirst &&
     cells.every((cell, index) => MARKDOWN_RULE.test(cell.trim()) || `${columns[index]}${cell}`.trim() === '');
   if (isMarkdownRule || cells.every((cell) => LONG_RULE.test(cell)))
     throw usage(`line ${line} is the rule of a table, as in Markdown: delete that line`);

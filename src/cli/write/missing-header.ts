@@ -1,14 +1,14 @@
 /**
  * The error of `put --from` for a file in which no row names the fields.
  *
- * Invariant: it suggests a command only for a row with a field that the user has named. Any other row may be an entry, even `id,42`, and
- * a command that takes it for the header would lose it.
+ * Invariant: it suggests a command only for a row with a field that the user has named. Any other row may be an entry, even `id,42` or
+ * `key,abc`, and a command that takes it for the header would lose it.
  */
 import type { KvctlError } from '../../lib/errors.ts';
 import { jsonStart } from '../../lib/text.ts';
 import { usage } from '../options/parsers.ts';
 import { type CsvRow, columnName, DELIMITER_NAMES, isComment, isEmpty, isTitle, lineCountOf } from './csv-header.ts';
-import { adviseFields, describeMissingFields, expectedFields, type FieldOptions, fieldsOf, requiredNames } from './fields.ts';
+import { adviseFields, describeMissingFields, expectedFields, type FieldOptions, fieldsOf, listFields, requiredNames } from './fields.ts';
 
 const MAX_EXAMPLE_COLUMNS = 8;
 
@@ -27,10 +27,19 @@ export function missingHeaderError(file: string, options: FieldOptions, beginnin
   const line = lineCountOf(beginning.slice(0, index));
   if (firstRow === undefined)
     return usage(`line ${line}: expected JSON like {"a": 1}, or CSV with a header like key,value, got ${jsonStart(text, 60)}`);
+  const names = requiredNames(fields);
+  const withoutHeader = `if the file has no header, add a first line that names the columns,\n${adviseHeader(rows, names)}`;
+  const [missing, alsoMissing] = names.filter((name) => !firstRow.cells.map(columnName).includes(columnName(name)));
+  if (names.length === 2 && alsoMissing === undefined) {
+    // `--key-field` alone would make the whole row the value.
+    const [part, option] = missing === fields.key ? ['key', '--key-field, and add --value-field value'] : ['value', '--value-field'];
+    const finding = `line ${firstRow.line}: the field ${JSON.stringify(missing)} is missing among ${listFields(firstRow.cells)}`;
+    return usage(`${finding}\nif this line is the header, name the column of the ${part} with\n${option}\n${withoutHeader}`);
+  }
   return usage(
     [
       `line ${line}: expected a header with ${expectedFields(fields)}, got ${jsonStart(text)}`,
-      `if the file has no header, add a first line that names the columns,\n${adviseHeader(rows, requiredNames(fields))}`,
+      withoutHeader,
       'if it has a header, name the columns of the key and the value with\n--key-field and --value-field; with only --key-field, the value is the whole row',
     ].join('\n'),
   );

@@ -268,9 +268,10 @@ export class EntryReader {
 
   async *#readCsv(lines: AsyncIterable<readonly string[]>, header: CsvRow): AsyncGenerator<Entry> {
     let columns: readonly string[] | null = null;
+    let rowsBelowHeader = 0;
     for await (const row of readRows(lines, header)) {
       if (columns === null) columns = parseHeader(row.cells, this.#fields);
-      else yield this.#parseRow(columns, checkedRow(row, columns, header));
+      else yield this.#parseRow(columns, checkedRow(row, columns, header, ++rowsBelowHeader === 1));
     }
   }
 

@@ -8,10 +8,12 @@ import { basename } from 'node:path';
 export type AssignmentFlaw =
   'after_program' | 'after_cd' | 'for_one_program' | 'not_exported' | 'expanded_before' | 'other_syntax' | 'only_argument';
 
-/** The names that the text of a command assigns. The value is null if the assignment counts. */
-export type Assignments = ReadonlyMap<string, AssignmentFlaw | null>;
-
-type Assignment = readonly [name: string, flaw: AssignmentFlaw | null];
+export interface Assignment {
+  readonly name: string;
+  /** Null if the assignment counts. */
+  readonly flaw: AssignmentFlaw | null;
+  readonly isEmpty: boolean;
+}
 
 interface ShellCommand {
   readonly words: readonly string[];
@@ -20,6 +22,7 @@ interface ShellCommand {
 }
 
 const ASSIGNMENT = /^([A-Za-z_]\w*)=/;
+const EMPTY_ASSIGNMENT = /^\w+=(?:''|"")?$/;
 const SHELLS = ['sh', 'bash', 'dash', 'zsh', 'ksh'];
 /** The options of a shell that take the next argument as their value, as in `-euo pipefail`. */
 const OPTION_WITH_VALUE = /^(?:[-+](?=[a-zA-Z]{0,20}[oO])[a-zA-Z]+|--rcfile|--init-file)$/;
@@ -32,18 +35,19 @@ const OTHER_SYNTAX = /^(?:['"`\\&|()]|\|\|)$/;
 /** The tokens after which a command may run although a chain of `&&` has failed. A lone quote may hide such a token. */
 const LEAVES_CHAIN = /^(?:['"`\\&]|\|\|)$/;
 
-export function assignmentsOf(command: readonly string[]): Assignments {
+/** Returns the last assignment of each name in the text of a command. */
+export function assignmentsOf(command: readonly string[]): ReadonlyMap<string, Assignment> {
   const assignments = inCommand(command);
   // An assignment that counts wins over a further one that does not.
-  return new Map([...assignments, ...assignments.filter(([, flaw]) => flaw === null)]);
+  return new Map([...assignments, ...assignments.filter(({ flaw }) => flaw === null)].map((each) => [each.name, each]));
 }
 
 function inCommand([program = '', ...args]: readonly string[]): Assignment[] {
   const name = basename(program);
-  if (name === 'make') return counting(args.flatMap(assignedName));
+  if (name === 'make') return assignmentsIn(args, null);
   if (name === 'env') {
-    const names = leadingAssignments(args);
-    return [...counting(names), ...inCommand(args.slice(names.length))];
+    const leading = leadingAssignments(args);
+    return [...leading, ...inCommand(args.slice(leading.length))];
   }
   const script = SHELLS.includes(name) ? scriptOf(args) : undefined;
   return script === undefined ? mentioned(args, 'only_argument') : inScript(splitCommands(script));
@@ -78,7 +82,7 @@ function inScript(commands: readonly ShellCommand[]): Assignment[] {
     if (words[0] === 'cd') dependsOnCd = true;
     else if (words[0] === 'export') {
       const canBeSkipped = dependsOnCd && (later.some((each) => !each.isChained) || laterWords.some((word) => LEAVES_CHAIN.test(word)));
-      assignments.push(...words.flatMap(assignedName).map((name): Assignment => [name, canBeSkipped ? 'after_cd' : null]));
+      assignments.push(...assignmentsIn(words, canBeSkipped ? 'after_cd' : null));
     } else if (words.every((word) => ASSIGNMENT.test(word))) assignments.push(...mentioned(words, 'not_exported'));
     else if (words[0] !== 'set') {
       const own = later.length === 0 ? forCommand(words) : mentioned(words, 'for_one_program');
@@ -96,10 +100,10 @@ function isCdOrExit(words: readonly string[]): boolean {
 
 /** In `URL="$DATABASE_URL" psql "$URL"`, the shell inserts the earlier value of `URL`. */
 function forCommand(words: readonly string[]): Assignment[] {
-  const names = leadingAssignments(words);
-  const command = words.slice(names.length);
+  const leading = leadingAssignments(words);
+  const command = words.slice(leading.length);
   const inserted = Array.from(command.join(' ').matchAll(/\$\{?(\w+)/g), ([, name]) => name);
-  return [...counting(names), ...inCommand(command)].map(([name, flaw]) => [name, inserted.includes(name) ? 'expanded_before' : flaw]);
+  return [...leading, ...inCommand(command)].map((each) => (inserted.includes(each.name) ? { ...each, flaw: 'expanded_before' } : each));
 }
 
 function splitCommands(script: string): ShellCommand[] {
@@ -117,20 +121,19 @@ function splitCommands(script: string): ShellCommand[] {
   return commands;
 }
 
-function counting(names: readonly string[]): Assignment[] {
-  return names.map((name) => [name, null]);
-}
-
 /** Returns everything in the words that looks like an assignment. */
 function mentioned(words: readonly string[], flaw: AssignmentFlaw): Assignment[] {
-  return words.flatMap((word) => word.split(/[\s;&|('"]/).flatMap(assignedName)).map((name) => [name, flaw]);
+  return words.flatMap((word) => assignmentsIn(word.split(/[\s;&|('"]/), flaw));
 }
 
-function leadingAssignments(words: readonly string[]): string[] {
+function leadingAssignments(words: readonly string[]): Assignment[] {
   const end = words.findIndex((word) => !ASSIGNMENT.test(word));
-  return (end === -1 ? words : words.slice(0, end)).flatMap(assignedName);
+  return assignmentsIn(end === -1 ? words : words.slice(0, end), null);
 }
 
-function assignedName(word: string): string[] {
-  return ASSIGNMENT.exec(word)?.slice(1) ?? [];
+function assignmentsIn(words: readonly string[], flaw: AssignmentFlaw | null): Assignment[] {
+  return words.flatMap((word) => {
+    const [, name] = ASSIGNMENT.exec(word) ?? [];
+    return name === undefined ? [] : [{ name, flaw, isEmpty: EMPTY_ASSIGNMENT.test(word) }];
+  });
 }

@@ -49,8 +49,10 @@ export type IgnoredReason = AssignmentFlaw | 'without_port' | 'empty_host';
 /** Looks at the command, the environment and the `.env` files. As with dotenv by default, the environment wins over the files. */
 export function surveyAddresses(state: ClusterState, { stores, variables, command }: SurveyedApplication): AddressSurvey {
   const engines = stores.filter(isEngine);
-  const flaws = assignmentsOf(command);
-  const isAssigned = (name: string): boolean => flaws.get(name) === null;
+  const inCommand = assignmentsOf(command);
+  const flawOf = (name: string): AssignmentFlaw | null => inCommand.get(name)?.flaw ?? null;
+  const isAssigned = (name: string): boolean => inCommand.get(name)?.flaw === null;
+  const isEmptied = (name: string): boolean => isAssigned(name) && inCommand.get(name)?.isEmpty === true;
   const inFiles = definitionsInFiles();
   const inEnvironment = Object.entries(process.env).map(([name, value = '']) => ({ name, value, file: null }));
   const defined = new Set([...inEnvironment, ...inFiles].map(({ name }) => name));
@@ -64,10 +66,12 @@ export function surveyAddresses(state: ClusterState, { stores, variables, comman
         .map(({ engine, scheme }) => ({ ...each, engine, scheme })),
     );
   const hostsIn = (definitions: readonly Definition[]): HostAddress[] => engines.flatMap((engine) => hostAddresses(definitions, engine));
-  // The user decides where an assigned host or port leads, so it stands for that of the cluster.
+  // The user decides where an assigned host or port leads, so it stands for that of the cluster. An empty one leads to the default.
   const isOtherHost = ({ definition: { name }, prefix, host, port, isPortInHost }: HostAddress): boolean => {
+    const portName = isPortInHost ? name : `${prefix}_PORT`;
+    if (isEmptied(name) || isEmptied(portName)) return true;
     const isHostSet = isAssigned(name) || Object.hasOwn(variables, name);
-    const isPortSet = isAssigned(isPortInHost ? name : `${prefix}_PORT`);
+    const isPortSet = isAssigned(portName);
     return leadsElsewhere(`tcp://${isHostSet ? HOST : host}:${isPortSet ? state.nodes[0]?.port : port}`);
   };
   const addressNamesIn = (definitions: readonly Definition[]): ReadonlyMap<string, string> =>
@@ -80,8 +84,9 @@ export function surveyAddresses(state: ClusterState, { stores, variables, comman
   const assignments = clusterAssignments(urls, hosts, defined);
   const reasonOf = (name: string): IgnoredReason | null => {
     const host = hosts.find(({ definition }) => definition.name === name);
-    if (host === undefined || flaws.get(name)) return flaws.get(name) ?? null;
-    if (isAssigned(name)) return flaws.get(`${host.prefix}_PORT`) ? null : 'without_port';
+    if (host === undefined || flawOf(name)) return flawOf(name);
+    if (isEmptied(name)) return 'empty_host';
+    if (isAssigned(name)) return flawOf(`${host.prefix}_PORT`) ? null : 'without_port';
     return process.env[name] === '' ? 'empty_host' : null;
   };
 

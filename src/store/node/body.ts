@@ -14,16 +14,20 @@ const LINE_FEED = 10;
 /** The first byte of the mark with which some programs begin UTF-8. */
 const UTF8_MARK = 0xef;
 
+type Finish = (error: KvctlError) => void;
+
 export class Bodies {
   readonly #maxBytes: number;
   /** Number of bytes received of all bodies that are not complete yet. */
   #bytes = 0;
+  /** Ends the reading of the body that is arriving on a connection. Only its last request can be incomplete. */
+  readonly #arriving = new WeakMap<Duplex, Finish | null>();
 
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
 
-  /** Resolves to the text. It never settles if the client has disconnected. */
+  /** Resolves to the text. Rejects if the client disconnects before the body was read. */
   text(request: IncomingMessage, maxBytes: number): Promise<string> {
     return new Promise((resolve, reject) => {
       const wrongType = mediaTypeError(request);
@@ -52,30 +56,23 @@ export class Bodies {
   /** Calls back with the whole body, or with the reason why it was not read to its end. */
   #collect(request: IncomingMessage, maxBytes: number, done: (chunks: readonly Buffer[], refusal: KvctlError | null) => void): void {
     const announced = Number(request.headers['content-length'] ?? 0);
-    const refusal = this.#refusal(announced, maxBytes, this.#bytes + announced);
+    const { socket, complete: hasArrived } = request;
+    const isCutOff = hasArrived ? request.destroyed : socket.destroyed;
+    const refusal = isCutOff ? disconnected() : this.#refusal(announced, maxBytes, this.#bytes + announced);
     if (refusal !== null) {
       done([], refusal);
       return;
     }
-    const { socket } = request;
-    let chunks: Buffer[] = [];
+    const chunks: Buffer[] = [];
     let bytes = 0;
-    const release = () => {
-      this.#bytes -= bytes;
-      bytes = 0;
-      chunks = [];
-      socket.off('close', release);
-    };
     const finish = (error: KvctlError | null) => {
-      const received = chunks;
       request.off('data', onData);
       request.off('end', onEnd);
-      release();
-      done(received, error);
+      if (this.#arriving.get(socket) === finish) this.#arriving.set(socket, null);
+      this.#bytes -= bytes;
+      done(chunks, error);
     };
     const onData = (chunk: Buffer) => {
-      // The client may disconnect before the end of the body, and the request does not always report that.
-      if (bytes === 0 && chunk.length !== announced) socket.once('close', release);
       chunks.push(chunk);
       bytes += chunk.length;
       this.#bytes += chunk.length;
@@ -85,6 +82,18 @@ export class Bodies {
     const onEnd = () => finish(null);
     request.on('data', onData);
     request.on('end', onEnd);
+    if (!hasArrived) this.#finishOnClose(socket, finish);
+  }
+
+  /** A request does not always report that its client has disconnected. One listener serves all requests of a connection. */
+  #finishOnClose(socket: Duplex, finish: Finish): void {
+    if (!this.#arriving.has(socket)) this.#watch(socket);
+    this.#arriving.set(socket, finish);
+  }
+
+  /** This is a function of its own, so that the listener does not keep the first body in memory. */
+  #watch(socket: Duplex): void {
+    socket.once('close', () => this.#arriving.get(socket)?.(disconnected()));
   }
 
   /**
@@ -142,6 +151,10 @@ function textOf(bytes: Buffer): string | null {
   if (bytes[0] !== UTF8_MARK && isUtf8(bytes)) return bytes.toString();
   const text = decodeText(bytes);
   return text.ok ? text.value : null;
+}
+
+function disconnected(): KvctlError {
+  return new KvctlError('bad_request', 'expected the whole body, but the connection was closed');
 }
 
 function notUtf8(): KvctlError {

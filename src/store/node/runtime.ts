@@ -78,7 +78,7 @@ type ReadOutcome = Extract<Effect, { t: 'readReady' | 'readFailed' }>;
 
 interface WaitingWrite {
   readonly request: PutRequest;
-  readonly done: (result: WriteResult) => void;
+  readonly done: (result: WriteResult | null) => void;
 }
 
 /** The response to requests that arrive after `stop`. */
@@ -142,13 +142,16 @@ export class Runtime {
     this.#scheduleTurn();
   }
 
-  /** @param response the client's response; if it is closed, the client no longer waits, but the write continues */
-  put(request: PutRequest, response: ServerResponse, done: (result: WriteResult) => void): void {
+  /** @param response the client's response; if it is closed first, `done` gets null, and the write continues */
+  put(request: PutRequest, response: ServerResponse, done: WaitingWrite['done']): void {
     if (this.stopped.aborted) return done(STOPPED);
     const id = ++this.#lastRequestId;
     this.#writes.set(id, { request, done });
     response.once('close', () => {
-      if (this.#writes.take(id) !== undefined) this.drive({ t: 'left', id });
+      const write = this.#writes.take(id);
+      if (write === undefined) return;
+      this.drive({ t: 'left', id });
+      write.done(null);
     });
     this.drive({ t: 'put', id, ...request, timestampMs: Date.now() });
   }

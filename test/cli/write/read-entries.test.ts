@@ -344,6 +344,23 @@ if it has a header, name the columns of the key and the value with
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
 });
 
+test.each([
+  ['key,name\na,Ana', 'value', '"key", "name"', '--value-field'],
+  ['key,abc\nlamp,desk', 'value', '"key", "abc"', '--value-field'],
+  ['id,Value\na,1', 'key', '"id", "Value"', '--key-field, and add --value-field value'],
+])(
+  'the refusal of %j names the missing field first, and has no command, because the row may be an entry',
+  async (content, missing, found, options) => {
+    const message = `line 1: the field "${missing}" is missing among ${found}
+if this line is the header, name the column of the ${missing} with
+${options}
+if the file has no header, add a first line that names the columns,
+separated by commas, such as:
+  key,value`;
+    await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
+  },
+);
+
 test('a row with a field that the user has named is the header, and gets a command', async () => {
   await expect(read('Countries;\nname;code\nFrance;FR', { keyField: 'code', valueField: 'nmae' })).rejects.toThrow(
     /^line 2: .* got "name", "code"\n.*\n {2}kvctl put --from in --key-field code --value-field name$/,
@@ -377,6 +394,14 @@ test.each(['key | value\n-- | --', 'key|value\n-|-', '|key|value|\n| :- | -: |',
     await expect(read(content)).rejects.toThrow('line 2 is the rule of a table');
   },
 );
+
+test('a rule of Markdown is refused after empty lines, but is an entry below another entry', async () => {
+  await expect(read('key|value\n\n-|-\na|1')).rejects.toThrow('line 3 is the rule of a table');
+  expect((await read('key|value\na|1\n-|-')).entries).toEqual([
+    ['a', 1],
+    ['-', '-'],
+  ]);
+});
 
 test('a cell gets a type only if kvctl prints that value in the same way', async () => {
   const cells = ['1.5', 'false', '[1,2]', '{"a":1}', '1e3', 'TRUE', 'null', '{"a": 1}', '"x"'];

@@ -238,6 +238,28 @@ test('an emptied host is still refused, because a client would use the local ser
   expect(survey(['postgres'])).toMatchObject({ otherVariables: [{ file: '.env' }], ignored: [{ name: 'DB_HOST', reason: 'empty_host' }] });
 });
 
+test.for([
+  [['env', 'DB_HOST=', 'DB_PORT=', 'test'], 'empty_host'],
+  [['env', 'DB_HOST=', 'test'], 'empty_host'],
+  [['make', 'DB_HOST=', 'DB_PORT=8006'], 'empty_host'],
+  [['sh', '-c', 'export DB_HOST= DB_PORT=; test'], 'empty_host'],
+  [['sh', '-c', 'DB_HOST="" DB_PORT=8006 test'], 'empty_host'],
+  [['env', 'DB_HOST=127.0.0.1', 'DB_PORT=8006', 'sh', '-c', "export DB_HOST=''; test"], 'empty_host'],
+  [['sh', '-c', 'export DB_HOST="$KVCTL_DB_HOST" DB_PORT=; test'], 'without_port'],
+] as const)('%j empties a host or a port, and is refused with the reason %s', ([command, reason]) => {
+  writeDotenv('DB_HOST=localhost DB_PORT=5432');
+  expect(survey(['postgres'], ...command)).toMatchObject({ otherVariables: [{ name: 'DB_HOST' }], ignored: [{ name: 'DB_HOST', reason }] });
+});
+
+test('a command may empty a URL and the host of another kind of server, and may assign a host that it has emptied', () => {
+  writeDotenv('DB_HOST=localhost DB_PORT=5432 SMTP_HOST=mail DIRECT_URL=postgres://a');
+  const script = 'export DB_HOST= SMTP_HOST= DIRECT_URL=; export DB_HOST="$KVCTL_DB_HOST" DB_PORT="$KVCTL_DB_PORT"; test';
+  expect(survey(['postgres'], 'sh', '-c', script)).toMatchObject({
+    otherVariables: [],
+    overriddenByUser: ['DB_HOST', 'DB_PORT', 'SMTP_HOST', 'DIRECT_URL'],
+  });
+});
+
 test("the shell's MYSQL_HOST, which kvctl replaces, counts only with MYSQL_PORT", () => {
   vi.stubEnv('MYSQL_HOST', '127.0.0.1');
   writeDotenv('MYSQL_PORT=3306');

@@ -80,7 +80,8 @@ function writeKey({ runtime, nodeName }: NodeContext, input: Input<'putKey' | 'd
 }
 
 /**
- * Passes a write to the core. Rejects if the write fails, or if `acknowledge` throws.
+ * Passes a write to the core. Rejects if the write fails, or if `acknowledge` throws. Resolves without a response if the client
+ * disconnects.
  * @param acknowledge sends the response. It runs as soon as the write is committed, and not after the rest of the core's turn as code
  * behind an `await` would. The failpoint `after-reply` relies on that.
  */
@@ -92,6 +93,7 @@ export function commit(
 ): Promise<undefined> {
   return new Promise((resolve, reject) => {
     runtime.put(write, response, (result) => {
+      if (result === null) return resolve(undefined);
       try {
         if (!result.ok) throw writeError(result);
         acknowledge(result);
