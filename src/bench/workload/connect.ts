@@ -36,6 +36,8 @@ interface ConnectionSettings {
   readonly quorum: number;
   /** The delays of the followers that are up; none if they change during the load. */
   readonly delays: readonly Distribution[];
+  /** How many other writes of the load may hold the lock of a row before a write gets it; by default none. */
+  readonly lockHolders?: number;
   /** True for a connection that may be to a replica. */
   readonly onlyReads?: boolean;
 }
@@ -137,6 +139,16 @@ type ConnectionOutcome = Pick<LoadResponse, 'error' | 'serverMessage' | 'isUnrep
 
 const NO_RESULT = { version: null, acks: null, floorMs: null };
 
+/**
+ * The quorum timeout is meant for the wait for the replicas. If their delays fit into it, a write also gets the time that it may wait for
+ * the lock of its row, so that the slowest writes of a healthy cluster are measured.
+ */
+function writeTimeoutMs(floorMs: Ms | null, { lockHolders = 0 }: ConnectionSettings): Ms {
+  const quorumMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
+  if (floorMs === null || floorMs >= quorumMs) return quorumMs;
+  return Math.min(quorumMs + Math.ceil(lockHolders * floorMs), REQUEST_TIMEOUT_MS - quorumMs);
+}
+
 class DatabaseConnection implements LoadClient {
   readonly #engine: Engine;
   readonly #server: number;
@@ -180,11 +192,12 @@ class DatabaseConnection implements LoadClient {
 
   put(key: string, value: string | null, requested: number | null): Promise<LoadResponse> {
     const quorum = requested ?? this.#settings.quorum;
-    const timeoutMs = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default;
+    const floorMs = this.#floorMs(quorum);
+    const timeoutMs = writeTimeoutMs(floorMs, this.#settings);
     return this.#timeRequest(async () => {
       const outcome = await this.#engine.write(this.#server, { key, value, quorum, timeoutMs });
       const { seq, acks } = outcome;
-      if (outcome.failureReason === null) return { error: null, version: formatSeq(outcome.seq), acks, floorMs: this.#floorMs(quorum) };
+      if (outcome.failureReason === null) return { error: null, version: formatSeq(outcome.seq), acks, floorMs };
       const failure = { error: 'quorum_not_met', ...NO_RESULT };
       // The ledger needs the version of each write that the server has reported as successful.
       if (seq === null || !(outcome.isUnreplicated || outcome.isUnverified)) return failure;

@@ -7,8 +7,10 @@
 
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
+import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { isOpenLoop } from '../../plan/load.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
@@ -57,7 +59,8 @@ export async function connectToLeader(
     },
     delays: [],
   };
-  const initial = hasActions ? currentSettings : { quorum, delays: [...up.values()] };
+  const lockHolders = traitsOf(cluster.store).locksRows && !isOpenLoop(step.load) ? step.load.concurrency - 1 : 0;
+  const initial = hasActions ? currentSettings : { quorum, delays: [...up.values()], lockHolders };
   // A connection to a database may sign in before the load. It skips that without the quorum, because the sign-in would only time out.
   const lacksQuorum = up.size < quorum;
   const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum }), cluster.leader.id);
