@@ -27,8 +27,8 @@ async function run(name: string, scenario: string, exitCode = 0) {
 
 const LOAD = `cluster: { followers: 2, quorum: 0, delay: 0 }
 steps:
-  - { name: l, load: { writes: 8, keys: 1000 }, during: [{ at: 0s, heal: all }] }`;
-const LOST_LATER = `${LOAD.replace('steps:', 'steps:\n  - partition: n1').replace('heal: all', 'network: { delay: 0 }')}
+  - { name: l, load: { writes: 8, keys: 1000 } }`;
+const LOST_LATER = `${LOAD.replace('steps:', 'steps:\n  - partition: n1')}
   - kill: n1
   - promote: { node: n2, force: true }`;
 
