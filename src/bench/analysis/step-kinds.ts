@@ -1,18 +1,21 @@
 /** What each kind of step does. A new kind does not compile until it has its entry, so no decision can overlook it. */
+import { mayLoseWrites } from '../../cluster/model/action.ts';
 
 interface StepTraits {
   /** `rows` for a step that is measured, and writes any keys. `one` for a step that writes its own key. */
   readonly writes: 'rows' | 'one' | 'none';
   /** What it does to the cluster besides writing: nothing, a change of the settings, the end of a fault, or a fault. */
   readonly changes: 'nothing' | 'settings' | 'repair' | 'fault';
-  /** True if the cluster can lose acknowledged writes by it. */
+  /** True if the cluster can lose acknowledged writes by it. That follows from the table of actions. */
   readonly mayLoseWrites: boolean;
   /** True if it is no step of the file, but prepares the next row of a sweep. */
   readonly preparesRow: boolean;
 }
 
-const LOOKS: StepTraits = { writes: 'none', changes: 'nothing', mayLoseWrites: false, preparesRow: false };
-const FAULT: StepTraits = { ...LOOKS, changes: 'fault' };
+type Entry = Omit<StepTraits, 'mayLoseWrites'>;
+
+const LOOKS: Entry = { writes: 'none', changes: 'nothing', preparesRow: false };
+const FAULT: Entry = { ...LOOKS, changes: 'fault' };
 
 const STEP_TRAITS = {
   measure: { ...LOOKS, writes: 'rows' },
@@ -27,9 +30,9 @@ const STEP_TRAITS = {
   heal: { ...LOOKS, changes: 'repair' },
   resume: { ...LOOKS, changes: 'repair' },
   'mend-disk': { ...LOOKS, changes: 'repair' },
-  kill: { ...FAULT, mayLoseWrites: true },
-  restart: { ...FAULT, mayLoseWrites: true },
-  promote: { ...FAULT, mayLoseWrites: true },
+  kill: FAULT,
+  restart: FAULT,
+  promote: FAULT,
   pause: FAULT,
   partition: FAULT,
   'one-way': FAULT,
@@ -42,7 +45,7 @@ const STEP_TRAITS = {
   // These two count their lost writes themselves, and are the only step of their plan that writes.
   durability: FAULT,
   chaos: FAULT,
-} as const satisfies Readonly<Record<string, StepTraits>>;
+} as const satisfies Readonly<Record<string, Entry>>;
 
 type StepKind = keyof typeof STEP_TRAITS;
 
@@ -53,7 +56,7 @@ const UNKNOWN: StepTraits = { writes: 'rows', changes: 'fault', mayLoseWrites: t
 
 /** A stored run has its kinds as texts. A kind that this version lacks may have done anything. */
 export function traitsOfStep({ kind }: { readonly kind: string }): StepTraits {
-  return Object.hasOwn(STEP_TRAITS, kind) ? STEP_TRAITS[kind as StepKind] : UNKNOWN;
+  return Object.hasOwn(STEP_TRAITS, kind) ? { ...STEP_TRAITS[kind as StepKind], mayLoseWrites: mayLoseWrites({ kind }) } : UNKNOWN;
 }
 
 /** Returns true if replicas that were in sync before the step still are afterwards. */

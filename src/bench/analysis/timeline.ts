@@ -8,7 +8,7 @@
  *
  * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
-import { isFault, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
+import { hasEffect, isFault, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
 import { traitsOf } from '../../databases/traits.ts';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -129,8 +129,8 @@ export function eventTimes(marks: readonly Mark[], originMs: Ms): Ms[] {
   return phaseBoundaries(marks, originMs, Number.POSITIVE_INFINITY).map(({ fromMs }) => fromMs);
 }
 
-function changesLeader({ kind }: Mark): boolean {
-  return kind === 'promote' || kind === 'takeover';
+function changesLeader(mark: Mark): boolean {
+  return hasEffect(mark, 'promotes');
 }
 
 function quorumAfter(pastMarks: readonly Mark[], { rows: [first] }: Load): number {

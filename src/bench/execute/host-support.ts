@@ -4,6 +4,7 @@
  * For example, not every system can pause a process. A `cluster` step replaces the cluster, and so may need another driver.
  */
 import { requireDriver } from '../../cluster/drivers/select-driver.ts';
+import { hasEffect } from '../../cluster/model/action.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import type { ExperimentPlan } from '../plan/plan.ts';
 
@@ -14,8 +15,8 @@ export function requireHostSupport({ testbed, steps }: ExperimentPlan): void {
   for (const step of steps) {
     if (step.kind === 'cluster') requireDriver({ ...testbed.spec, store: step.store });
     const actions = step.kind === 'measure' ? step.during.map(({ action }) => action) : [step];
-    if (actions.some(({ kind }) => kind === 'pause')) requireFeature('pause', 'a scenario with pause');
-    if (step.kind === 'chaos' && step.schedule.episodes.some(({ fault }) => fault.begin.kind === 'pause'))
+    if (actions.some((action) => hasEffect(action, 'pauses'))) requireFeature('pause', 'a scenario with pause');
+    if (step.kind === 'chaos' && step.schedule.episodes.some(({ fault }) => hasEffect(fault.begin, 'pauses')))
       requireFeature('pause', 'the fault pause', 'choose others with --faults');
   }
 }

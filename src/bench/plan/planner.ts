@@ -9,7 +9,7 @@
  * own nodes.
  */
 
-import { type Action, describeAction, isFault, TRAITS } from '../../cluster/model/action.ts';
+import { type Action, describeAction, hasEffect, isFault, leavesDown, TRAITS } from '../../cluster/model/action.ts';
 import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { applyAction, linksFrom, pairsOf, type RuntimeSettings, settingsWith, withLinks } from '../../cluster/spec/runtime-settings.ts';
 import { selectNodes } from '../../cluster/spec/selector.ts';
@@ -265,7 +265,7 @@ export class Planner {
       action,
       ...(expected && { expected }),
       title: describeAction(action),
-      expectedMs: action.kind === 'restart' ? RESTART_MS : ACTION_MS,
+      expectedMs: hasEffect(action, 'starts') ? RESTART_MS : ACTION_MS,
     });
   }
 
@@ -512,11 +512,11 @@ export class Planner {
     const affected = 'nodes' in action ? select(action.nodes) : [];
     for (const id of affected) {
       const fault = this.#unavailable.get(id);
-      if (action.kind === 'kill' || action.kind === 'disk') this.#unavailable.set(id, 'down');
-      if (action.kind === 'pause') this.#unavailable.set(id, fault ?? 'paused');
-      if (action.kind === 'restart' || (action.kind === 'resume' && fault === 'paused')) this.#unavailable.delete(id);
+      if (leavesDown(action)) this.#unavailable.set(id, 'down');
+      if (hasEffect(action, 'pauses')) this.#unavailable.set(id, fault ?? 'paused');
+      if (hasEffect(action, 'starts') || (hasEffect(action, 'resumes') && fault === 'paused')) this.#unavailable.delete(id);
     }
-    if (action.kind === 'promote') this.#promote(select(action.nodes)[0] ?? this.#leader);
+    if (hasEffect(action, 'promotes')) this.#promote(affected[0] ?? this.#leader);
     if (this.#hasFailover) this.#predictFailover();
   }
 

@@ -46,7 +46,12 @@ export type PageAction =
 /** The kind of a mark, which is an event on the timeline of a run: an action, or `takeover` for an automatic failover. */
 export type MarkKind = Action['kind'] | 'takeover';
 
+/** What an action can do to a node. A node that `stops` keeps only what it has stored, and one that `pauses` keeps its memory. */
+type NodeEffect = 'stops' | 'starts' | 'pauses' | 'resumes' | 'promotes';
+
 interface ActionTraits {
+  /** What it does to each of its nodes, in this order. */
+  readonly effects: readonly NodeEffect[];
   /** The actions that end this one: `restart` ends `kill`. Empty if it is over at once, as `quorum`. */
   readonly endedBy: readonly MarkKind[];
   /** True if the node responds to no client and no node while the fault lasts. A partitioned node still responds to its own side. */
@@ -80,14 +85,15 @@ interface ActionTraits {
 
 /** The order decides which faults a seed of chaos draws, so new kinds of faults come after the others. */
 const TABLE = {
-  kill: { endedBy: ['restart'], isSilent: true, tint: '#CC3311', button: 'Kill', chaos: 'away' },
-  pause: { endedBy: ['resume', 'restart'], isSilent: true, tint: '#EE7733', button: 'Pause', chaos: 'away' },
-  partition: { endedBy: ['heal'], tint: '#AA3377', button: 'Cut off', chaos: 'away', needs: 'leader', isSeenLate: true },
-  'one-way': { endedBy: ['heal'], tint: '#AA3377', chaos: 'away', needs: 'leader', isSeenLate: true },
-  restart: { endedBy: [], button: 'Restart', chaos: 'once' },
-  disk: { endedBy: ['restart'], needsInjection: true, tint: '#8A6D00', chaos: 'away' },
+  kill: { effects: ['stops'], endedBy: ['restart'], isSilent: true, tint: '#CC3311', button: 'Kill', chaos: 'away' },
+  pause: { effects: ['pauses'], endedBy: ['resume', 'restart'], isSilent: true, tint: '#EE7733', button: 'Pause', chaos: 'away' },
+  partition: { effects: [], endedBy: ['heal'], tint: '#AA3377', button: 'Cut off', chaos: 'away', needs: 'leader', isSeenLate: true },
+  'one-way': { effects: [], endedBy: ['heal'], tint: '#AA3377', chaos: 'away', needs: 'leader', isSeenLate: true },
+  restart: { effects: ['stops', 'starts'], endedBy: [], button: 'Restart', chaos: 'once' },
+  disk: { effects: ['stops'], endedBy: ['restart'], needsInjection: true, tint: '#8A6D00', chaos: 'away' },
   // A second slow-disk on the same node ends the first, and begins a new fault.
   'slow-disk': {
+    effects: [],
     endedBy: ['mend-disk', 'slow-disk'],
     needsInjection: true,
     tint: '#8A6D00',
@@ -97,6 +103,7 @@ const TABLE = {
     isSingle: true,
   },
   clock: {
+    effects: [],
     endedBy: [],
     needsInjection: true,
     tint: '#332288',
@@ -105,13 +112,13 @@ const TABLE = {
     isSimulatedByNode: true,
     isSingle: true,
   },
-  promote: { endedBy: [], tint: '#117733', button: 'Promote', chaos: 'once', needs: 'its node' },
-  quorum: { endedBy: [], tint: '#0072B2', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
-  network: { endedBy: [], tint: '#009988', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
-  resume: { endedBy: [], button: 'Resume' },
-  heal: { endedBy: [], button: 'Heal' },
-  'mend-disk': { endedBy: [], needsInjection: true, isSimulatedByNode: true },
-  takeover: { endedBy: [], tint: '#117733' },
+  promote: { effects: ['promotes'], endedBy: [], tint: '#117733', button: 'Promote', chaos: 'once', needs: 'its node' },
+  quorum: { effects: [], endedBy: [], tint: '#0072B2', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
+  network: { effects: [], endedBy: [], tint: '#009988', chaos: 'setting', needs: 'leader', isSimulatedByNode: true },
+  resume: { effects: ['resumes'], endedBy: [], button: 'Resume' },
+  heal: { effects: [], endedBy: [], button: 'Heal' },
+  'mend-disk': { effects: [], endedBy: [], needsInjection: true, isSimulatedByNode: true },
+  takeover: { effects: ['promotes'], endedBy: [], tint: '#117733' },
 } as const satisfies Readonly<Record<MarkKind, ActionTraits>>;
 
 export const TRAITS: Readonly<Record<MarkKind, ActionTraits>> = TABLE;
@@ -119,6 +126,21 @@ export const TRAITS: Readonly<Record<MarkKind, ActionTraits>> = TABLE;
 /** Returns true for an action whose effect lasts until another action ends it. A stored run may have kinds that this version lacks. */
 export function isFault({ kind }: { readonly kind: string }): boolean {
   return (TRAITS[kind as MarkKind]?.endedBy.length ?? 0) > 0;
+}
+
+/** Returns true if an action, its step or its mark has one of these effects on its nodes. */
+export function hasEffect({ kind }: { readonly kind: string }, ...effects: readonly NodeEffect[]): boolean {
+  return TRAITS[kind as MarkKind]?.effects.some((effect) => effects.includes(effect)) ?? false;
+}
+
+/** Returns true if the nodes of the action are down afterwards. */
+export function leavesDown(action: { readonly kind: string }): boolean {
+  return hasEffect(action, 'stops') && !hasEffect(action, 'starts');
+}
+
+/** Returns true if the cluster can lose acknowledged writes by the action. */
+export function mayLoseWrites(action: { readonly kind: string }): boolean {
+  return hasEffect(action, 'stops', 'promotes');
 }
 
 /** The kinds that chaos draws as faults. */

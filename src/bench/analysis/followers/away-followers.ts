@@ -2,6 +2,7 @@
  * A follower that was down, paused or cut off has a large lag, which says nothing about the followers that work. So its greatest lag gets
  * the field `away`, from the marks of the run.
  */
+import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { BenchResult, Mark, Row, RunResult } from '../schemas/result-schema.ts';
 import type { PeakLag } from './lag.ts';
@@ -17,9 +18,9 @@ interface LeaderPeriod {
 export function withAwayReason(peak: PeakLag, marks: readonly Mark[], { fromMs, toMs, leader }: LeaderPeriod): PeakLag {
   // A mark with an `until_ms` is a fault that lasted from `at_ms` until then.
   const faults = marks.filter(({ at_ms: beganMs, until_ms: untilMs }) => untilMs !== null && beganMs < toMs && untilMs > fromMs);
-  const kindsAtFollower = faults.filter(({ nodes }) => nodes.includes(peak.node)).map(({ kind }) => kind);
-  if (kindsAtFollower.includes('kill')) return { ...peak, away: 'down' };
-  if (kindsAtFollower.includes('pause')) return { ...peak, away: 'paused' };
+  const atFollower = faults.filter(({ nodes }) => nodes.includes(peak.node));
+  if (atFollower.some(leavesDown)) return { ...peak, away: 'down' };
+  if (atFollower.some((fault) => hasEffect(fault, 'pauses'))) return { ...peak, away: 'paused' };
   return faults.some((fault) => separates(fault, peak.node, leader)) ? { ...peak, away: 'cut off' } : peak;
 }
 

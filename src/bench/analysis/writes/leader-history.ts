@@ -3,6 +3,7 @@
  *
  * The `at_ms` of a mark is when it was done, and `beginningOf` returns when it began. A `takeover` is an automatic failover.
  */
+import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import { countBefore } from '../../../lib/bisection.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Mark } from '../schemas/result-schema.ts';
@@ -34,17 +35,17 @@ export class LeaderHistory {
 
   /** Takes the marks in the order of their beginnings. Returns true for a change of the leader. */
   add(mark: Mark, step: StepTally): boolean {
-    const { kind, nodes, at_ms: doneMs } = mark;
+    const { nodes, at_ms: doneMs } = mark;
     if (mark.quorum === 0) this.#changesToQuorum0.push(mark);
     if (mark.is_forced) this.#lastForcedMs = Math.max(this.#lastForcedMs, doneMs);
-    const replacesLeader = kind === 'promote' || kind === 'takeover';
-    const stopsLeader = (kind === 'kill' || kind === 'restart') && nodes.includes(this.leader);
+    const replacesLeader = hasEffect(mark, 'promotes');
+    const stopsLeader = hasEffect(mark, 'stops') && nodes.includes(this.leader);
     if (!replacesLeader && !stopsLeader) return false;
     if (replacesLeader) this.leader = nodes[0] ?? this.leader;
-    const change = { mark, leader: kind === 'kill' ? null : this.leader, step };
+    const change = { mark, leader: leavesDown(mark) ? null : this.leader, step };
     this.changes.push(change);
-    if (kind !== 'kill') this.successions.push(change);
-    if (kind === 'restart') this.#restarts.push(mark);
+    if (!leavesDown(mark)) this.successions.push(change);
+    if (hasEffect(mark, 'starts')) this.#restarts.push(mark);
     this.changedMs = Math.max(this.changedMs, doneMs);
     return true;
   }
@@ -83,7 +84,7 @@ export function threatTo({ acknowledgedMs, node }: LedgerWrite, changes: readonl
   // The previous change began before the acknowledgement, but can still lose the write in two cases. A replaced leader may have
   // acknowledged it. Or the change is a restart that was not done yet: the leader stays the same node, so only the time can show that.
   const isFromOtherLeader = node !== previous.leader;
-  const isDuringRestart = previous.mark.kind === 'restart' && previous.mark.at_ms > acknowledgedMs;
+  const isDuringRestart = hasEffect(previous.mark, 'starts') && previous.mark.at_ms > acknowledgedMs;
   return isFromOtherLeader || isDuringRestart ? previous : changes[next];
 }
 

@@ -1,7 +1,7 @@
 /**
  * Turns the tallies of the steps into what a result says about its lost writes: the total, the part of each load, and the doubts.
  */
-import { TRAITS } from '../../../cluster/model/action.ts';
+import { isFault, mayLoseWrites } from '../../../cluster/model/action.ts';
 import { compareDumpedVersions } from '../../../cluster/model/key-verdict.ts';
 import { count } from '../../../lib/text.ts';
 import type { Contradiction, LossTotal, Mark, RowValues } from '../schemas/result-schema.ts';
@@ -32,9 +32,6 @@ export type RowLosses = Pick<RowValues, 'lost' | 'lost_unprotected' | 'lost_writ
 
 const NO_LEADER = 'whether acknowledged writes were lost: the cluster ended without a leader';
 
-const LASTING_FAULTS = Object.entries(TRAITS).flatMap(([kind, { endedBy }]) => (endedBy.length > 0 ? [kind] : []));
-const FAULTS = [...LASTING_FAULTS, 'restart', 'promote', 'takeover'];
-
 export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
   const { steps, isDisturbed, lossPeriods, takeovers } = audit;
   // True if a fault was in force at some time between the last sighting of a lost write and the change of the leader that lost it.
@@ -44,7 +41,7 @@ export function totalLosses(audit: Audit, marks: readonly Mark[]): LossTotal {
   };
   const lost = totalOf(steps, 'lost');
   const unreplicated = totalOf(steps, 'unreplicated');
-  const faults = lost === 0 ? [] : [...marks, ...takeovers].filter((mark) => FAULTS.includes(mark.kind) && precedesLoss(mark));
+  const faults = lost === 0 ? [] : [...marks, ...takeovers].filter((mark) => (isFault(mark) || mayLoseWrites(mark)) && precedesLoss(mark));
   return {
     acknowledged: steps.reduce((sum, step) => sum + step.acknowledged, 0),
     lost,

@@ -4,6 +4,7 @@
  * `sweep.sweep` has the swept `parameter`, and in `fixed` the values of the other parameters that the same step sweeps.
  */
 
+import { hasEffect } from '../../../cluster/model/action.ts';
 import { list } from '../../../lib/text.ts';
 import {
   type ConditionName,
@@ -43,9 +44,9 @@ export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
   });
 }
 
-/** A fault is a mark with an end, or a change of the leader. `takeover` is the stored name of an automatic failover. */
-export function isFault({ kind, until_ms: untilMs }: Mark): boolean {
-  return untilMs !== null || kind === 'promote' || kind === 'takeover';
+/** A fault is a mark with an end, or a change of the leader. */
+export function isFault(mark: Mark): boolean {
+  return mark.until_ms !== null || hasEffect(mark, 'promotes');
 }
 
 /** Returns true if the load had no planned action, and no other event. */

@@ -7,6 +7,7 @@
  * leader's trace of acknowledgements, and not from reads after the load.
  */
 
+import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
@@ -312,9 +313,9 @@ function loadCell(load: Load, node: string, absence: string): ParityCell {
 /** Returns why a node did not respond to the comparison of this step: `down`, `paused`, or `unreachable` if it may have been running. */
 function absenceWord(node: string, step: string, { parity, marks, cluster_settings: beforeRun }: RunResult): string {
   const faults = parity.filter((each) => each.step === step).flatMap((each) => faultsAt(marks, each.at_ms));
-  const kinds = faults.filter(({ nodes }) => nodes.includes(node)).map(({ kind }) => kind);
-  if (kinds.includes('kill') || beforeRun?.stopped?.includes(node)) return 'down';
-  return kinds.includes('pause') ? 'paused' : 'unreachable';
+  const atNode = faults.filter(({ nodes }) => nodes.includes(node));
+  if (atNode.some(leavesDown) || beforeRun?.stopped?.includes(node)) return 'down';
+  return atNode.some((fault) => hasEffect(fault, 'pauses')) ? 'paused' : 'unreachable';
 }
 
 function inSyncAtLastAck({ lastRow }: Load): number {

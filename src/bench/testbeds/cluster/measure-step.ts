@@ -4,6 +4,7 @@
  *
  * `step.during` has the planned actions.
  */
+import { hasEffect } from '../../../cluster/model/action.ts';
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { Sample } from '../../../store/client/sample.ts';
@@ -148,7 +149,7 @@ async function observeAfter(
   const after = isTraceOfWholeLoad ? withChanges(state, changesByOtherClients) : state;
   if (isTraceOfWholeLoad) warnOfShortTrace(context, step, trace, load);
   // The trace does not show the parity after a restart, because the node may have lost writes that it had acknowledged.
-  const hasRestart = step.during.some(({ action }) => action.kind === 'restart');
+  const hasRestart = step.during.some(({ action }) => hasEffect(action, 'starts'));
   const evidence = { load, ...after.readings, trace: hasRestart ? [] : trace };
   return {
     after,

@@ -4,7 +4,7 @@
  */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';
-import { type Action, describeAction } from '../../../cluster/model/action.ts';
+import { type Action, describeAction, hasEffect } from '../../../cluster/model/action.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { quantileOf } from '../../../lib/distribution.ts';
@@ -103,7 +103,7 @@ function warnOfStoppedPrimary({ plan, warn }: StepContext, promotion: Action, id
     if (step.kind === 'measure') return step.during.map(({ action }) => action);
     return 'action' in step ? step.action : [];
   });
-  if (actions.includes(promotion) && !actions.some(({ kind }) => kind === 'restart'))
+  if (actions.includes(promotion) && !actions.some((action) => hasEffect(action, 'starts')))
     warn(`the promotion has stopped the old primary, which follows again only after \`restart: ${id}\``);
 }
 
