@@ -46,37 +46,6 @@ export function settingsBetween(now: RuntimeSettings, wanted: RuntimeSettings): 
   return [setQuorum, setNetwork].flatMap((stage) => stage(conditionWith(now), conditionWith(wanted)));
 }
 
-/** Returns why an action would have no effect, or would fail; null if it applies. `nodes` are the ids that it selects. */
-export function whyInapplicable(
-  { settings, leader, unavailable }: ClusterCondition,
-  { kind }: Action,
-  nodes: readonly string[],
-): string | null {
-  const describeState = (state: string): string => `${nodes.join(', ')} ${nodes.length === 1 ? 'is' : 'are'} ${state}`;
-  const states = nodes.map((id) => unavailable.get(id) ?? 'running');
-  switch (kind) {
-    case 'kill':
-      return states.every((state) => state === 'down') ? describeState('down') : null;
-    case 'pause':
-      if (states.includes('running')) return null;
-      return describeState(states.includes('paused') ? 'not running' : 'down');
-    case 'resume':
-      return states.includes('paused') ? null : describeState('not paused');
-    case 'promote':
-      if (states[0] === 'down' || states[0] === 'paused') return describeState(states[0]);
-      return nodes[0] === leader ? describeState('the leader') : null;
-    case 'heal':
-      return cutLinks(settings).length === 0 ? 'no link is cut' : null;
-    case 'mend-disk':
-      return nodes.some((id) => diskDelayOf(settings, id) !== null) ? null : describeState('not slowed');
-    case 'quorum':
-    case 'network':
-      return unavailable.has(leader) ? `the leader ${leader} is ${unavailable.get(leader)}` : null;
-    default:
-      return null;
-  }
-}
-
 /** Heals all links if one is cut that should not be. If the leader must change, no link stays cut, because the promotion needs them. */
 function heal(now: ClusterCondition, wanted: ClusterCondition): Action[] {
   const mayStayCut = new Set(now.leader === wanted.leader ? cutLinks(wanted.settings) : []);
@@ -187,14 +156,14 @@ function isSameDelay(a: Distribution | null, b: Distribution | null): boolean {
   return a === null || b === null ? a === b : formatDistribution(a) === formatDistribution(b);
 }
 
-function isCut({ cut }: RuntimeSettings, from: string, to: string): boolean {
+export function isCut({ cut }: RuntimeSettings, from: string, to: string): boolean {
   return cut.get(`${from} ${to}`) === true;
 }
 
-function cutLinks({ cut }: RuntimeSettings): string[] {
+export function cutLinks({ cut }: RuntimeSettings): string[] {
   return [...cut.keys()].filter((link) => cut.get(link));
 }
 
-function diskDelayOf({ faults }: RuntimeSettings, id: string): Distribution | null {
+export function diskDelayOf({ faults }: RuntimeSettings, id: string): Distribution | null {
   return faults.get(id)?.diskDelay ?? null;
 }

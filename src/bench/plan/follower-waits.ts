@@ -2,14 +2,19 @@
  * Decides after which rows of a scenario kvctl waits for the followers. A step finds the cluster as the row before it has left it, so that
  * a fault can lose the writes that are still on their way. kvctl waits only in two cases:
  * - Only changes of the settings lie between the row and the next one, or the end of the run. Rows are independent measurements.
- * - A threshold of the row is about the time after the load, such as `parity==match`.
+ * - A threshold of the row, or a name in `metrics`, is about the time after the load, such as `parity==match`.
+ *
+ * An observation must not change the experiment. After `load, kill n1, promote n2`, the wait for `parity==match` would save the very writes
+ * whose loss the scenario asks about. So such a threshold is refused, and such a name in `metrics` gets no value.
  */
+import { hasEffect } from '../../cluster/model/action.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
-import { ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
+import type { RowMetric } from '../analysis/metrics/row-metric.ts';
+import { namedRowMetrics, ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../analysis/metrics/threshold.ts';
 import { traitsOfStep } from '../analysis/step-kinds.ts';
-import { type Expectation, type MeasureStep, nameSegment, type StaleStep, type Step } from './plan.ts';
+import { type Expectation, type ExperimentPlan, type MeasureStep, nameSegment, type StaleStep, type Step } from './plan.ts';
 
 /** How long a follower may take to catch up in addition to its simulated delay. */
 const SETTLE_MS = 10_000;
@@ -24,22 +29,79 @@ export function longestDelayMs(delays: ReadonlyMap<string, Distribution>): Ms {
   return Math.max(0, ...[...delays.values()].map((distribution) => quantileOf(distribution, 0.9999)));
 }
 
-/** Marks the rows after which kvctl does not wait, and connects each row with a `parity` step that directly follows it. */
-export function withFollowerWaits(steps: readonly Step[], expectations: readonly Expectation[]): Step[] {
-  const needingWait = expectations.filter(({ threshold }) => termsIn(threshold.text, ROW_METRICS).some(({ needsWait }) => needsWait));
-  const subjects = new Set(needingWait.map(({ subject }) => subject));
-  return steps.map((step, index): Step => {
-    if (step.kind === 'parity' && steps[index - 1]?.kind === 'measure') return { ...step, followsRow: true };
-    if (!isRow(step)) return step;
-    const later = steps.slice(index + 1);
-    const nextOther = later.find((each) => !standsBetweenRows(each));
-    const waits = nextOther === undefined || isRow(nextOther) || subjectsOf(step).some((subject) => subjects.has(subject));
-    if (step.kind === 'stale-reads') return waits ? step : { ...step, skipsWait: true };
+type ScenarioPlan = Pick<ExperimentPlan, 'steps' | 'expectations' | 'metrics'>;
 
-    const [next] = later;
+/** A threshold whose value kvctl cannot observe without giving the followers time to catch up before `fault`. */
+export interface HidingThreshold {
+  readonly expectation: Expectation;
+  readonly needs: 'wait' | 'reading';
+  readonly fault: Step;
+}
+
+/** Returns the first threshold that would hide a loss; null if there is none. */
+export function findHidingThreshold({ steps, expectations }: ScenarioPlan): HidingThreshold | null {
+  for (const [index, step] of steps.entries()) {
+    if (step.kind !== 'measure') continue;
+    const faults = threatsAfter(steps, index);
+    const ofWait = faults.afterWait && thresholdOn(step, expectations, ({ needsWait }) => needsWait);
+    if (faults.afterWait && ofWait) return { expectation: ofWait, needs: 'wait', fault: faults.afterWait };
+    const hasTrace = !step.isOfDatabase && !restartsNode(step);
+    const ofReading = faults.afterReading && !hasTrace && thresholdOn(step, expectations, ({ isOfLastAck }) => isOfLastAck);
+    if (faults.afterReading && ofReading) return { expectation: ofReading, needs: 'reading', fault: faults.afterReading };
+  }
+  return null;
+}
+
+/** Marks the rows after which kvctl does not wait, and connects each row with a `parity` step that directly follows it. */
+export function withFollowerWaits<Plan extends ScenarioPlan & Pick<ExperimentPlan, 'expectedMs'>>(plan: Plan): Plan {
+  const isWaitNamed = namedRowMetrics(plan).some(({ needsWait }) => needsWait);
+  const steps = plan.steps.map((step, index, all): Step => {
+    if (step.kind === 'parity' && all[index - 1]?.kind === 'measure') return { ...step, followsRow: true };
+    if (!isRow(step)) return step;
+    const nextOther = all.find((each, at) => at > index && !standsBetweenRows(each));
+    const precedesRow = nextOther === undefined || isRow(nextOther);
+    if (step.kind === 'stale-reads') return precedesRow ? step : { ...step, skipsWait: true };
+
+    const next = all[index + 1];
     const row = next?.kind === 'parity' ? { ...step, parityWithinMs: next.withinMs } : step;
-    return waits ? row : { ...row, skipsWait: true, expectedMs: step.expectedMs - (step.catchUpMs ?? 0) };
+    if (precedesRow) return row;
+    const { afterWait, afterReading } = threatsAfter(all, index);
+    const isWaitAsked = isWaitNamed || thresholdOn(step, plan.expectations, ({ needsWait }) => needsWait) !== undefined;
+    if (isWaitAsked && afterWait === undefined) return row;
+    return { ...row, skipsWait: true, ...(afterReading && { skipsReading: true }), expectedMs: step.expectedMs - (step.catchUpMs ?? 0) };
   });
+  const totalMs = (ofPlan: readonly Step[]): Ms => ofPlan.reduce((sum, { expectedMs }) => sum + expectedMs, 0);
+  return { ...plan, steps, expectedMs: plan.expectedMs - totalMs(plan.steps) + totalMs(steps) };
+}
+
+/**
+ * Returns the first step that threatens the leader after the row with this index, unless the file itself asks for more time before it.
+ * Any `parity` step asks for a reading of the replicas, but `parity: now` asks for no wait.
+ */
+function threatsAfter(steps: readonly Step[], index: number): Record<'afterWait' | 'afterReading', Step | undefined> {
+  const threatBefore = (isEnd: (step: Step) => boolean): Step | undefined => {
+    const isThreat = (step: Step): boolean => 'threatensLeader' in step;
+    const found = steps.find((step, at) => at > index && (isThreat(step) || isEnd(step) || traitsOfStep(step).writes !== 'none'));
+    return found !== undefined && isThreat(found) ? found : undefined;
+  };
+  return {
+    afterWait: threatBefore((step) => step.kind === 'parity' && step.withinMs !== null),
+    afterReading: threatBefore((step) => step.kind === 'parity'),
+  };
+}
+
+function thresholdOn(
+  step: MeasureStep,
+  expectations: readonly Expectation[],
+  has: (metric: RowMetric) => unknown,
+): Expectation | undefined {
+  const subjects = subjectsOf(step);
+  return expectations.find(({ subject, threshold }) => subjects.includes(subject) && termsIn(threshold.text, ROW_METRICS).some(has));
+}
+
+/** After a restart, a node may lack writes that it has acknowledged, so the trace of such a load does not show the parity. */
+export function restartsNode({ during }: MeasureStep): boolean {
+  return during.some(({ action }) => hasEffect(action, 'starts'));
 }
 
 export function waitsForFollowers(step: Step): boolean {
@@ -56,8 +118,7 @@ function isRow(step: Step): step is MeasureStep | StaleStep {
 }
 
 /** Returns the names by which thresholds refer to a load, or to its segments. */
-function subjectsOf(step: MeasureStep | StaleStep): string[] {
-  if (step.kind === 'stale-reads') return [];
+function subjectsOf(step: MeasureStep): string[] {
   const startsMs = step.isSplit ? [0, ...step.during.map(({ atMs }) => atMs)] : [];
   return [step.step, ...startsMs.map((fromMs) => nameSegment(step.step, fromMs).row)];
 }

@@ -189,10 +189,14 @@ export interface MeasureStep extends RowStep {
   readonly load: LoadOptions;
   /** The actions that are performed while the load runs, in the order of their times. */
   readonly during: readonly TimedAction[];
+  /** Present if the row is measured on a database that kvctl starts, which has no trace of its writes. */
+  readonly isOfDatabase?: true;
   /** True if the load gets a row for each time between two changes of the quorum or the network. */
   readonly isSplit?: boolean;
   /** The part of `expectedMs` in which the followers catch up after the load. */
   readonly catchUpMs?: Ms;
+  /** Present if a step that threatens the leader follows before the next one that writes or compares. The replicas are then not read. */
+  readonly skipsReading?: true;
   /** The `withinMs` of a `parity` step that directly follows, for which this row makes the comparison. */
   readonly parityWithinMs?: Ms | null;
   /** The write quorum that the plan expects to be in force: `set.quorum`, or what earlier steps have left. */
@@ -238,6 +242,8 @@ export interface ActStep extends StepBase {
   readonly action: Action;
   /** The expected outcome of a promotion. Without it, a refusal ends the run. */
   readonly expected?: 'ok' | 'refused';
+  /** Present if the action stops, pauses, isolates or replaces the leader, and so can lose the writes that are on their way. */
+  readonly threatensLeader?: true;
 }
 
 /** Undoes the `kills`, the `during` and the `after` of the previous row. */
@@ -290,16 +296,15 @@ export interface RebuildStep extends StepBase {
   readonly followers: number;
   readonly store: StoreName;
   readonly quorum: number;
-  /** The election timeout; absent to keep that of the plan. */
-  readonly failoverMs?: Ms;
+  /** The settings of the nodes; absent to keep those of the plan's first cluster. */
+  readonly settings?: ClusterSpec['settings'];
 }
 
 /** Returns the cluster that a step replaces this one with. */
 export function clusterAfter(
   spec: ClusterSpec,
-  { followers, store, quorum, failoverMs }: Omit<RebuildStep, 'kind' | 'expectedMs'>,
+  { followers, store, quorum, settings = spec.settings }: Omit<RebuildStep, 'kind' | 'expectedMs'>,
 ): ClusterSpec {
-  const settings = failoverMs === undefined ? spec.settings : { ...spec.settings, FAILOVER_MS: `${failoverMs}` };
   return { ...spec, followers, store, quorum, settings };
 }
 

@@ -2,8 +2,8 @@
  * Collects the steps of a plan, checks them against the cluster, and estimates how long each takes.
  *
  * Mistakes in nodes, quorums and delays are refused here, before anything starts. The planner applies each action to its own prediction of
- * the cluster. So the estimate of a load knows the delays, quorums and faults of the earlier steps, and an action that cannot apply, such
- * as `resume` of a node that is not paused, gets a warning.
+ * the cluster. So the estimate of a load knows the delays, quorums and faults of the earlier steps. An action that must fail, such as
+ * `pause` of a node that is down, is refused. One that does nothing, such as `resume` of a node that runs, gets a warning.
  *
  * The *settling* time is how long the slowest follower needs to receive a write. A store with `hasGateway` is a database, and not kvctl's
  * own nodes.
@@ -15,6 +15,7 @@ import { applyAction, linksFrom, pairsOf, type RuntimeSettings, settingsWith, wi
 import { selectNodes } from '../../cluster/spec/selector.ts';
 import { nodeIds, specDelays, specFailoverMs } from '../../cluster/spec/spec.ts';
 import { quorumLimit, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
+import { assert } from '../../lib/assert.ts';
 import { checkDelays, type DelayPlan, delaysByNode, formatDelaysByNode, parseDelays } from '../../lib/delay-plan.ts';
 import { type Distribution, meanOf } from '../../lib/distribution.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
@@ -24,15 +25,15 @@ import { formatMs, type Ms } from '../../lib/units.ts';
 import { BUILTIN_STORES, type MeasuredStore } from '../../store/api/store.ts';
 import { quorumTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { cdfKth, expectedKth, quantileKth } from '../stats/order-statistic.ts';
-import { type ClusterCondition, settingsBetween, whyInapplicable } from './condition.ts';
-import { settleTimeoutMs, withFollowerWaits } from './follower-waits.ts';
+import { isIsolated, obstacleTo } from './applicability.ts';
+import { type ClusterCondition, settingsBetween } from './condition.ts';
+import { settleTimeoutMs } from './follower-waits.ts';
 import { durationOf, expectedLoadMs, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from './load.ts';
 import {
   type ActStep,
   type ClusterChoice,
   type ClusterExperiment,
   clusterAfter,
-  type Expectation,
   type MeasureStep,
   type RebuildStep,
   type Step,
@@ -63,6 +64,9 @@ interface Sweep extends Pick<SweepPlan, 'name' | 'scenarioStep' | 'parameter' | 
   readonly conclude?: (row: PlannedRow) => void;
 }
 
+/** `action` is the action of `during` that is the cause, if one is. */
+type SweepResult = Result<null> & { readonly action?: Action };
+
 interface Restoring {
   readonly swept?: readonly Action[];
   readonly mayLackLeader?: boolean;
@@ -73,7 +77,7 @@ export class Planner {
   readonly #delay: DelayPlan | null;
   /** The delays with which each temporary cluster of the plan starts. */
   readonly #initialDelays: DelayPlan;
-  #steps: Step[] = [];
+  readonly #steps: Step[] = [];
   readonly #stepNames = new Set<string>();
   readonly #sweeps: SweepPlan[] = [];
   readonly #setupMs: Ms;
@@ -85,7 +89,7 @@ export class Planner {
   /** The nodes that are down or paused after all steps so far, or that the leader of a running cluster does not reach. */
   #unavailable = new Map<string, 'down' | 'paused'>();
   #hasFailover = false;
-  /** False after a fault that may have caused an automatic failover. */
+  /** False after a fault that may have caused a failover, or an election of the database. */
   #isLeaderKnown = true;
   /** The row whose `conclude` is being called. */
   #concluded: Pick<Step, 'afterRow'> = {};
@@ -95,11 +99,6 @@ export class Planner {
   #store: MeasuredStore;
   /** The number of steps when `endSetup` was called, which only prepare the first cluster. Null before that, and after a `rebuild`. */
   #setupStepCount: number | null = null;
-  /**
-   * The election timeout that the plan began with. It is set only if `rebuild` has made the plan begin with a replacement that names its
-   * own timeout, so that later clusters return to the original one.
-   */
-  #originalFailover: Pick<RebuildStep, 'failoverMs'> = {};
 
   /** The delays `delay` are set on a running cluster before the first step; null leaves its delays as they are. */
   constructor(cluster: ClusterChoice, delay: DelayPlan | null) {
@@ -162,7 +161,7 @@ export class Planner {
   }
 
   /** Adds a table, with a step for each row that sets its value and measures it. */
-  sweep({ rows, isInForce = false, prepare, conclude, ...table }: Sweep): Result<null> {
+  sweep({ rows, isInForce = false, prepare, conclude, ...table }: Sweep): SweepResult {
     const { load } = rows[0] as PlannedRow;
     const sweepIndex = this.#sweeps.length;
     this.#sweeps.push({ ...table, store: this.#store, values: rows.map(({ value }) => value), load });
@@ -195,7 +194,7 @@ export class Planner {
     return ok(victims.length === 0 ? {} : { kills: { kind: 'kill', nodes: victims.join(',') } });
   }
 
-  #addRow({ set, during, load, label, ...identity }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'kills' | 'during'>): Result<Step> {
+  #addRow({ set, during, load, label, ...identity }: PlannedRow & Pick<MeasureStep, 'sweep' | 'set' | 'kills' | 'during'>): SweepResult {
     const { quorum, network } = set;
     const delayCheck = network?.delay ? this.checkDelays(network.delay) : ok(null);
     if (!delayCheck.ok) return delayCheck;
@@ -217,13 +216,16 @@ export class Planner {
     const timeout = isPredictable ? { timeout: this.#predictTimeouts() } : {};
     const { loadMs, ...estimate } = this.#estimateRow({ load, during }, delayMs, earlierSettlingMs);
     for (const { atMs, action } of during) {
-      this.#warnIfInapplicable(action, ` at ${formatMs(atMs)}`);
+      const applies = this.#checkApplies(action, atMs);
+      if (!applies.ok) return { ...applies, action };
       this.#warnIfLate({ atMs, action }, load);
       this.#apply(action);
     }
     const writes = totalWrites(load);
     const title = `${label}: ${writes === null ? formatMs(durationOf(load) ?? loadMs) : count(writes, 'write')}`;
-    return this.add({ kind: 'measure', ...identity, label, ...restores, set, load, during, ...prediction, ...timeout, title, ...estimate });
+    const row = { ...identity, label, ...restores, set, load, during, ...prediction, ...timeout, title, ...estimate };
+    const added = this.add({ kind: 'measure', ...row, ...(traitsOf(this.#store).hasGateway && { isOfDatabase: true }) });
+    return added.ok ? ok(null) : added;
   }
 
   /**
@@ -252,11 +254,10 @@ export class Planner {
   act(step: string, action: Action, expected?: ActStep['expected']): Result<Step> {
     const checked = this.check(action);
     if (!checked.ok) return checked;
+    const threatensLeader = this.#threatensLeader(action);
     if (expected !== 'refused') {
-      const state =
-        action.kind === 'promote' && this.#isLeaderKnown ? this.#unavailable.get(this.#idsOf(action.nodes)[0] ?? '') : undefined;
-      if (state !== undefined) return fail(`expected a running node to promote, got one that is ${state} at that time`);
-      this.#warnIfInapplicable(action, '');
+      const applies = this.#checkApplies(action, null);
+      if (!applies.ok) return applies;
       this.#apply(action);
     }
     return this.add({
@@ -264,6 +265,7 @@ export class Planner {
       step,
       action,
       ...(expected && { expected }),
+      ...(threatensLeader && { threatensLeader }),
       title: describeAction(action),
       expectedMs: hasEffect(action, 'starts') ? RESTART_MS : ACTION_MS,
     });
@@ -289,7 +291,7 @@ export class Planner {
 
   /**
    * Adds a step that replaces the cluster. The new one differs from the old one only in what is given. If no step has used the first
-   * cluster yet, the plan may begin with the replacement instead, and then no step is added.
+   * cluster yet, the plan begins with the replacement instead, and no step is added.
    */
   rebuild(replacement: Omit<RebuildStep, 'kind' | 'expectedMs'>): Result<unknown> {
     const { followers, store, quorum } = replacement;
@@ -301,21 +303,15 @@ export class Planner {
       );
     }
     const first = this.#cluster;
-    const firstFailoverMs = first.kind === 'temporary' ? specFailoverMs(first.spec) : 0;
-    // The election timeout is that of the replacement, or else the one that the plan began with.
-    const step = { ...this.#originalFailover, ...replacement };
-    const failoverMs = step.failoverMs ?? firstFailoverMs;
-    this.#resetCluster(followers, quorum, failoverMs);
+    assert(first.kind === 'temporary', 'only a temporary cluster can be replaced');
+    const spec = clusterAfter(first.spec, replacement);
     this.#store = store;
+    this.#resetCluster(followers, quorum, specFailoverMs(spec));
     const isFirstUnused = this.#steps.length === this.#setupStepCount;
     this.#setupStepCount = null;
+    if (!isFirstUnused) return this.add({ kind: 'cluster', ...replacement, expectedMs: CLUSTER_SETUP_MS });
     // A scenario that begins with a sweep of followers would start a cluster only to replace it. It begins with the replacement instead.
-    // That is not possible with a database, because later clusters inherit the settings of the first one, and a database has none.
-    const beginsWithReplacement =
-      isFirstUnused && first.kind === 'temporary' && !traitsOf(store).hasGateway && !traitsOf(first.spec.store).hasGateway;
-    if (!beginsWithReplacement) return this.add({ kind: 'cluster', ...step, expectedMs: CLUSTER_SETUP_MS });
-    if (replacement.failoverMs !== undefined) this.#originalFailover = { failoverMs: firstFailoverMs };
-    this.#cluster = { kind: 'temporary', spec: clusterAfter(first.spec, replacement) };
+    this.#cluster = { kind: 'temporary', spec };
     // The steps so far only prepared the cluster that is no longer started.
     this.#steps.length = 0;
     this.#stepNames.clear();
@@ -334,15 +330,9 @@ export class Planner {
   /** Fails if the action names a node, or a quorum, that this cluster does not have. */
   check(action: Action): Result<unknown> {
     // Actions such as `slow-disk` need the fault injection that only kvctl's own nodes have.
-    if (TRAITS[action.kind].needsInjection) {
+    if (TRAITS[action.kind].needsInjection && traitsOf(this.#store).hasGateway) {
       const builtinStores = `(store ${BUILTIN_STORES.join(' or ')})`;
-      if (traitsOf(this.#store).hasGateway)
-        return fail(`expected a cluster of kvctl's own nodes ${builtinStores}, which alone can do that, got ${this.#store}`);
-      // Nodes that replace a database inherit its spec, in which fault injection is off.
-      if (this.#cluster.kind === 'temporary' && traitsOf(this.#cluster.spec.store).hasGateway)
-        return fail(
-          `expected a scenario that begins with kvctl's own nodes ${builtinStores}, got one that begins with ${this.#cluster.spec.store}`,
-        );
+      return fail(`expected a cluster of kvctl's own nodes ${builtinStores}, which alone can do that, got ${this.#store}`);
     }
     switch (action.kind) {
       case 'quorum':
@@ -423,11 +413,6 @@ export class Planner {
     return settleTimeoutMs(new Map([...this.#settings.links].map(([id, { delay }]) => [id, delay])));
   }
 
-  /** Call it after the last step of a scenario. Without it, kvctl waits for the followers after every row. */
-  decideWaits(expectations: readonly Expectation[]): void {
-    this.#steps = withFollowerWaits(this.#steps, expectations);
-  }
-
   finish(seed: number): Pick<ClusterExperiment, 'testbed' | 'seed' | 'delay' | 'sweeps' | 'steps' | 'expectedMs'> {
     const expectedMs = this.#setupMs + this.#steps.reduce((sum, step) => sum + step.expectedMs, 0);
     return { testbed: this.#cluster, seed, delay: this.#delay, sweeps: this.#sweeps, steps: this.#steps, expectedMs };
@@ -438,15 +423,45 @@ export class Planner {
     this.#unswept = this.#settings;
     this.#leader = 'n1';
     this.#unavailable.clear();
-    this.#hasFailover = failoverMs > 0;
+    this.#hasFailover = failoverMs > 0 || traitsOf(this.#store).successor === 'elected';
     this.#isLeaderKnown = true;
   }
 
-  #warnIfInapplicable(action: Action, when: string): void {
-    if (!this.#isLeaderKnown) return;
-    const why = whyInapplicable(this.condition, action, 'nodes' in action ? this.#idsOf(action.nodes) : []);
-    if (why !== null) this.#warnings.push(`"${describeAction(action)}"${when} cannot apply, because ${why} at that time`);
+  /**
+   * Fails for an action that must fail, and warns of one that does nothing.
+   * @param atMs its time in `during`; null for a step
+   */
+  #checkApplies(action: Action, atMs: Ms | null): Result<null> {
+    if (!this.#isLeaderKnown) return ok(null);
+    const when = atMs === null ? '' : ` at ${formatMs(atMs)}`;
+    const nodes = 'nodes' in action ? this.#idsOf(action.nodes) : [];
+    const obstacle = obstacleTo(action, this.condition, {
+      nodes,
+      isConcurrent: atMs !== null,
+      hasGateway: traitsOf(this.#store).hasGateway,
+    });
+    const named = `"${describeAction(action)}"${when}`;
+    if (obstacle?.mustFail) return fail(`${named} would fail, because ${obstacle.why} at that time`);
+    if (obstacle !== null) this.#warnings.push(`${named} cannot apply, because ${obstacle.why} at that time`);
     if (action.kind === 'partition' && action.groups.length > 1) this.#warnIfLeaderIsLeftOut(action, when);
+    return ok(null);
+  }
+
+  /** Returns true if the action would stop, pause, isolate or replace the leader. After a failover, any running node may be the leader. */
+  #threatensLeader(action: Action): boolean {
+    if (hasEffect(action, 'promotes')) return true;
+    const running = [this.#leader, ...this.followers].filter((id) => !this.#unavailable.has(id));
+    const candidates = this.#isLeaderKnown ? [this.#leader] : running;
+    if (!('nodes' in action)) {
+      const after = { settings: applyAction(this.#settings, action, (selector) => this.#idsOf(selector)) };
+      const namesLeader = 'groups' in action && isFault(action) && !this.#isLeaderKnown && action.groups.includes('leader');
+      return namesLeader || candidates.some((id) => isIsolated(after, id) && !isIsolated(this.condition, id));
+    }
+    const selectsAsLeader = (id: string): boolean => {
+      const selected = selectNodes(action.nodes, [this.#leader, ...this.followers], id);
+      return selected.ok && selected.value.includes(id) && this.#unavailable.get(id) !== 'down';
+    };
+    return hasEffect(action, 'stops', 'pauses') && candidates.some(selectsAsLeader);
   }
 
   /** Warns of a common mistake: `partition: [n2, n3]` separates only n2 from n3, although `kill: [n2, n3]` means both nodes. */
@@ -528,16 +543,12 @@ export class Planner {
   }
 
   /**
-   * With automatic failover, any fault of the leader or of its links may change the leader, which is unknown from then on. If the leader is
-   * down or cut off from all followers, a failover is necessary. The plan then gets a warning if writes could not go on without the leader.
+   * With automatic failover, another node takes over from a leader that is down or isolated, and the leader is unknown from then on. The
+   * plan gets a warning if writes could not go on without the leader.
    */
   #predictFailover(): void {
-    const { followers } = this;
-    const cutOff = followers.filter((id) => this.#settings.cut.get(`${this.#leader} ${id}`));
-    const isLeaderDown = this.#unavailable.has(this.#leader);
-    if (!isLeaderDown && cutOff.length === 0) return;
-    const needsFailover = this.#isLeaderKnown && (isLeaderDown || cutOff.length === followers.length);
-    const warning = needsFailover ? failoverWarning(this.quorum, followers.length) : null;
+    if (!this.#isLeaderKnown || !(this.#unavailable.has(this.#leader) || isIsolated(this.condition, this.#leader))) return;
+    const warning = failoverWarning(this.quorum, this.followers.length);
     if (warning !== null) this.#warnings.push(warning);
     this.#isLeaderKnown = false;
   }

@@ -14,12 +14,12 @@ import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, visible } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
-import { expectedOfSetting } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';
 import { type ClusterCondition, kindsBetween } from '../plan/condition.ts';
+import { findHidingThreshold, type HidingThreshold, withFollowerWaits } from '../plan/follower-waits.ts';
 import {
   checkReadQuorum,
   isOpenLoop,
@@ -101,12 +101,15 @@ const CLUSTER_PARAMETERS: readonly SweepParameter[] = ['followers', 'store', 'fa
 class ScenarioPlanner {
   readonly #file: LoadedScenario;
   readonly #scenario: Scenario;
+  readonly #options: SpecOptions;
   readonly #spec: ClusterSpec;
   readonly #planner: Planner;
   readonly #stepNames: readonly string[];
   readonly #usedNames: Set<string>;
   readonly #expectationTargets: ExpectationTarget[] = [];
   readonly #warnings: string[] = [];
+  /** The place of each action of `during` in the file. */
+  readonly #actionPaths = new Map<Action | undefined, Path>();
   #store: StoreName;
   /** The condition in which the present cluster began. */
   #initial: ClusterCondition;
@@ -118,6 +121,7 @@ class ScenarioPlanner {
     const { scenario } = file;
     this.#file = file;
     this.#scenario = scenario;
+    this.#options = options;
     this.#spec = specOf(scenario, options);
     this.#store = this.#spec.store;
     this.#planner = new Planner({ kind: 'temporary', spec: this.#spec }, null);
@@ -144,8 +148,7 @@ class ScenarioPlanner {
       const mistake = metricMistake(name, this.#expectationTargets);
       if (mistake !== null) throw new ScenarioMistake(['metrics', index], mistake);
     }
-    this.#planner.decideWaits(bound.expectations);
-    return {
+    const plan: ClusterExperiment = {
       ...this.#planner.finish(this.#spec.seed),
       kind: 'run',
       name: this.#scenario.name,
@@ -161,6 +164,9 @@ class ScenarioPlanner {
         ...(this.#scenario.accept_slow_machine && { slowMachine: true }),
       },
     };
+    const hiding = findHidingThreshold(plan);
+    if (hiding !== null) throw new ScenarioMistake(bound.paths.get(hiding.expectation) ?? ['expect'], explainHiding(hiding));
+    return withFollowerWaits(plan);
   }
 
   #checkNames(): void {
@@ -245,7 +251,7 @@ class ScenarioPlanner {
       prepare: () => ok(during),
       conclude: () => this.#planAfter(step, name, path),
     } as const;
-    this.#requireOk(path, this.#planner.sweep(sweep));
+    this.#addSweep(path, sweep);
     this.#addTarget({ subject: name, step: name, kind: 'row', valueSelectors: [] }, path);
     if (!isSplit) return;
     for (const fromMs of new Set([0, ...changes.map(({ atMs }) => atMs)])) {
@@ -262,7 +268,7 @@ class ScenarioPlanner {
     const sweep: SweepInPlanning = { config, name, path, previous: null };
     for (const { fixed, parameter, values } of tables) {
       const sweptAt = (value: string): SweptValues => ({ ...fixed, [parameter]: value });
-      const added = this.#planner.sweep({
+      this.#addSweep([...sweepPath, parameter], {
         name: nameWith(name, fixed),
         parameter,
         ...(given.length > 1 && { scenarioStep: name, fixed }),
@@ -270,8 +276,12 @@ class ScenarioPlanner {
         prepare: ({ value }) => ok(this.#prepareRow(sweep, sweptAt(value))),
         conclude: ({ step }) => this.#planAfter(config, step, path),
       });
-      this.#requireOk([...sweepPath, parameter], added);
     }
+  }
+
+  #addSweep(path: Path, sweep: Parameters<Planner['sweep']>[0]): void {
+    const added = this.#planner.sweep(sweep);
+    this.#requireOk(this.#actionPaths.get(added.action) ?? path, added);
   }
 
   /** Returns the name, the label and the load of one row of a sweep. It also registers the row, so that thresholds can refer to it. */
@@ -347,10 +357,9 @@ class ScenarioPlanner {
     if (values.store !== undefined) title.push(`with store ${store}`);
     if (values.failover !== undefined) title.push(`with failover ${values.failover}`);
     if ((configuredQuorum ?? 0) > quorum) title.push(`quorum ${quorum} instead of ${configuredQuorum}`);
-    if (values.failover !== undefined && expectedOfSetting('FAILOVER_MS', `${msOf(values.failover)}`) !== null)
-      throw new ScenarioMistake(path, `expected a failover from 100ms to 10m, or off, got ${values.failover}`);
-    const failover = values.failover === undefined ? {} : { failoverMs: msOf(values.failover) };
-    this.#requireOk(path, this.#planner.rebuild({ step, title: title.join(', '), followers, store, quorum, ...failover }));
+    const failover = values.failover === undefined ? {} : { failover: values.failover };
+    const { settings } = specOf(this.#scenario, this.#options, { followers, store, quorum, ...failover, path: path.slice(0, -1) });
+    this.#requireOk(path, this.#planner.rebuild({ step, title: title.join(', '), followers, store, quorum, settings }));
     this.#initial = this.#planner.condition;
     this.#setLoss(path);
   }
@@ -477,6 +486,7 @@ class ScenarioPlanner {
       const fieldPath: Path = [...path, 'during', index];
       const action = actionOf(config, kind);
       this.#requireOk([...fieldPath, kind], this.#planner.check(action));
+      this.#actionPaths.set(action, [...fieldPath, kind]);
       return { atMs: msOf(config.at), action };
     });
     return timed.sort((a, b) => a.atMs - b.atMs);
@@ -487,6 +497,13 @@ class ScenarioPlanner {
     if (!result.ok) throw new ScenarioMistake(path, result.message);
     return result.value;
   }
+}
+
+function explainHiding({ expectation: { subject, threshold }, needs, fault }: HidingThreshold): string {
+  const observation = needs === 'wait' ? 'wait for the followers' : 'read the replicas';
+  const cause = `${threshold.text} would make kvctl ${observation} between the load "${subject}" and "${fault.title}", which can hide lost writes`;
+  const place = fault.afterRow === undefined ? 'add the step `parity` after the load' : 'make `parity` the first entry of `after`';
+  return `${cause}. If the followers should catch up first, ${place}. Otherwise, remove the threshold from this load`;
 }
 
 /** Returns a name like `latency delay=50 quorum=3`. */

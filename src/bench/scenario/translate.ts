@@ -58,10 +58,19 @@ export interface SpecOptions {
   readonly seed: number | null;
 }
 
-/** Returns the cluster that the scenario asks for. Throws ScenarioMistake if its settings contradict each other. */
-export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOptions): ClusterSpec {
-  const { followers, quorum, store, network, failover, settings = {}, delay = network?.delay } = scenario.cluster;
-  if (failover !== undefined && settings['FAILOVER_MS'] !== undefined) {
+/** The values with which a row of a sweep replaces those of `cluster`. `path` is the place of the sweep in the file. */
+export interface SweptCluster extends Pick<Scenario['cluster'], 'followers' | 'quorum' | 'store' | 'failover'> {
+  readonly path: Path;
+}
+
+/**
+ * Returns the cluster of the file, or that of a row. Each cluster of a plan comes from here, and so passes the same checks. Throws
+ * ScenarioMistake.
+ */
+export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOptions, swept?: SweptCluster): ClusterSpec {
+  const { network, settings = {}, delay = network?.delay } = scenario.cluster;
+  const { followers, quorum, store, failover } = { ...scenario.cluster, ...swept };
+  if (scenario.cluster.failover !== undefined && settings['FAILOVER_MS'] !== undefined) {
     throw new ScenarioMistake(
       OPTION_PATHS['--failover'] as Path,
       'expected failover or settings.FAILOVER_MS, which are the same, got both',
@@ -94,7 +103,11 @@ export function specOf(scenario: Scenario, { clusterName, target, seed }: SpecOp
     if (!(error instanceof KvctlError)) throw error;
     const { option = '', setting } = error.detail;
     const isAboutFailover = failover !== undefined && setting === 'FAILOVER_MS';
-    throw new ScenarioMistake(OPTION_PATHS[isAboutFailover ? '--failover' : option] ?? ['cluster'], error.finding);
+    const path = OPTION_PATHS[isAboutFailover ? '--failover' : option] ?? ['cluster'];
+    if (swept === undefined) throw new ScenarioMistake(path, error.finding);
+    // The cluster of the file has passed, so the sweep is the cause: by its own value, or by one that does not fit a field of `cluster`.
+    if (path.at(-1) === 'failover' && swept.failover !== undefined) throw new ScenarioMistake([...swept.path, 'failover'], error.finding);
+    throw new ScenarioMistake(swept.path, `a row does not fit \`${path.join('.')}\`: ${error.finding}`);
   }
 }
 
@@ -273,7 +286,13 @@ export interface ExpectationTarget {
 export const ALL_ROWS = 'all';
 
 type BindResult =
-  | { readonly ok: true; readonly expectations: readonly Expectation[]; readonly warnings: readonly string[] }
+  | {
+      readonly ok: true;
+      readonly expectations: readonly Expectation[];
+      /** The place of each in the file. */
+      readonly paths: ReadonlyMap<Expectation, Path>;
+      readonly warnings: readonly string[];
+    }
   | { readonly ok: false; readonly path: Path; readonly message: string };
 
 /** The metrics that thresholds can name, by the kind of result. `lossTotal` is the number of lost writes of the whole run. */
@@ -316,7 +335,7 @@ function isOnLossTotal(threshold: string): boolean {
  * thresholds would never be judged.
  */
 export function bindExpectations(file: LoadedScenario, targets: readonly ExpectationTarget[]): BindResult {
-  const expectations: Expectation[] = [];
+  const paths = new Map<Expectation, Path>();
   const seen = new Set<string>();
   const warnings = new Set<string>();
   let checks = 0;
@@ -343,12 +362,12 @@ export function bindExpectations(file: LoadedScenario, targets: readonly Expecta
         for (const warning of scaleWarnings(value, text, VOCABULARIES[kind])) warnings.add(warning);
         // The same threshold may be given for `all` and for a step. It is judged once.
         const name = `${subject}\n${value.text}`;
-        if (!seen.has(name)) expectations.push({ subject, threshold: value });
+        if (!seen.has(name)) paths.set({ subject, threshold: value }, path);
         seen.add(name);
       }
     }
   }
-  return { ok: true, expectations, warnings: [...warnings] };
+  return { ok: true, expectations: [...paths.keys()], paths, warnings: [...warnings] };
 }
 
 function matches(selector: string, { subject, step, kind, valueSelectors }: ExpectationTarget): boolean {

@@ -318,6 +318,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['level'],
+    isOfLastAck: true,
     heading: 'in sync',
     title: 'Followers in sync at the last acknowledgement',
     unit: 'count',
@@ -401,6 +402,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
   },
   {
     names: ['parity_at_last_ack'],
+    isOfLastAck: true,
     heading: 'parity at last ack',
     title: 'Parity at the last acknowledgement',
     unit: 'word',
