@@ -17,6 +17,8 @@ import type { Ms } from '../../../lib/units.ts';
 /** Every key of a benchmark begins with this prefix, which no other program is expected to use. */
 const BENCHMARK_PREFIX = 'kvctl_bench_';
 const PREFIX_DIGITS = 6;
+/** Only keys of this form are deleted, so a user's key such as `kvctl_bench_results` stays. */
+const BENCHMARK_KEY = new RegExp(`^${BENCHMARK_PREFIX}[0-9a-f]{${PREFIX_DIGITS}}_`);
 const KEYS_PER_PAGE = 500;
 const CONCURRENT_DELETES = 50;
 /** The timeout of a delete that waits for no follower. It can still wait for the row lock of a write that lacks its quorum. */
@@ -144,7 +146,7 @@ class KeyRemover {
         return;
       }
       if (page.pending_version !== undefined) pass.whySkipped = 'writes still wait for their quorum';
-      for (const { key } of page.items) yield key;
+      for (const { key } of page.items) if (BENCHMARK_KEY.test(key)) yield key;
       after = page.next ?? undefined;
     } while (after !== undefined);
   }
