@@ -13,13 +13,23 @@ import { MAX_CHARACTERS, tooLongError } from './read-lines.ts';
 
 const UNQUOTED_DELIMITERS: readonly Delimiter[] = ['\t', '|'];
 
+/** A cell of a row with tabs: its part in quotes, if it begins with one, and the rest. */
+const TYPED_CELL = /\t("[^"]*(?:""[^"]*)*")?([^\t\r\n]*)/gy;
+/** The same in a file whose header shows that spaces follow the tabs. */
+const PADDED_CELL = /\t *("[^"]*(?:""[^"]*)*")?([^\t\r\n]*)/gy;
+
+interface RawRow {
+  readonly record: string[];
+  readonly raw: string;
+}
+
 /** Leaves out empty rows. Throws `usage` for a quote that is misplaced or ambiguous. */
 export async function* readRows(lines: AsyncIterable<readonly string[]>, header: CsvRow): AsyncGenerator<NumberedRow> {
   const { delimiter } = header;
   // Spaces belong to a cell, unless the header shows that they pad the delimiters.
   const unquoted = header.text.replace(/"[^"]*"/g, '');
   let nextLine = header.line;
-  const options: Options<NumberedRow, string[]> = {
+  const options: Options<NumberedRow, string[] | RawRow> = {
     delimiter,
     ltrim: unquoted.includes(`${delimiter} `),
     rtrim: unquoted.includes(` ${delimiter}`),
@@ -27,8 +37,10 @@ export async function* readRows(lines: AsyncIterable<readonly string[]>, header:
     max_record_size: MAX_CHARACTERS,
     relax_column_count: true,
     relax_quotes: delimiter === '\t',
+    raw: delimiter === '\t',
     // The lines are counted here, because an error discards the rows that the loop below has not taken yet.
-    on_record: (cells) => {
+    on_record: (row) => {
+      const cells = Array.isArray(row) ? row : cellsAsTyped(row, options.ltrim ? PADDED_CELL : TYPED_CELL);
       const line = nextLine;
       nextLine += lineCountOf(cells.join());
       return { cells, line };
@@ -44,6 +56,16 @@ export async function* readRows(lines: AsyncIterable<readonly string[]>, header:
   } catch (error) {
     throw error instanceof CsvError ? quoteError(error, nextLine) : error;
   }
+}
+
+/** A cell that goes on after its closing quote is no quoted cell. The parser keeps its outer quotes, but halves those between them. */
+function cellsAsTyped({ record, raw }: RawRow, pattern: RegExp): string[] {
+  if (!record.some((cell) => cell.startsWith('"'))) return record;
+  const typed = Array.from(`\t${raw}`.matchAll(pattern));
+  return record.map((cell, index) => {
+    const [, quoted, rest = ''] = typed[index] ?? [];
+    return quoted !== undefined && rest !== '' && cell.endsWith(`"${rest}`) ? `${quoted}${rest}` : cell;
+  });
 }
 
 async function* textsOf(batches: AsyncIterable<readonly string[]>): AsyncGenerator<string> {

@@ -344,6 +344,17 @@ if it has a header, name the columns of the key and the value with
   await expect(read(content)).rejects.toMatchObject({ code: 'usage', message });
 });
 
+test.each(['"a""b" c', '"Less is more" he said', '"""a"""b""', '"a""b" ', '""x""', '"a""\nb" c'])(
+  'with tabs, the cell %j goes on after its closing quote, and is stored as it was typed',
+  async (cell) => {
+    const { entries } = await read(`note\tkey\tvalue\r\n\t"k""\t1"\t${cell}\r\n "x\t${cell}\t"""y"""\r\n`, { pieceBytes: 3 });
+    expect(entries).toEqual([
+      ['k"\t1', cell],
+      [cell, '"y"'],
+    ]);
+  },
+);
+
 test.each([
   ['key,name\na,Ana', 'value', '"key", "name"', '--value-field'],
   ['key,abc\nlamp,desk', 'value', '"key", "abc"', '--value-field'],
