@@ -15,13 +15,14 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list, shellWord } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
+import { type KeepOptions, keepVariableOption, requireKeepable } from '../keep-variable.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { selectLocalCluster } from '../select-cluster.ts';
 import { targetNodeOf } from '../target.ts';
 import { connectionWarnings } from '../views/connection-warnings.ts';
 import { envRefusal } from '../views/other-server-errors.ts';
 
-interface EnvOptions {
+interface EnvOptions extends KeepOptions {
   readonly admin?: boolean;
 }
 
@@ -29,7 +30,8 @@ interface EnvOptions {
 const CATCH_UP_MS = 10_000;
 
 export function describe(command: Command): void {
-  command.option('--admin', "connect as the database's administrator").addHelpText(
+  command.option('--admin', "connect as the database's administrator");
+  command.addOption(keepVariableOption()).addHelpText(
     'after',
     `${examples('eval "$(kvctl env)" && psql', 'kvctl env -n two -o json')}
 
@@ -39,7 +41,7 @@ On Windows, the lines are for PowerShell: \`kvctl env | Invoke-Expression\`.`,
   );
 }
 
-export async function run(context: Context, { admin: isAdmin = false }: EnvOptions): Promise<void> {
+export async function run(context: Context, { admin: isAdmin = false, keepVariable: kept }: EnvOptions): Promise<void> {
   const { out } = context;
   const state = await selectLocalCluster(context);
   const access = accessOf(state.spec.store);
@@ -48,8 +50,9 @@ export async function run(context: Context, { admin: isAdmin = false }: EnvOptio
   const { node: leader } = await targetNodeOf(context, { cluster: state });
   const guards = await guardClients(state.spec.store);
   const variables = { ...connectionVariables(state, leader, { isAdmin }), ...guards.variables };
-  const survey = surveyAddresses(state, { stores: [state.spec.store], variables, command: [] });
-  if (survey.otherVariables.length > 0) throw envRefusal(survey, state.spec.store, isAdmin);
+  requireKeepable(kept, variables);
+  const survey = surveyAddresses(state, { stores: [state.spec.store], variables, command: [], kept });
+  if (survey.otherVariables.length > 0) throw envRefusal(survey, state.spec.store, isAdmin, kept);
   await prepareApplication(state, leader, CATCH_UP_MS, context.signal).catch((error: unknown) => {
     if (!(error instanceof KvctlError) || error.code !== 'not_caught_up') throw error;
     out.warn(`not every follower has the database yet: ${error.message}`);

@@ -15,6 +15,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { ENGINES } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
+import { type KeepOptions, keepVariableOption, requireKeepable } from '../keep-variable.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';
 import { examples, usage } from '../options/parsers.ts';
 import { runUserCommand } from '../user-command.ts';
@@ -25,7 +26,7 @@ import { execRefusal, PRIMARY_UNUSED, unusedAddressError } from '../views/other-
 const EXIT_OWN_FAILURE = 125;
 const DELAY = '200';
 
-interface ExecOptions extends ClusterOptions {
+interface ExecOptions extends ClusterOptions, KeepOptions {
   readonly admin?: boolean;
   readonly hold?: boolean;
 }
@@ -34,7 +35,8 @@ export function describe(command: Command): void {
   command.usage('[options] -- <command...>').argument('<command...>', 'the program and its arguments');
   command
     .option('--hold', 'let the replicas apply nothing until POST /catch-up')
-    .option('--admin', "connect as the database's administrator");
+    .option('--admin', "connect as the database's administrator")
+    .addOption(keepVariableOption());
   addClusterOptions(command, { followers: '1; etcd: 2', quorum: '0; etcd: a majority', delay: DELAY, port: 'free ones' });
   command.hook('preAction', requirePlainCommand).addHelpText(
     'after',
@@ -78,7 +80,9 @@ async function runApplication(context: Context, state: ClusterState, options: Ex
   const isStoreChosen = options.engine !== undefined || options.store !== undefined;
   const guards = await guardClients(state.spec.store);
   const variables = { ...connectionVariables(state, leaderOf(state), { isAdmin }), ...guards.variables, KVCTL_HOME: stateHome() };
-  const survey = surveyAddresses(state, { stores: isStoreChosen ? [state.spec.store] : ENGINES, variables, command });
+  const kept = options.keepVariable;
+  requireKeepable(kept, variables);
+  const survey = surveyAddresses(state, { stores: isStoreChosen ? [state.spec.store] : ENGINES, variables, command, kept });
   if (survey.otherArguments.length > 0 || survey.otherVariables.length > 0)
     throw execRefusal(survey, isStoreChosen ? state.spec.store : null, isAdmin);
   for (const warning of await connectionWarnings(state, { command, isAdmin, isStoreChosen })) out.warn(warning);
@@ -97,7 +101,7 @@ async function runApplication(context: Context, state: ClusterState, options: Ex
   const unused = await unusedAddress(state, connectionsBefore);
   // Without a hold, a command that only writes, such as a migration, is an ordinary use.
   const wasNeeded = unused === 'DATABASE_URL' || (unused !== null && options.hold);
-  if (wasNeeded && exitCode === 0 && survey.databaseUrlFiles.length > 0) throw unusedAddressError(unused, survey.databaseUrlFiles);
+  if (wasNeeded && exitCode === 0 && survey.substitutes[unused].length > 0) throw unusedAddressError(unused, survey.substitutes[unused]);
   if (unused === 'DATABASE_URL') out.warn(PRIMARY_UNUSED);
   // Tests that fail may end before their first read.
   else if (unused !== null && exitCode === 0) out.warn(`nothing connected to ${unused}`);

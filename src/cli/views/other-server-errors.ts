@@ -7,7 +7,9 @@ import { commandLine } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 
-const REFERENCE = 'To keep another server instead, see docs/applications.md#before-the-command';
+type ClusterAssignments = AddressSurvey['assignments'];
+
+const REFERENCE = 'See docs/application-reference.md#before-the-command';
 const GUARD_ADVICE = 'Guard tests that delete data: docs/applications.md#guard-your-other-databases';
 
 const REASONS: Readonly<Record<IgnoredReason, string>> = {
@@ -20,6 +22,7 @@ const REASONS: Readonly<Record<IgnoredReason, string>> = {
   only_argument: 'kvctl reads only the arguments of a shell with -c, of env and of make',
   without_port: 'the port is not assigned, too',
   empty_host: 'a client without a host uses the default server of this machine',
+  empty_socket: 'an empty socket needs a host and a port that lead to the cluster',
 };
 
 export const PRIMARY_UNUSED = [
@@ -28,11 +31,11 @@ export const PRIMARY_UNUSED = [
   GUARD_ADVICE,
 ].join('\n');
 
-/** @param files those that have another `DATABASE_URL` */
-export function unusedAddressError(variable: string, files: readonly string[]): KvctlError {
+/** @param substitutes what the command may have used instead */
+export function unusedAddressError(variable: string, substitutes: readonly VariablePlace[]): KvctlError {
   return otherServerError(
-    `nothing connected to ${variable}, so the command may have used the DATABASE_URL in ${list(files)}`,
-    'Check the data of that server, and load the file so that it does not override the environment.',
+    `nothing connected to ${variable}, so the command may have used the server of ${list(substitutes.map(placeOf))}`,
+    'Check the data of that server. The command may load the file over the environment, or have an address in its code.',
     ...(variable === 'DATABASE_URL' ? [] : ['If the command needs no replica, omit --hold.']),
     GUARD_ADVICE,
   );
@@ -43,7 +46,12 @@ export function execRefusal(survey: AddressSurvey, store: StoreName | null, isAd
   const { otherArguments, otherVariables, assignments } = survey;
   const places = [...otherArguments.map((position) => `argument ${position} of the command`), ...otherVariables.map(placeOf)];
   const summary = `${finding(places, store)}, so the command was not run`;
-  if (store === null) return otherServerError(summary, 'Name the database of your application with --engine postgres, mariadb or redis.');
+  if (store === null)
+    return otherServerError(
+      summary,
+      'Name the database of your application with --engine postgres, mariadb or redis.',
+      ...keepAdvice(survey),
+    );
   const exec = commandLine(assignments.needsAdmin && !isAdmin ? 'exec … --admin' : 'exec …');
   return otherServerError(
     summary,
@@ -61,9 +69,10 @@ function argumentAdvice(): string[] {
 }
 
 /** The line hides the refused variables from kvctl alone, with a value that is no address. So the shell stays as it was if `env` fails. */
-export function envRefusal(survey: AddressSurvey, store: StoreName, isAdmin: boolean): KvctlError {
-  const hidden = new Set(survey.otherVariables.map(({ name }) => `${name}=-`));
-  const env = commandLine(isAdmin || survey.assignments.needsAdmin ? 'env --admin' : 'env');
+export function envRefusal(survey: AddressSurvey, store: StoreName, isAdmin: boolean, kept: readonly string[]): KvctlError {
+  const { values, needsAdmin } = survey.assignments;
+  const hidden = new Set(survey.otherVariables.filter(({ name }) => values.has(name)).map(({ name }) => `${name}=-`));
+  const env = commandLine(['env', ...(isAdmin || needsAdmin ? ['--admin'] : []), ...kept.map(keepOption)].join(' '));
   return otherServerError(
     finding(survey.otherVariables.map(placeOf), store),
     ...variableAdvice(survey, `eval "$(${[...hidden, env].join(' ')})" && ${exportCommand(survey)}`),
@@ -71,24 +80,54 @@ export function envRefusal(survey: AddressSurvey, store: StoreName, isAdmin: boo
   );
 }
 
+function keepOption(name: string): string {
+  return `--keep-variable ${name}`;
+}
+
 function exportCommand({ assignments }: AddressSurvey): string {
   return ['export', ...Array.from(assignments.values, ([name, value]) => `${name}="${value}"`)].join(' ');
 }
 
-function variableAdvice({ ignored, assignments }: AddressSurvey, line: string): string[] {
-  const { newPorts, lacking, needsAdmin } = assignments;
+function variableAdvice(survey: AddressSurvey, line: string): string[] {
+  const { ignored, assignments } = survey;
+  const { values, unwritten } = assignments;
   const reasons = Array.from(
     Map.groupBy(ignored, ({ reason }) => reason),
     ([reason, items]) => `The assignment of ${list(items.map(({ name }) => name))} does not count, because ${REASONS[reason]}.`,
   );
-  const login = list(lacking.map((part) => PART_VARIABLES[part]));
+  const parts = list([PART_VARIABLES.host, PART_VARIABLES.port]);
   return [
     ...reasons,
-    'This line points the variables to the cluster:',
-    `    ${line}`,
-    ...(newPorts.length === 0
+    ...(values.size === 0 ? [] : [`${destinations(assignments)}:`, `    ${line}`, ...caveats(assignments)]),
+    ...(unwritten.length === 0
       ? []
-      : [`First check that your application reads ${list(newPorts)}. Otherwise, it reaches another server of this machine.`]),
+      : [`kvctl cannot write a value for ${list(unwritten)}. Assign the address yourself, from variables such as ${parts}.`]),
+    ...keepAdvice(survey),
+  ];
+}
+
+function keepAdvice({ otherVariables }: AddressSurvey): string[] {
+  const [first, ...others] = new Set(otherVariables.map(({ name }) => name));
+  if (first === undefined) return [];
+  if (others.length === 0) return [`If ${first} is meant for another server, add ${keepOption(first)}.`];
+  return [`For each variable that is meant for another server, add ${keepOption('NAME')}.`];
+}
+
+function destinations({ toPrimary, toReplica }: ClusterAssignments): string {
+  const clauses = [
+    ...(toPrimary.length === 0 ? [] : [`${list(toPrimary)} to the primary`]),
+    ...(toReplica.length === 0 ? [] : [`${list(toReplica)} to the replica`]),
+  ];
+  return `Judging by the names, this line sends ${clauses.join(', and ')}`;
+}
+
+function caveats({ newPorts, newReplicaPorts, lacking, needsAdmin }: ClusterAssignments): string[] {
+  const checkPorts = (ports: readonly string[], otherwise: string): string[] =>
+    ports.length === 0 ? [] : [`First check that your application reads ${list(ports)}. Otherwise, ${otherwise}.`];
+  const login = list(lacking.map((part) => PART_VARIABLES[part]));
+  return [
+    ...checkPorts(newPorts, 'it reaches another server of this machine'),
+    ...checkPorts(newReplicaPorts, 'it reads from the primary, and no read is stale'),
     ...(lacking.length === 0 ? [] : [`kvctl found no variable for the ${list(lacking)}, so your application must also read ${login}.`]),
     ...(needsAdmin ? ['The line needs --admin, because kvctl found a variable for the password, but none for the user.'] : []),
   ];

@@ -28,7 +28,7 @@ const SHELLS = ['sh', 'bash', 'dash', 'zsh', 'ksh'];
 const OPTION_WITH_VALUE = /^(?:[-+](?=[a-zA-Z]{0,20}[oO])[a-zA-Z]+|--rcfile|--init-file)$/;
 
 /** A comment, or a word that may have quotes, variables and `2>&1`, but runs no command. Any other character is a token of its own. */
-const TOKEN = /#.*|(?:'[^']*'|"[^"`(\\]*"|[<>]&|[^\s'"`\\;&|()])+|&&|\|\||[^ \t]/g;
+const TOKEN = /#.*|(?:'[^']*'|"(?:[^"`(\\]|(?<!\$)\()*"|[<>]&|[^\s'"`\\;&|()])+|&&|\|\||[^ \t]/g;
 const SEPARATORS = [';', '&&', '\n'];
 /** The tokens that may begin another command in a way that this file does not follow. */
 const OTHER_SYNTAX = /^(?:['"`\\&|()]|\|\|)$/;

@@ -4,71 +4,91 @@
  */
 import { DESCRIPTORS } from '../../databases/traits.ts';
 import type { EngineName } from '../../store/api/store.ts';
+import { isForReplica, LOGIN_PARTS, siblingName } from './address-names.ts';
+import type { Address, Host } from './address-variables.ts';
 import { accessOf, PART_VARIABLES } from './application.ts';
-import type { HostAddress } from './host-addresses.ts';
-
-export interface UrlAddress {
-  readonly engine: EngineName;
-  readonly name: string;
-  /** What precedes `://`, as in `jdbc:postgresql` or `mysql+pymysql`. */
-  readonly scheme: string;
-}
-
-export type LoginPart = 'user' | 'password';
 
 export interface ClusterAssignments {
   /** The value for each name. */
   readonly values: ReadonlyMap<string, string>;
-  /** The ports among the names for which the project has no variable yet. */
+  /** The addresses among the names, by the server that they get. */
+  readonly toPrimary: readonly string[];
+  readonly toReplica: readonly string[];
+  /** The addresses for which kvctl knows no value. */
+  readonly unwritten: readonly string[];
+  /** The ports among the names for which the project has no variable yet, and whose hosts have no other port. */
   readonly newPorts: readonly string[];
+  /** The new ports of replicas whose hosts share the port of the primary. */
+  readonly newReplicaPorts: readonly string[];
   /** The parts of the login that the hosts need, and for which the project has no variable. */
-  readonly lacking: readonly LoginPart[];
+  readonly lacking: readonly ('user' | 'password')[];
   /** True if the project sends a password without a user, which the database takes for that of its administrator. */
   readonly needsAdmin: boolean;
 }
 
-/** The endings that follow the prefix of a host. */
-const ENDINGS = {
-  user: ['USER', 'USERNAME'],
-  password: ['PASSWORD', 'PASS', 'PASSWD', 'PWD'],
-  database: ['DATABASE', 'DB', 'NAME', 'DBNAME', 'DB_NAME', 'DATABASE_NAME'],
-} as const;
-
-/** @param defined the names of all variables of the project */
-export function clusterAssignments(
-  urls: readonly UrlAddress[],
-  hosts: readonly HostAddress[],
-  defined: ReadonlySet<string>,
-): ClusterAssignments {
-  const namesOf = ({ prefix }: HostAddress, part: keyof typeof ENDINGS): string[] =>
-    ENDINGS[part].map((ending) => `${prefix}_${ending}`).filter((name) => defined.has(name));
-  const values = new Map(urls.map((url) => [url.name, urlValue(url)]));
-  const newPorts = new Set<string>();
-  for (const host of hosts) {
-    const portName = `${host.prefix}_PORT`;
-    values.set(host.definition.name, `$${PART_VARIABLES.host}${host.isPortInHost ? `:${portValue(host.prefix)}` : ''}`);
-    // The cluster's host with the default port is the developer's own server, so a host never goes without a port.
-    if (!host.isPortInHost && !defined.has(portName)) newPorts.add(portName);
-    if (!host.isPortInHost || defined.has(portName)) values.set(portName, portValue(host.prefix));
-    for (const part of ['user', 'password', 'database'] as const)
-      for (const name of namesOf(host, part)) values.set(name, `$${PART_VARIABLES[part]}`);
-  }
+export function clusterAssignments(addresses: readonly Address[]): ClusterAssignments {
+  const values = new Map(addresses.flatMap(assignmentsFor));
+  const written = addresses.filter(({ variable }) => values.has(variable.name));
+  const hosts = written.flatMap((address) => ('host' in address ? [address.host] : []));
+  const names = [...new Set(written.map((address) => ('host' in address ? address.host : address.variable).name))];
+  const newPortsOf = (some: readonly Host[]): string[] => [...new Set(some.flatMap((host) => newPortOf(host) ?? []))];
   // The host of a replica often shares the login of the primary.
-  const lacks = (part: LoginPart): boolean => hosts.length > 0 && hosts.every((host) => namesOf(host, part).length === 0);
-  const needsAdmin = lacks('user') && !lacks('password') && hosts.every(({ engine }) => DESCRIPTORS[engine].url.hasLonePassword);
-  return { values, newPorts: [...newPorts], lacking: needsAdmin ? [] : (['user', 'password'] as const).filter(lacks), needsAdmin };
+  const lacks = (part: 'user' | 'password'): boolean => hosts.length > 0 && hosts.every(({ login }) => login[part].length === 0);
+  const needsAdmin = lacks('user') && !lacks('password') && written.every(({ engine }) => DESCRIPTORS[engine].url.hasLonePassword);
+  return {
+    values,
+    toPrimary: names.filter((name) => !isForReplica(name)),
+    toReplica: names.filter(isForReplica),
+    unwritten: [...new Set(addresses.map(({ variable }) => variable.name).filter((name) => !values.has(name)))],
+    newPorts: newPortsOf(hosts.filter(({ portName }) => portName === null)),
+    newReplicaPorts: newPortsOf(hosts.filter(({ portName }) => portName !== null)),
+    lacking: needsAdmin ? [] : (['user', 'password'] as const).filter(lacks),
+    needsAdmin,
+  };
 }
 
-/** Only whole words count, so THREAD_URL and READ_WRITE_URL get the primary. */
-function isForReplica(name: string): boolean {
-  return /(?:^|_)(?:READ(?:ER|ONLY)?|(?:READ)?REPLICAS?)\d{0,3}(?:_|$)/i.test(name) && !/WRITE/i.test(name);
+function assignmentsFor(address: Address): [string, string][] {
+  const { name } = address.variable;
+  const { host, user, password, database } = PART_VARIABLES;
+  switch (address.form) {
+    case 'url':
+      return [[name, urlValue(address.engine, name, address.scheme)]];
+    case 'keywords':
+      return [[name, `host=$${host} port=${portValue(name)} user=$${user} password=$${password} dbname=$${database}`]];
+    case 'host':
+      return hostAssignments(address.host);
+    case 'socket':
+      // A client with neither a socket nor a host uses the default server of this machine.
+      return address.host.isDefined ? [...hostAssignments(address.host), [name, '']] : [];
+    case 'unknown':
+      return [];
+  }
+}
+
+function hostAssignments(host: Host): [string, string][] {
+  const { name, isPortInHost, portName, login } = host;
+  const ports = [portName, newPortOf(host)].filter((port) => port !== null);
+  return [
+    [name, `$${PART_VARIABLES.host}${isPortInHost ? `:${portValue(name)}` : ''}`],
+    ...ports.map((port): [string, string] => [port, portValue(port)]),
+    ...LOGIN_PARTS.flatMap((part) => login[part].map((each): [string, string] => [each, `$${PART_VARIABLES[part]}`])),
+  ];
+}
+
+/**
+ * The cluster's host with the default port is the developer's own server, so a host never goes without a port. Only the port tells the
+ * replica from the primary, so a replica needs one of its own.
+ */
+function newPortOf({ name, isPortInHost, portName }: Host): string | null {
+  const hasPort = isPortInHost || (portName !== null && isForReplica(portName) === isForReplica(name));
+  return hasPort ? null : siblingName(name, 'PORT');
 }
 
 function portValue(name: string): string {
   return `$${isForReplica(name) ? PART_VARIABLES.replicaPort : PART_VARIABLES.port}`;
 }
 
-function urlValue({ engine, name, scheme }: UrlAddress): string {
+function urlValue(engine: EngineName, name: string, scheme: string): string {
   const { host, database, user, password } = PART_VARIABLES;
   // JDBC takes no login before the host.
   if (/^jdbc:/i.test(scheme)) return `${scheme}://$${host}:${portValue(name)}/$${database}?user=$${user}&password=$${password}`;

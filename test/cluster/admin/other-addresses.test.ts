@@ -20,8 +20,10 @@ const VARIABLES = {
   KVCTL_DB_REPLICA_PORT: '8007',
 };
 let directory: string;
+let kept: readonly string[];
 
 beforeEach(() => {
+  kept = [];
   directory = mkdtempSync(join(tmpdir(), 'kvctl-test-'));
   vi.spyOn(process, 'cwd').mockReturnValue(directory);
 });
@@ -35,7 +37,7 @@ afterEach(() => {
 /** The cluster has the ports 8000 to 8007. */
 function survey(stores: readonly StoreName[], ...command: string[]): AddressSurvey {
   const state = { spec: { store: 'postgres', followers: 1 }, nodes: [{ port: 8000 }, { port: 8001 }] } as unknown as ClusterState;
-  return surveyAddresses(state, { stores, variables: VARIABLES, command });
+  return surveyAddresses(state, { stores, variables: VARIABLES, command, kept });
 }
 
 function find(store: StoreName, ...command: string[]) {
@@ -106,7 +108,11 @@ test.for([
   ['', false],
 ] as const)('DATABASE_URL=%s in a file is another one than that of the cluster: %s', ([value, isOther]) => {
   writeFileSync(join(directory, '.env.test'), `DATABASE_URL=${value}`);
-  expect(survey(['postgres'])).toMatchObject({ otherVariables: [], databaseUrlFiles: isOther ? ['.env.test'] : [] });
+  const places = isOther ? [{ name: 'DATABASE_URL', file: '.env.test' }] : [];
+  expect(survey(['postgres'])).toMatchObject({
+    otherVariables: [],
+    substitutes: { DATABASE_URL: places, REPLICA_DATABASE_URL: places },
+  });
 });
 
 test("a URL that a shell builds from kvctl's variable is an address of the cluster", () => {
@@ -125,6 +131,7 @@ test.for([
   ['cd app || exit 1; export URL="$DATABASE_URL"; migrate; test', null],
   ['cd app && export URL="$DATABASE_URL" &&\n migrate && test 2>&1 | tee log;', null],
   ['cd app && URL="$DATABASE_URL" test', null],
+  ['export URL="app@tcp($KVCTL_DB_HOST:$KVCTL_DB_PORT)/app"; test', null],
   ['export URL="$DATABASE_URL"; cd app && migrate; test', null],
   ['cd app && export URL="$DATABASE_URL"; test', 'after_cd'],
   ['set -e; cd app && export A=1 && export URL="$DATABASE_URL" && migrate\ntest', 'after_cd'],
@@ -199,6 +206,148 @@ test.for([
 ] as const)('%s is an address of: %s', ([words, engines]) => {
   writeDotenv(words);
   expect((['postgres', 'mariadb', 'redis', 'etcd'] as const).filter((engine) => refusedBy(engine).length > 0).join(' ')).toBe(engines);
+});
+
+/** The values of the line, with `KVCTL_DB_` left out. */
+const lineOf = (store: StoreName): string =>
+  Array.from(survey([store]).assignments.values, ([name, value]) => `${name}=${value.replaceAll('KVCTL_DB_', '')}`).join(' ');
+const SQL = 'postgres mariadb';
+
+// A row has the lines of .env, the databases that refuse them, the refused variables, and the suggested line.
+test.for([
+  ['POSTGRES_SERVER=db; POSTGRES_PORT=6000', 'postgres', 'POSTGRES_SERVER', 'POSTGRES_SERVER=$HOST POSTGRES_PORT=$PORT'],
+  ['DB_HOSTNAME=db; DB_PORT=6000; PORT=3000', SQL, 'DB_HOSTNAME', 'DB_HOSTNAME=$HOST DB_PORT=$PORT'],
+  ['DB_HOST=db; PORT=5432; FORWARD_DB_PORT=5432', SQL, 'DB_HOST', 'DB_HOST=$HOST DB_PORT=$PORT'],
+  ['APP_DB_HOST=db; APP_PORT=3000; APP_NAME=shop', SQL, 'APP_DB_HOST', 'APP_DB_HOST=$HOST APP_DB_PORT=$PORT'],
+  ['HOST_DB=db; PORT_DB=3306; USER_DB=me; NAME_DB=a', 'mariadb', 'HOST_DB', 'HOST_DB=$HOST PORT_DB=$PORT USER_DB=$USER NAME_DB=$NAME'],
+  ['DBHOST=db; DBPORT=6000; DBPASS=a; DBNAME=a', SQL, 'DBHOST', 'DBHOST=$HOST DBPORT=$PORT DBPASS=$PASSWORD DBNAME=$NAME'],
+  ['db_host_name=db; db_user_name=me', SQL, 'db_host_name', 'db_host_name=$HOST db_port=$PORT db_user_name=$USER'],
+  ['SQL_HOST=db; SQL_ENGINE=django.db.backends.postgresql', 'postgres', 'SQL_HOST', 'SQL_HOST=$HOST SQL_PORT=$PORT'],
+  ['TYPEORM_HOST=db; TYPEORM_CONNECTION=mysql; TYPEORM_PORT=6000', 'mariadb', 'TYPEORM_HOST', 'TYPEORM_HOST=$HOST TYPEORM_PORT=$PORT'],
+  ['DB_HOST=db; DB_CONNECTION=pgsql', 'postgres', 'DB_HOST', 'DB_HOST=$HOST DB_PORT=$PORT'],
+  ['DB_HOST=db; DB_CONNECTION=sqlite', SQL, 'DB_HOST', 'DB_HOST=$HOST DB_PORT=$PORT'],
+  ['DB_HOST_TEST=db; DB_PORT_TEST=6000; DB_PORT=6001', SQL, 'DB_HOST_TEST', 'DB_HOST_TEST=$HOST DB_PORT_TEST=$PORT'],
+  [
+    'USER_DB_HOST=db; DB_PORT=6000; USER_DB_PORT=6001; USER_DB_NAME=a; DB_USER_PASSWORD=a',
+    SQL,
+    'USER_DB_HOST',
+    'USER_DB_HOST=$HOST USER_DB_PORT=$PORT DB_USER_PASSWORD=$PASSWORD USER_DB_NAME=$NAME',
+  ],
+  ['DB_SERVER_HOST=db; DB_PORT=6000; DB_SERVER_PORT=6001', SQL, 'DB_SERVER_HOST', 'DB_SERVER_HOST=$HOST DB_SERVER_PORT=$PORT'],
+  ['BACKEND_HOST=db; BACKEND_PORT=5432', 'postgres', 'BACKEND_HOST', 'BACKEND_HOST=$HOST BACKEND_PORT=$PORT'],
+  ['REDIS_ADDRESS=cache:6380', 'redis', 'REDIS_ADDRESS', 'REDIS_ADDRESS=$HOST:$PORT'],
+  ['CACHE_ADDR=:6379', 'redis', 'CACHE_ADDR', 'CACHE_ADDR=$HOST:$PORT'],
+  ['REDIS_URI=cache:6379', 'redis', 'REDIS_URI', 'REDIS_URI=$HOST:$PORT'],
+  ['VECTOR_DB_HOST=db; VECTOR_DB_PORT=6333', SQL, 'VECTOR_DB_HOST', 'VECTOR_DB_HOST=$HOST VECTOR_DB_PORT=$PORT'],
+  [
+    'DB_HOST=db; DB_PORT=5432; POSTGRES_USER=me; POSTGRES_PASSWORD=a; POSTGRES_DB=a; MYSQL_USER=me; MAIL_USER=me',
+    'postgres',
+    'DB_HOST',
+    'DB_HOST=$HOST DB_PORT=$PORT POSTGRES_USER=$USER POSTGRES_PASSWORD=$PASSWORD POSTGRES_DB=$NAME',
+  ],
+  ['POSTGRES_HOST=db; DB_PORT=5432', 'postgres', 'POSTGRES_HOST', 'POSTGRES_HOST=$HOST DB_PORT=$PORT'],
+  ['POSTGRES_HOST=db; DB_PORT=3306; DB_USER=me', 'postgres', 'POSTGRES_HOST', 'POSTGRES_HOST=$HOST POSTGRES_PORT=$PORT'],
+  [
+    'DB_HOST_WRITE=a; DB_HOST_READ=b; DB_PORT=3306',
+    'mariadb',
+    'DB_HOST_READ DB_HOST_WRITE',
+    'DB_HOST_WRITE=$HOST DB_PORT=$PORT DB_HOST_READ=$HOST DB_PORT_READ=$REPLICA_PORT',
+  ],
+  ['REDIS_SLAVE_HOST=a; REDIS_SLAVE_PORT=6380', 'redis', 'REDIS_SLAVE_HOST', 'REDIS_SLAVE_HOST=$HOST REDIS_SLAVE_PORT=$REPLICA_PORT'],
+  ['DB_RO_HOST=a; DB_RO_PORT=6000', SQL, 'DB_RO_HOST', 'DB_RO_HOST=$HOST DB_RO_PORT=$REPLICA_PORT'],
+  ['STANDBY_URL=postgres://a', 'postgres', 'STANDBY_URL', 'STANDBY_URL=$REPLICA_DATABASE_URL'],
+  ['DB_SECONDARY_SERVER=a:6000', SQL, 'DB_SECONDARY_SERVER', 'DB_SECONDARY_SERVER=$HOST:$REPLICA_PORT'],
+  ['DB_HOST=db; DB_PORT=3306; DB_SOCKET=/run/a.sock', 'mariadb', 'DB_HOST DB_SOCKET', 'DB_HOST=$HOST DB_PORT=$PORT DB_SOCKET='],
+  ['REDIS_SOCKET_PATH=/run/a.sock', 'redis', 'REDIS_SOCKET_PATH', ''],
+  ['DB_DSN=host=db port=5432', 'postgres', 'DB_DSN', 'DB_DSN=host=$HOST port=$PORT user=$USER password=$PASSWORD dbname=$NAME'],
+  ['STORE=user=me host=db dbname=a', 'postgres', 'STORE', 'STORE=host=$HOST port=$PORT user=$USER password=$PASSWORD dbname=$NAME'],
+  ['DB_CONNECTION_STRING=Server=db;Port=6000;Database=a', SQL, 'DB_CONNECTION_STRING', ''],
+  ['DSN=mysql:host=db;dbname=a', 'mariadb', 'DSN', ''],
+  ['DSN=me:secret@tcp(db:6000)/a', 'mariadb', 'DSN', ''],
+  ['DB_URL=db:5432/shop', 'postgres', 'DB_URL', ''],
+  ['HOSTNAME=laptop; HOST=0.0.0.0; DB_PORT=5432', '', '', ''],
+  ['DBUS_SESSION_BUS_ADDRESS=unix:path=/run/user/1000/bus', '', '', ''],
+  ['CI_SERVER_HOST=gitlab.example; CI_SERVER_PORT=443; POSTGRES_PORT=5432', '', '', ''],
+  ['MYSQL_ROOT_HOST=%', '', '', ''],
+  ['POSTGRES_HOST_AUTH_METHOD=trust', '', '', ''],
+  ['DB_SERVER_VERSION=mariadb-10.11', '', '', ''],
+  ['DB_HOST_PORT=5432; REDIS_SERVER=1; DB_USE_SOCKET=true', '', '', ''],
+  ['DB_URL=mongodb://a; DATABASE_URI=file:./dev.db; TEST_DB_URL=test.sqlite3', '', '', ''],
+  ['DB_GHOST=a; REDIS_OBSERVER=a; SMTPHOST=a', '', '', ''],
+  ['MONGO_DB_SERVER=a; DB_CONNECTION_STRING=Server=db,1433;Database=a', '', '', ''],
+  ['LABELS=host=web1 zone=a', '', '', ''],
+  ['DB_DSN=host=127.0.0.1 port=8006', '', '', ''],
+] as const)('%s is refused beside: %s', ([lines, engines, names, line]) => {
+  writeFileSync(join(directory, '.env'), lines.replaceAll('; ', '\n'));
+  for (const engine of ['postgres', 'mariadb', 'redis'] as const) {
+    const isRefused = engines.includes(engine);
+    expect([refusedBy(engine).sort().join(' '), lineOf(engine)], engine).toEqual(isRefused ? [names, line] : ['', '']);
+    const { values, unwritten } = survey([engine]).assignments;
+    const script = `export ${Array.from(values, ([name, value]) => `${name}="${value}"`).join(' ')}; test`;
+    expect(refusedBy(engine, 'sh', '-c', script), 'after the line').toEqual(unwritten);
+    expect(unwritten.join(' ')).toBe(isRefused && line === '' ? names : '');
+  }
+});
+
+test('the usual variables of a shell pass, also if kvctl replaces none because no database is chosen', () => {
+  const shell = {
+    HOSTNAME: 'a',
+    DBUS_SESSION_BUS_ADDRESS: 'unix:path=/a',
+    CI_SERVER_HOST: 'a',
+    PGHOST: 'a',
+    PGPORT: '5432',
+    MYSQL_ROOT_HOST: '%',
+  };
+  for (const [name, value] of Object.entries(shell)) vi.stubEnv(name, value);
+  const state = { spec: { store: 'sqlite', followers: 1 }, nodes: [{ port: 8000 }, { port: 8001 }] } as unknown as ClusterState;
+  expect(surveyAddresses(state, { stores: ENGINES, variables: {}, command: [], kept }).otherVariables).toEqual([]);
+  expect(survey(ENGINES).otherVariables).toEqual([]);
+});
+
+test.for([
+  ['DB_SOCKET=', 'DB_SOCKET', 'DB_SOCKET'],
+  ['DB_SOCKET= DB_PORT=8006', 'DB_SOCKET', 'DB_SOCKET'],
+  ['DB_SOCKET= DB_HOST=127.0.0.1 DB_PORT=8006', '', ''],
+  ['DB_HOST=127.0.0.1 DB_PORT=8006', 'DB_SOCKET', ''],
+] as const)('an emptied socket needs a host and a port: after %s, %j is refused', ([assignments, refused, emptied]) => {
+  writeDotenv('DB_SOCKET=/run/a.sock');
+  const verdict = (...command: string[]): string[] => {
+    const { otherVariables, ignored } = survey(['mariadb'], ...command);
+    return [otherVariables, ignored.filter(({ reason }) => reason === 'empty_socket')].map((each) => each.map(({ name }) => name).join());
+  };
+  expect(verdict('sh', '-c', `export ${assignments}; test`)).toEqual([refused, emptied]);
+  for (const [name = '', value] of assignments.split(' ').map((each) => each.split('='))) vi.stubEnv(name, value);
+  expect(verdict()).toEqual([refused, emptied]);
+});
+
+test.for([
+  ['VECTOR_DB_HOST', 'VECTOR_DB_HOST=a VECTOR_DB_PORT=6333 VECTOR_DB_USER=me', ''],
+  ['QUEUE_URL', 'QUEUE_URL=postgres://a', ''],
+  ['DB_SSH_HOST', 'DB_SSH_HOST=a DB_SSH_USER=me DB_HOST=a DB_PORT=5432 DB_USER=me', 'DB_HOST=$HOST DB_PORT=$PORT DB_USER=$USER'],
+  ['POSTGRES_HOST', 'POSTGRES_HOST=a POSTGRES_PORT=5432 POSTGRES_USER=me DB_HOST=a', 'DB_HOST=$HOST DB_PORT=$PORT'],
+  ['DB_HOST', 'DB_HOST=a DB_PORT=5432 POSTGRES_USER=me TEST_DB_HOST=a', 'TEST_DB_HOST=$HOST TEST_DB_PORT=$PORT'],
+] as const)('a kept %s keeps its port and its login', ([name, words, line]) => {
+  writeDotenv(words);
+  kept = [name];
+  expect(refusedBy('postgres')).not.toContain(name);
+  expect(lineOf('postgres')).toBe(line);
+  expect(survey(['postgres']).substitutes.DATABASE_URL.map((each) => each.name)).toEqual(refusedBy('postgres'));
+});
+
+test.for([
+  ['DB_HOST=a DB_USER=me', 'DB_HOST', ''],
+  ['DB_HOST=a DB_SLAVE_HOST=a', 'DB_HOST DB_SLAVE_HOST', 'DB_SLAVE_HOST'],
+  ['REPLICA_DATABASE_URL=postgres://a', 'REPLICA_DATABASE_URL', 'REPLICA_DATABASE_URL'],
+  ['PGHOST=a', 'PGHOST', ''],
+  ['DB_SOCKET=/run/a', 'DB_SOCKET', ''],
+  ['POSTGRES_DB=a POSTGRES_USER=me', 'POSTGRES_DB POSTGRES_USER', ''],
+  ['MYSQL_USER=me MAIL_USER=me DB_PASSWORD= POSTGRES_CONTAINER_NAME=a REDIS_HOST=a N1_DATABASE_URL=postgres://a', '', ''],
+  ['DB_HOST=$KVCTL_DB_HOST DB_PORT=$KVCTL_DB_PORT', '', ''],
+] as const)('with %s in a file, a command may have used %j for the primary, and %j for the replica', ([words, ...expected]) => {
+  writeDotenv(words);
+  vi.stubEnv('DATABASE_USER', 'me');
+  const { substitutes } = survey(['postgres'], 'env', 'DB_HOST=127.0.0.1', 'DB_PORT=8006', 'test');
+  expect(Object.values(substitutes).map((places) => places.map(({ name }) => name).join(' '))).toEqual(expected);
 });
 
 test("Laravel's .env is refused only for the database of the cluster", () => {
@@ -300,7 +449,11 @@ test('a host gets its port, and the variables that the project has for the login
       ['DB_READ_HOST', '$KVCTL_DB_HOST'],
       ['DB_READ_PORT', '$KVCTL_DB_REPLICA_PORT'],
     ]),
-    newPorts: ['DB_READ_PORT'],
+    toPrimary: ['DB_HOST'],
+    toReplica: ['DB_READ_HOST'],
+    unwritten: [],
+    newPorts: [],
+    newReplicaPorts: ['DB_READ_PORT'],
     lacking: ['password'],
     needsAdmin: false,
   });

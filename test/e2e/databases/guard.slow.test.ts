@@ -199,7 +199,10 @@ describe.each(['postgres', 'mariadb', 'redis'] as const)('%s', (engine) => {
     const { exitCode, stderr } = await run(`${EXEC} -- sh -c '${SOURCE}; ${GUARDED}; true'`);
     expect(await rowsOf(developer)).toBe('1');
     expect(stderr).toContain(FOREIGN);
-    expect({ exitCode, stderr }).toEqual({ exitCode: 125, stderr: expect.stringContaining('may have used the DATABASE_URL in .env') });
+    expect({ exitCode, stderr }).toEqual({
+      exitCode: 125,
+      stderr: expect.stringContaining('may have used the server of DATABASE_URL in .env'),
+    });
   });
 
   test.for([

@@ -21,7 +21,7 @@ const ask = (variable: string): string => `psql -XAt "$${variable}" -c 'show por
 const READ_REPLICA = `psql -XAt "$REPLICA_DATABASE_URL" -c 'select 1' >/dev/null`;
 const EXEC = 'kvctl exec --engine postgres --wait-timeout 100s';
 const PRIMARY_UNUSED = 'warning: nothing connected to DATABASE_URL';
-const CLUSTER_UNUSED = 'so the command may have used the DATABASE_URL in .env';
+const CLUSTER_UNUSED = 'so the command may have used the server of DATABASE_URL in .env';
 
 let developer: Readonly<Record<string, string>>;
 let developerUrl: string;
@@ -110,6 +110,27 @@ describe('exec', () => {
       files: { ...DOTENV, ...TEST },
       code: 125,
       message: `nothing connected to DATABASE_URL, ${CLUSTER_UNUSED}`,
+    },
+    {
+      way: 'a script sources a file with a URL that the command has assigned',
+      line: `${EXEC} -- sh -c 'export DIRECT_URL="$DATABASE_URL"; . ./.env; sh test.sh'`,
+      files: { '.env': 'DIRECT_URL=OTHER\n', 'test.sh': ask('DIRECT_URL') },
+      code: 125,
+      message: 'nothing connected to DATABASE_URL, so the command may have used the server of DIRECT_URL in .env\nCheck the data',
+    },
+    {
+      way: 'the tests have a fixed address, and a file has a login',
+      line: `${EXEC} -- sh test.sh`,
+      files: { '.env': 'POSTGRES_USER=me\n', 'test.sh': `URL=OTHER; ${ask('URL')}` },
+      code: 125,
+      message: 'the server of POSTGRES_USER in .env',
+    },
+    {
+      way: 'the tests use only a kept variable',
+      line: `${EXEC} --keep-variable QUEUE_URL --keep-variable MAIL_URL -- sh -c 'set -a; . ./.env; sh test.sh'`,
+      files: { '.env': 'QUEUE_URL=OTHER\nMAIL_URL=OTHER\n', 'test.sh': ask('QUEUE_URL') },
+      code: 0,
+      message: PRIMARY_UNUSED,
     },
     {
       way: '.zshenv sets the variable',
@@ -294,6 +315,20 @@ describe('env', () => {
     const advice = advisedIn(refused.stderr).map((command) => command.replace('npx ', ''));
     const line = [...advice, RECOMMENDED, 'test -n "$DIRECT_URL"', ask('DIRECT_URL')].join(' && ');
     expect(await attempt(ctx, 'sh', line, project)).toMatchObject({ reached: 'the cluster', exitCode: 0 });
+  });
+
+  test('its advice repeats --keep-variable, and the kept variable stays', async (ctx) => {
+    const project = { env: { DIRECT_URL: 'OTHER', QUEUE_URL: 'OTHER' } };
+    const { stderr } = await attempt(ctx, 'sh', 'kvctl env --keep-variable QUEUE_URL', project);
+    expect(stderr).toContain('this line sends DIRECT_URL to the primary:');
+    expect(stderr).toContain('add --keep-variable DIRECT_URL.');
+    const line = [...advisedIn(stderr), ask('QUEUE_URL')].join(' && ').replace('npx ', '');
+    expect(await attempt(ctx, 'sh', line, project)).toMatchObject({ reached: "the developer's server", exitCode: 0 });
+  });
+
+  test('a variable that kvctl sets cannot be kept', async (ctx) => {
+    const result = await attempt(ctx, 'sh', 'kvctl env --keep-variable DATABASE_URL');
+    expect(result).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('kvctl sets DATABASE_URL itself') });
   });
 
   test.for(['.psqlrc', 'VERSIONED'])('psql does not follow the \\connect of %s, as under exec', async (file, ctx) => {
