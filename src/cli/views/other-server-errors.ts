@@ -70,12 +70,15 @@ function argumentAdvice(): string[] {
 
 /** The line hides the refused variables from kvctl alone, with a value that is no address. So the shell stays as it was if `env` fails. */
 export function envRefusal(survey: AddressSurvey, store: StoreName, isAdmin: boolean, kept: readonly string[]): KvctlError {
-  const { values, needsAdmin } = survey.assignments;
+  const { values, unwritten, needsAdmin } = survey.assignments;
   const hidden = new Set(survey.otherVariables.filter(({ name }) => values.has(name)).map(({ name }) => `${name}=-`));
   const env = commandLine(['env', ...(isAdmin || needsAdmin ? ['--admin'] : []), ...kept.map(keepOption)].join(' '));
   return otherServerError(
     finding(survey.otherVariables.map(placeOf), store),
     ...variableAdvice(survey, `eval "$(${[...hidden, env].join(' ')})" && ${exportCommand(survey)}`),
+    ...(unwritten.length === 0
+      ? []
+      : [`To get kvctl's variables before you assign ${list(unwritten)}, add ${unwritten.map(keepOption).join(' ')}.`]),
     REFERENCE,
   );
 }

@@ -326,6 +326,12 @@ describe('env', () => {
     expect(await attempt(ctx, 'sh', line, project)).toMatchObject({ reached: "the developer's server", exitCode: 0 });
   });
 
+  test('names a connection string that it cannot write, and guesses no line', async (ctx) => {
+    const { exitCode, stderr } = await attempt(ctx, 'sh', 'kvctl env', { env: { DB_DSN: 'Server=db;Port=5432' } });
+    expect({ exitCode, advised: advisedIn(stderr) }).toEqual({ exitCode: 1, advised: [] });
+    expect(stderr).toMatch(/cannot write a value for DB_DSN.*before you assign DB_DSN, add --keep-variable DB_DSN/s);
+  });
+
   test('a variable that kvctl sets cannot be kept', async (ctx) => {
     const result = await attempt(ctx, 'sh', 'kvctl env --keep-variable DATABASE_URL');
     expect(result).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('kvctl sets DATABASE_URL itself') });
