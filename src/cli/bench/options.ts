@@ -149,7 +149,7 @@ export function addBenchOptions(command: Command): void {
     .option(
       '--delay <delays>',
       'simulated round-trip time to each follower in ms, for example 50 or 0-1000; ' +
-        `with single followers: 0-1000,n2=5,n3=lognormal:20,0.5 (default: MIN_DELAY_MS to MAX_DELAY_MS, or ${DEFAULT_DELAY}; a running cluster keeps its own)`,
+        `with single followers: 0-1000,n2=5,n3=lognormal:20,0.5 (default: MIN_DELAY to MAX_DELAY, or ${DEFAULT_DELAY}; a running cluster keeps its own)`,
     )
     .option('--ping <file>', 'delays from the output of `ping`, one host per follower; - reads stdin')
     .option('--zones <list>', 'which nodes fail together, for example n1=a,n2=a,n3=b', parsedBy(parseZones))

@@ -62,7 +62,7 @@ export function describe(command: Command): void {
         'kvctl up --failover 1s',
         'kvctl up --target compose',
         'kvctl up --dry-run',
-      )}\n\nA stopped cluster restarts with its data and its previous options. New options override them.\nFor a new cluster, WRITE_QUORUM is the default of --quorum, and MIN_DELAY_MS and MAX_DELAY_MS are that of --delay.`,
+      )}\n\nA stopped cluster restarts with its data and its previous options. New options override them.\nFor a new cluster, WRITE_QUORUM is the default of --quorum, and MIN_DELAY and MAX_DELAY, or MIN_DELAY_MS and MAX_DELAY_MS, are that of --delay.`,
     );
 }
 

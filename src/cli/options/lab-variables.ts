@@ -2,17 +2,24 @@
 import type { ClusterSpec, ClusterSpecInput } from '../../cluster/spec/spec.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
+import { NATIVE } from '../../store/api/dialect-header.ts';
+import { translateDelays } from '../../store/api/labs/environment.ts';
 import { DELAY_BOUND, defaultMaxDelayMs, describeNumberSetting, parseNumberSetting } from '../../store/api/settings.ts';
 import type { Output } from '../output/output.ts';
 import { usage } from './parsers.ts';
 
-const VARIABLES = { quorum: ['WRITE_QUORUM'], delay: ['MIN_DELAY_MS', 'MAX_DELAY_MS'] } as const;
+export type LabOption = 'quorum' | 'delay';
 
-export type LabOption = keyof typeof VARIABLES;
+/** As in a container, the names with `_MS` take precedence over those of the assignment, which may have a unit. */
+function variablesOf(option: LabOption): string[] {
+  if (option === 'quorum') return ['WRITE_QUORUM'].filter(textOf);
+  const inMs = ['MIN_DELAY_MS', 'MAX_DELAY_MS'].filter(textOf);
+  return inMs.length > 0 ? inMs : ['MIN_DELAY', 'MAX_DELAY'].filter(textOf);
+}
 
 /** Returns the variables that are set for those of the options that the user has not typed. */
 export function variablesFor(typed: Pick<ClusterSpecInput, LabOption>, options: readonly LabOption[]): string[] {
-  return options.flatMap((option) => (typed[option] === undefined ? VARIABLES[option].filter(textOf) : []));
+  return options.flatMap((option) => (typed[option] === undefined ? variablesOf(option) : []));
 }
 
 /**
@@ -45,17 +52,21 @@ export function specWithVariables(
 
 /** Returns the value of --delay. A bound that is not set has the same default as in a node. Throws `usage`. */
 export function delayOfVariables(): string {
+  const given = Object.fromEntries(variablesOf('delay').map((name) => [name, textOf(name)]));
+  const { environment, givenAs, errors } = translateDelays(NATIVE, given);
+  if (errors.length > 0) throw usage(errors.join('; '));
+  const nameOf = (bound: string): string => givenAs.get(bound) ?? bound;
+  const boundIn = (bound: string, byDefault: number): number => {
+    const range = { ...DELAY_BOUND, default: byDefault };
+    const ms = environment[bound] === undefined ? byDefault : parseNumberSetting(environment[bound], range);
+    if (ms === null)
+      throw usage(`${nameOf(bound)}: expected ${describeNumberSetting(range)}, got ${JSON.stringify(textOf(nameOf(bound)))}`);
+    return ms;
+  };
   const min = boundIn('MIN_DELAY_MS', 0);
   const max = boundIn('MAX_DELAY_MS', defaultMaxDelayMs(min));
-  if (min > max) throw usage(`MIN_DELAY_MS: expected at most MAX_DELAY_MS, ${max}, got ${min}`);
+  if (min > max) throw usage(`${nameOf('MIN_DELAY_MS')}: expected at most ${nameOf('MAX_DELAY_MS')}, ${max}, got ${min}`);
   return min === max ? `${min}` : `${min}-${max}`;
-}
-
-function boundIn(name: string, byDefault: number): number {
-  const range = { ...DELAY_BOUND, default: byDefault };
-  const bound = textOf(name) === '' ? byDefault : parseNumberSetting(textOf(name), range);
-  if (bound === null) throw usage(`${name}: expected ${describeNumberSetting(range)}, got ${JSON.stringify(textOf(name))}`);
-  return bound;
 }
 
 function quorumOfVariable(): number {

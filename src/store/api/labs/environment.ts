@@ -55,7 +55,7 @@ export function translateEnvironment(given: Environment): Translation {
 }
 
 /** MIN_DELAY and MAX_DELAY are seconds in two labs, and whole milliseconds in a third. Without such a dialect, a fraction means seconds. */
-function translateDelays(dialect: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
+export function translateDelays(dialect: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
   const names = ['MIN_DELAY', 'MAX_DELAY'].filter((name) => isGiven(given, name));
   const ofDialect = LAB_ENVIRONMENTS.find(({ name, delay }) => name === dialect && delay.min === 'MIN_DELAY')?.delay.unit;
   const { expected, toMs } = UNITS[ofDialect ?? (names.some((name) => /^\d*\.\d*$/.test(given[name] ?? '')) ? 's' : 'whole ms')];
