@@ -498,6 +498,20 @@ export const traceResponse = z.object({
   next: z.nullable(versionText),
 });
 export type TraceResponse = z.infer<typeof traceResponse>;
+/** The response to `GET /admin/trace-blocks`. It has the numbers of the trace as the leader keeps them, which takes the leader little time. */
+export const traceBlocksResponse = z.object({
+  /** Differs for each term of office of a leader, whose revisions begin again. */
+  trace_id: z.string(),
+  revision: z.int(),
+  /** The oldest write that the trace still has. */
+  oldest: versionText,
+  followers: z.array(z.string()),
+  /** `cells` has the numbers of the writes from `first` on, in base64. Their layout belongs to the protocol (core/trace.ts). */
+  blocks: z.array(z.object({ first: versionText, cells: z.string() })),
+  /** The `since` of the next page, or null on the last page. */
+  next: z.nullable(versionText),
+});
+export type TraceBlocksResponse = z.infer<typeof traceBlocksResponse>;
 
 /**
  * The first line of `GET /dump`; each further line is a `dumpRow`. With

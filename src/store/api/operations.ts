@@ -182,6 +182,19 @@ export const OPERATIONS = {
     isStrict: true,
     response: 'traceResponse',
   },
+  getTraceBlocks: {
+    method: 'GET',
+    path: '/admin/trace-blocks',
+    summary: 'Copy the parts of the trace that have changed, for a benchmark',
+    only: BUILT_IN,
+    query: {
+      since: version('Begin after this write'),
+      after: withDefault(0, integer(0, Number.MAX_SAFE_INTEGER, 'Leave out the blocks that have not changed since this revision')),
+      through: integer(0, Number.MAX_SAFE_INTEGER, 'Leave out the blocks that have changed since this revision'),
+    },
+    isStrict: true,
+    response: 'traceBlocksResponse',
+  },
   getRolledBack: {
     method: 'GET',
     path: '/admin/rolled-back',

@@ -47,7 +47,9 @@ import {
   seenResponse,
   snapshotsOnResponse,
   stampsResponse,
+  type TraceBlocksResponse,
   type TraceItem,
+  traceBlocksResponse,
   traceResponse,
   type WriteResponse,
   writeResponse,
@@ -59,6 +61,7 @@ import { textOf } from './body.ts';
 import type { ReceivedDump } from './dump.ts';
 import { type Access, expectedAt, HandshakeAgent, needsHandshake, sendsToken } from './handshake-agent.ts';
 import { type Call, errorOf, failureOf, parseResponse } from './response.ts';
+import { type TraceBlocksQuery, TraceCopy } from './trace-copy.ts';
 
 export interface KvClientOptions extends Access {
   /**
@@ -98,8 +101,6 @@ const RESPONSE_GRACE_MS = 2_000;
 export const DEFAULT_TIMEOUT_MS = 30_000;
 export const IDLE_CONNECTION_MS = 1_000;
 const AGENT_OPTIONS = { keepAlive: true, timeout: IDLE_CONNECTION_MS };
-/** Number of writes in one page of the trace. With five followers a page has about 100 KB of JSON. */
-const TRACE_PAGE_WRITES = 500;
 
 /** Selects kvctl's native API, because the node may serve that of a lab assignment at the same paths. */
 const NATIVE_API_HEADERS = { [DIALECT_HEADER]: NATIVE };
@@ -297,15 +298,13 @@ export class KvClient {
 
   /** Returns all writes newer than `since` (`epoch.seq`) that are still in the node's trace, the oldest first. */
   async trace(url: string, since: string): Promise<TraceItem[]> {
-    const items: TraceItem[] = [];
-    let next: string | null = since;
-    while (next !== null) {
-      const path: string = `/admin/trace${queryText({ since: next, limit: TRACE_PAGE_WRITES })}`;
-      const page: z.infer<typeof traceResponse> = await this.#call({ method: 'GET', url, path }, traceResponse);
-      for (const item of page.items) items.push(item);
-      next = page.next;
-    }
-    return items;
+    const copy = new TraceCopy(this, since);
+    await copy.readRest(url);
+    return copy.items();
+  }
+
+  traceBlocks(url: string, query: TraceBlocksQuery): Promise<TraceBlocksResponse> {
+    return this.#call({ method: 'GET', url, path: `/admin/trace-blocks${queryText({ ...query })}` }, traceBlocksResponse);
   }
 
   /** Returns one page of the trace, with every `stride`-th write. */

@@ -5,6 +5,9 @@
  * The numbers are kept in a ring, one typed array that the garbage collector need not
  * look at. For five followers it has 16 MB, and gets them as writes come.
  *
+ * A benchmark copies the ring while its load runs, because the leader may be killed right afterwards. So each change gives the *block* of
+ * its write a new *revision*, and a reader asks only for the blocks that have changed.
+ *
  * The leader reports each step of a write here when it happens, and the trace passes it on to the node's log (etcd raft: state_trace.go).
  */
 import type { Ms } from '../../lib/units.ts';
@@ -15,6 +18,8 @@ import { isNewer, type Version } from './version.ts';
 /** The columns of a row: first those of the write, and then three for each follower. NaN stands for what has not happened. */
 const [QUORUM, ADMITTED, STORED, ENDING, ENDED, FIRST_FOLLOWER] = [0, 1, 2, 3, 4, 5];
 const [DELAY, SENT, ACKED, PER_FOLLOWER] = [0, 1, 2, 3];
+
+const BLOCK_WRITES = 128;
 
 /** How a write ended for its client. It may be replicated further in any case. */
 const ENDINGS = ['ok', 'quorum_not_met', 'client_left'] as const;
@@ -31,6 +36,18 @@ export interface TraceRow {
   readonly endedMs: Ms | null;
   /** The times of each follower, in the order of the followers. */
   readonly followers: readonly { readonly delayMs: Ms; readonly sentMs: Ms | null; readonly ackedMs: Ms | null }[];
+}
+
+/** The numbers of consecutive writes, as the ring has them. */
+export interface TraceBlock {
+  readonly first: Version;
+  readonly cells: Float64Array;
+}
+
+/** Selects the blocks whose last change has a revision above `after`, and up to `through`. */
+export interface RevisionRange {
+  readonly after: number;
+  readonly through: number;
 }
 
 export type LeaderStep =
@@ -73,6 +90,9 @@ export class Trace {
   readonly #width: number;
   readonly #capacity: number;
   readonly #cells: Float64Array;
+  #revision = 0;
+  /** The revision of the last change of each block, in a ring of its own. */
+  readonly #revisions: Float64Array;
   readonly #log: TraceLog | undefined;
   /** The writes of the ring that the log has selected, by their seq. */
   readonly #selected = new Map<number, LoggedWrite>();
@@ -83,10 +103,21 @@ export class Trace {
     this.opening = opening;
     this.#followers = followers;
     this.#last = opening.seq;
-    this.#width = FIRST_FOLLOWER + followers.length * PER_FOLLOWER;
+    this.#width = widthFor(followers.length);
     this.#capacity = capacity;
     this.#cells = new Float64Array(capacity * this.#width);
+    this.#revisions = new Float64Array(Math.ceil(capacity / BLOCK_WRITES) + 1);
     this.#log = log;
+  }
+
+  /** Grows with each change. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** The oldest write that the ring still has, or the next one if it has none. */
+  get oldest(): Version {
+    return { epoch: this.opening.epoch, seq: this.#first() };
   }
 
   admit(record: KvRecord, now: Ms, delays: Float64Array): void {
@@ -96,6 +127,7 @@ export class Trace {
     this.#cells.fill(Number.NaN, row, row + this.#width);
     this.#cells[row + QUORUM] = record.quorum;
     this.#cells[row + ADMITTED] = now;
+    this.#revise(seq);
     for (let index = 0; index < this.#followers.length; index++) this.#cells[row + columnOf(index, DELAY)] = delays[index] as number;
     this.#selected.delete(seq - this.#capacity);
     if (this.#log?.selects(now)) this.#selected.set(seq, withoutValue(record));
@@ -182,30 +214,38 @@ export class Trace {
 
   /** Returns up to `limit` rows newer than `since`, the oldest first, of the writes whose seq is a multiple of `stride`. */
   rows(since: Version, limit: number, stride = 1): TraceRow[] {
-    const oldest = { epoch: this.opening.epoch, seq: this.#first() - 1 };
-    const after = isNewer(since, oldest) ? since : oldest;
     const rows: TraceRow[] = [];
-    if (after.epoch > this.opening.epoch) return rows;
-    const first = Math.ceil((after.seq + 1) / stride) * stride;
-    for (let seq = first; seq <= this.#last && rows.length < limit; seq += stride) rows.push(this.#row(seq));
+    const first = Math.ceil(this.#firstAfter(since) / stride) * stride;
+    for (let seq = first; seq <= this.#last && rows.length < limit; seq += stride)
+      rows.push(...rowsOfBlock(this.#copy(seq, seq), this.#followers.length));
     return rows;
   }
 
-  #row(seq: number): TraceRow {
-    const cell = (column: number) => this.#cell(seq, column);
-    const followers = this.#followers.map((_, index) => {
-      const first = FIRST_FOLLOWER + index * PER_FOLLOWER;
-      return { delayMs: cell(first + DELAY), sentMs: known(cell(first + SENT)), ackedMs: known(cell(first + ACKED)) };
-    });
-    return {
-      version: { epoch: this.opening.epoch, seq },
-      admittedAt: cell(ADMITTED),
-      quorum: cell(QUORUM),
-      storedMs: known(cell(STORED)),
-      ended: ENDINGS[cell(ENDING)] ?? null,
-      endedMs: known(cell(ENDED)),
-      followers,
-    };
+  /** Returns up to `limit` blocks with the writes newer than `since`, the oldest first. */
+  blocks(since: Version, limit: number, { after, through }: RevisionRange): TraceBlock[] {
+    const blocks: TraceBlock[] = [];
+    for (let first = this.#firstAfter(since); first <= this.#last && blocks.length < limit; ) {
+      const last = Math.min(this.#last, first - (first % BLOCK_WRITES) + BLOCK_WRITES - 1);
+      const revision = this.#revisions[this.#blockOf(first)] as number;
+      if (revision > after && revision <= through) blocks.push(this.#copy(first, last));
+      first = last + 1;
+    }
+    return blocks;
+  }
+
+  /** Returns Infinity for a version of a later epoch. */
+  #firstAfter(since: Version): number {
+    if (since.epoch > this.opening.epoch) return Number.POSITIVE_INFINITY;
+    return isNewer(this.oldest, since) ? this.#first() : since.seq + 1;
+  }
+
+  #copy(first: number, last: number): TraceBlock {
+    const cells = new Float64Array((last - first + 1) * this.#width);
+    // The rows may continue at the beginning of the ring.
+    const untilEnd = this.#cells.subarray(this.#rowOf(first), this.#rowOf(first) + cells.length);
+    cells.set(untilEnd);
+    cells.set(this.#cells.subarray(0, cells.length - untilEnd.length), untilEnd.length);
+    return { first: { epoch: this.opening.epoch, seq: first }, cells };
   }
 
   /** Returns undefined unless the write was selected, so that a call with `?.` does not even compute its fields. */
@@ -225,7 +265,16 @@ export class Trace {
     const row = this.#rowOf(seq);
     if (!Number.isNaN(this.#cells[row + column])) return false;
     this.#cells[row + column] = now - (this.#cells[row + ADMITTED] as number);
+    this.#revise(seq);
     return true;
+  }
+
+  #revise(seq: number): void {
+    this.#revisions[this.#blockOf(seq)] = ++this.#revision;
+  }
+
+  #blockOf(seq: number): number {
+    return Math.floor(seq / BLOCK_WRITES) % this.#revisions.length;
   }
 
   #ageMs(seq: number, now: Ms): Ms {
@@ -248,6 +297,32 @@ export class Trace {
   #rowOf(seq: number): number {
     return (seq % this.#capacity) * this.#width;
   }
+}
+
+/** Returns the writes of a block that a leader with so many followers has traced. */
+export function rowsOfBlock({ first, cells }: TraceBlock, followerCount: number): TraceRow[] {
+  const width = widthFor(followerCount);
+  return Array.from({ length: cells.length / width }, (_, offset): TraceRow => {
+    const cell = (column: number): number => cells[offset * width + column] as number;
+    const followers = Array.from({ length: followerCount }, (_, index) => ({
+      delayMs: cell(columnOf(index, DELAY)),
+      sentMs: known(cell(columnOf(index, SENT))),
+      ackedMs: known(cell(columnOf(index, ACKED))),
+    }));
+    return {
+      version: { epoch: first.epoch, seq: first.seq + offset },
+      admittedAt: cell(ADMITTED),
+      quorum: cell(QUORUM),
+      storedMs: known(cell(STORED)),
+      ended: ENDINGS[cell(ENDING)] ?? null,
+      endedMs: known(cell(ENDED)),
+      followers,
+    };
+  });
+}
+
+function widthFor(followerCount: number): number {
+  return FIRST_FOLLOWER + followerCount * PER_FOLLOWER;
 }
 
 function columnOf(follower: number, column: number): number {

@@ -122,16 +122,6 @@ test('redirects are not followed and proxy variables are not read', async () => 
   expect(elsewhere.seen).toHaveLength(0);
 });
 
-test('the trace is read over all its pages', async () => {
-  const item = (seq: number) => ({ version: `1.${seq}`, at_ms: 1, need: 1, stored_ms: 0.2, ended: null, ended_ms: null, followers: {} });
-  const node = await peer((request, response) => {
-    const since = new URL(request.target, 'http://x').searchParams.get('since');
-    const page = since === '1.0' ? { items: [item(1), item(2)], next: '1.2' } : { items: [item(3)], next: null };
-    answerJson(response, 200, { now_ms: 2000, ...page });
-  });
-  expect((await client().trace(node.url, '1.0')).map((entry) => entry.version)).toEqual(['1.1', '1.2', '1.3']);
-});
-
 test('a dump header is asked for without rows, and of a dump the digest must fit its rows', async () => {
   const digest = createHash('sha256').update('a\0{"x":1.0}\x001.1').digest('hex').slice(0, 32);
   const lines = (value: string, claimed: string) =>

@@ -6,6 +6,7 @@ import { formatDistribution } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { FaultsRequest, FaultsResponse } from '../../api/api.ts';
 import { toNetworkResponse, toTraceItem } from '../../api/from-core.ts';
+import type { Leader } from '../../core/leader.ts';
 import type { Status } from '../../core/status.ts';
 import { formatVersion, ZERO } from '../../core/version.ts';
 import type { NodeContext } from '../context.ts';
@@ -14,6 +15,9 @@ import type { Runtime } from '../runtime.ts';
 import { offsetWallClock, wallClockOffset } from '../wall-clock.ts';
 import { delayOf, linkChangeOf } from './link-change.ts';
 import { writeError } from './write.ts';
+
+/** With five followers, a page of the trace's blocks has about 2 MB. */
+const PAGE_BLOCKS = 64;
 
 export function adminHandlers({ runtime, nodeName }: NodeContext): Handlers {
   const { replica } = runtime;
@@ -54,6 +58,22 @@ export function adminHandlers({ runtime, nodeName }: NodeContext): Handlers {
       const isMore = rows.length === limit && last !== undefined && last.version.seq < replica.head.seq;
       const items = rows.map((row) => toTraceItem(row, followers));
       return { now_ms: performance.now(), items, next: isMore ? formatVersion(last.version) : null };
+    },
+
+    getTraceBlocks: ({ query: { since, after, through } }) => {
+      const followers = mustLead(runtime).followers.map(({ node }) => node);
+      const { trace } = replica.leader as Leader;
+      // One more block shows where the next page begins.
+      const blocks = trace.blocks(since ?? ZERO, PAGE_BLOCKS + 1, { after, through: through ?? trace.revision });
+      const [following] = blocks.splice(PAGE_BLOCKS);
+      return {
+        trace_id: `${performance.timeOrigin}/${formatVersion(trace.opening)}`,
+        revision: trace.revision,
+        oldest: formatVersion(trace.oldest),
+        followers,
+        blocks: blocks.map(({ first, cells }) => ({ first: formatVersion(first), cells: Buffer.from(cells.buffer).toString('base64') })),
+        next: following === undefined ? null : formatVersion({ ...following.first, seq: following.first.seq - 1 }),
+      };
     },
   };
 }
