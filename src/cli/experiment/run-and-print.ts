@@ -1,5 +1,6 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
+import { stepOfError, withoutCause } from '../../bench/analysis/verdict/failed-step.ts';
 import { type Experiment, type RunObserver, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
@@ -42,13 +43,15 @@ async function runAndPrintResult(context: Context, options: ExperimentOptions, r
   }
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
-  out.result(showRun(out, view));
+  // The error comes last, with its next step, so the tables name only the step that has failed.
+  const isOfStep = out.format === 'table' && stepOfError(view.result) !== undefined;
+  out.result(showRun(out, isOfStep ? { ...view, result: withoutCause(view.result) } : view));
   await noteKeptKeys(context, options.plan);
-  // The result lists the expectations and the error that ended the run, so warnings are only for a result that is redirected or in another format.
+  // The result lists the expectations, and an error that belongs to no step, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
   if (!isListed) for (const warning of runWarnings(view.result, out.format === 'table' || out.format === 'md')) out.warn(warning);
   // The result has the cause of a diagnosis, but not its next step.
-  if (error !== null && (error.isDiagnosed || !(isListed && view.result.verdict === 'failed'))) out.failure(error);
+  if (error !== null && (isOfStep || error.isDiagnosed || !(isListed && view.result.verdict === 'failed'))) out.failure(error);
   // Writes may have failed, or the leader may have ended during the last load, without an error that has ended the run.
   const mayBeBroken = error === null && (view.result.verdict === 'failed' || remarks.length > 0);
   if (mayBeBroken && context.usedCluster !== null && !context.signal.aborted) await noteFailingWrites(context, context.usedCluster);

@@ -19,7 +19,7 @@ export function explainSteps(result: RunResult): readonly string[] {
 function explainFailedSteps({ steps }: RunResult): string | null {
   const failed = steps.filter((step) => step.status === 'failed' && step.detail !== INTERRUPTED);
   if (failed.length === 0) return null;
-  const descriptions = failed.slice(0, MAX_LISTED).map((step) => `${step.step} (${step.detail || 'no details'})`);
+  const descriptions = failed.slice(0, MAX_LISTED).map((step) => (step.detail === '' ? step.step : `${step.step} (${step.detail})`));
   return `${failed.length === 1 ? 'A step' : `${failed.length} steps`} failed: ${list(descriptions)}.`;
 }
 

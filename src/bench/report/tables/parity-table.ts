@@ -80,7 +80,15 @@ interface ParityLayout {
   readonly remarks: readonly string[];
 }
 
-function tableOfLoads(run: Run, loads: readonly Load[], { isByFollower, remarks }: ParityLayout): TitledTable | null {
+/** Returns true if the load has no trace, and kvctl skipped the reading of its replicas, because a fault of the leader followed. */
+function wasNotRead({ lastRow: { parity_method: method } }: Load): boolean {
+  return method?.source === 'read' && method.read_after_ms === null && method.waited_ms === undefined;
+}
+
+function tableOfLoads(run: Run, all: readonly Load[], { isByFollower, remarks: given }: ParityLayout): TitledTable | null {
+  const { unread = [], loads = [] } = Object.groupBy(all, (load) => (wasNotRead(load) && !load.ended_without_leader ? 'unread' : 'loads'));
+  const notRead = `Not compared, because a fault of the leader followed at once: ${list(unread.map(({ name }) => name))}.`;
+  const remarks = unread.length === 0 ? given : [...given, notRead];
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
   // The replicas of an existing database are compared by their replication positions, not by their data.
   const isByPosition = run.database !== undefined;

@@ -18,6 +18,7 @@ import type {
   StaleReads,
   StepResult,
 } from '../../analysis/schemas/result-schema.ts';
+import { stepOfError } from '../../analysis/verdict/failed-step.ts';
 import { describeGot } from '../../analysis/verdict/run-verdict.ts';
 import { marksInOrder } from '../charts/time-marks.ts';
 import { type Block, tableBlock } from '../document.ts';
@@ -85,6 +86,7 @@ export function remarkOn({ step, contradiction }: StepResult, { expectations }: 
 /** Returns the steps that began, with their responses; null if there is none. */
 export function responsesTable(result: RunResult): TitledTable | null {
   const shown = result.steps.filter(({ status }) => status !== 'skipped');
+  const ofError = stepOfError(result);
   const columns: readonly ColumnDefinition<StepResult>[] = [
     { heading: 'step', value: ({ step }) => step },
     { heading: 'what', value: ({ title }) => shortened(title, MAX_TITLE - 1) },
@@ -92,7 +94,9 @@ export function responsesTable(result: RunResult): TitledTable | null {
       heading: 'response',
       isBrief: true,
       isWrapped: true,
-      value: (step) => responseText(step) + remarkOn(step, result) || null,
+      // The headline or the error has the cause that ended the run.
+      value: (step) =>
+        (step === ofError ? '' : responseText(step) + remarkOn(step, result)) || (step.status === 'failed' ? 'failed' : null),
       isBad: ({ status }) => status === 'failed',
     },
   ];
