@@ -166,7 +166,7 @@ const ACTIONS = {
     .union([nodes, promotion])
     .describe('Makes a node the leader. Fails if an acknowledged write could be lost, unless it is forced.'),
   restart: nodes.describe(
-    'Restarts nodes with their data, and waits until they have caught up. If it restarts both ends of a cut, it does not wait for a `heal`.',
+    'Restarts nodes with their data, and waits until they have caught up. If it restarts both ends of a cut, it does not wait for a `heal`. As a step, it does not wait for a leader that is down or paused, unless another node can be elected.',
   ),
   partition: groups.describe(
     'Cuts links. `[[n2, n3]]` is one group, which is cut off from the other nodes. `[n2, n3]` is two groups, which are cut off only from each other. Clients still reach all nodes.',

@@ -21,6 +21,7 @@ import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { mayElectLeader, refineNextSteps } from '../inspect/advice.ts';
+import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { notRunningError } from '../inspect/liveness.ts';
 import { DEFAULT_WAIT_MS } from '../lifecycle/options.ts';
 import { type RestartOptions, restart } from '../lifecycle/restart.ts';
@@ -54,6 +55,8 @@ export interface ActionResult {
   /** Why a promotion was refused. */
   readonly refusal?: KvctlError;
 }
+
+type StartOutcome = 'ready again' | 'started without a leader';
 
 interface PromotionAttempt extends Pick<ActionResult, 'refusal'> {
   /** Names the new leader. Absent if the leader is the same as before. */
@@ -150,8 +153,7 @@ export class FaultInjector {
       case 'restart': {
         const beganMs = awakeNow();
         const previous = this.#cluster.leader.id;
-        await this.#restart(nodes);
-        const outcome = this.#isLeaderAwaitingHeal ? 'started without a leader' : 'ready again';
+        const outcome = await this.#restart(nodes, action.mayLackLeader ?? false);
         const ready = `${nodes.join(', ')} ${outcome} after ${Math.round(awakeNow() - beganMs)} ms`;
         return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
@@ -236,40 +238,58 @@ export class FaultInjector {
     return outcomes;
   }
 
-  async #restart(ids: readonly string[]): Promise<void> {
+  async #restart(ids: readonly string[], mayLackLeader: boolean): Promise<StartOutcome> {
     for (const id of ids) this.#unresponsive.set(id, 'killed');
     if (ids.includes(this.#cluster.leader.id)) this.#isLeaderAwaitingHeal = false;
     const waiting = new AbortController();
     const forwarding = this.#forwardNetworkChanges(this.#addresses(ids), waiting.signal);
+    let outcome: StartOutcome;
     try {
-      await this.#startAndWait(ids);
+      outcome = await this.#startAndWait(ids, mayLackLeader);
     } finally {
       waiting.abort();
       await forwarding;
     }
     for (const id of ids) this.#failedDisks.delete(id);
     await this.#reapplySettings(ids);
+    return outcome;
   }
 
-  async #startAndWait(ids: readonly string[]): Promise<void> {
+  async #startAndWait(ids: readonly string[], mayLackLeader: boolean): Promise<StartOutcome> {
     // `entry` is the program that the nodes run instead of kvctl's own node, if any. The servers of a database do not use it.
-    const { store, entry, waitTimeoutMs } = this.#cluster;
+    const { store, entry, waitTimeoutMs, leader } = this.#cluster;
+    const staysAway = mayLackLeader && !ids.includes(leader.id) && this.unavailable.has(leader.id);
+    const isLeaderless = staysAway && !this.#mayElectWith(ids);
     try {
-      const mayNeedBaseBackup = traitsOf(store).copiesOldLeader;
+      const mayNeedBaseBackup = traitsOf(store).copiesOldLeader && !isLeaderless;
       if (mayNeedBaseBackup) await this.#restartWithReseed(ids);
-      else await this.#restartWithTable(ids, { entry, waitTimeoutMs });
+      else await this.#restartWithTable(ids, { entry, waitTimeoutMs, isLeaderless });
     } catch (error) {
-      if (!(error instanceof KvctlError) || error.code !== 'not_ready') throw error;
+      if (!(error instanceof KvctlError) || error.code !== 'not_ready' || isLeaderless) throw error;
       // The experiment has asked for the partition that leaves these nodes without a leader.
       this.#isLeaderAwaitingHeal = error.detail.is_partitioned === true;
-      if (this.#isLeaderAwaitingHeal) return;
+      // Even a majority can report that it cannot elect a leader, because that could lose writes.
+      if (this.#isLeaderAwaitingHeal || (staysAway && error.detail.is_leaderless === true)) return 'started without a leader';
       // The nodes run, but a concurrent fault has killed or replaced the leader. They are ready when they follow the next one.
       if (ids.includes(this.#cluster.leader.id)) await this.#leadership.ensureLeader();
       if (!(await this.#waitUntilFollowing(ids))) throw error;
     }
+    return isLeaderless ? 'started without a leader' : 'ready again';
   }
 
-  async #restartWithTable(ids: readonly string[], options: Pick<RestartOptions, 'entry' | 'waitTimeoutMs'>): Promise<void> {
+  /** Returns true if the cluster elects its leaders, and has a majority for that once these nodes run. */
+  #mayElectWith(ids: readonly string[]): boolean {
+    const { name, nodes, store } = this.#cluster;
+    const elects = traitsOf(store).successor === 'elected' || failoverMsOf(loadState(name)) > 0;
+    const running = nodes.map(({ id }) => id).filter((id) => ids.includes(id) || !this.unavailable.has(id));
+    const reachedBy = (id: string): number => running.filter((other) => !this.#settings.isCut(id, other)).length;
+    return elects && running.some((id) => reachedBy(id) >= majorityOf(nodes.length));
+  }
+
+  async #restartWithTable(
+    ids: readonly string[],
+    options: Pick<RestartOptions, 'entry' | 'waitTimeoutMs' | 'isLeaderless'>,
+  ): Promise<void> {
     const network = () => this.#settings.current;
     await restart(this.#cluster.name, ids, { ...options, force: true, awaitsLaterStarts: true, signal: this.#signal, network });
   }

@@ -130,6 +130,27 @@ export async function waitUntilReady(initial: ReadinessOptions): Promise<string>
   }
 }
 
+/** Waits only until the wanted nodes respond, for a cluster that has no leader. Throws as `waitUntilReady` does. */
+export async function waitUntilResponding(options: ReadinessOptions): Promise<void> {
+  const { state, wanted, timeoutMs, signal } = options;
+  const client = new KvClient({ timeoutMs: SLOW_STATUS_TIMEOUT_MS });
+  const pids = new Map(state.nodes.map(({ id, pid }) => [id, pid]));
+  let silent = state.nodes.filter(({ id }) => wanted.includes(id));
+  const haveResponded = async (): Promise<boolean> => {
+    await throwIfEnded(options, pids);
+    // A member of a database that elects its leader serves no client until it has joined a majority.
+    if (traitsOf(state.spec.store).successor === 'elected') silent = [];
+    const statuses = await fetchStatuses(client, silent);
+    silent = silent.filter(({ id }) => !statuses.some(({ node }) => node === id));
+    return silent.length === 0;
+  };
+  await until(haveResponded, { withinMs: timeoutMs, everyMs: POLL_MS, signal });
+  if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted while waiting for the nodes');
+  const [first] = silent;
+  if (first !== undefined)
+    throw await notReadyError(options, first.id, `expected ${first.id} to respond within ${timeoutMs / 1000} s (--wait-timeout)`, null);
+}
+
 /** What the nodes reported at one moment. */
 interface ReadinessSnapshot {
   readonly leader: NodeStatus | null;

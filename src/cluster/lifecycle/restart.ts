@@ -26,6 +26,7 @@ import { loadState, writeState } from '../state/state-file.ts';
 import { requireNoneStays } from './change-protocol.ts';
 import { withoutStarting } from './cut-off-nodes.ts';
 import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts';
+import { waitUntilResponding } from './readiness.ts';
 import {
   deadlineOf,
   exportNewCopies,
@@ -52,6 +53,8 @@ export interface RestartOptions extends LaunchOptions {
    * other node has.
    */
   readonly force?: boolean;
+  /** True if the caller knows that no node can lead. The restart then waits only until the nodes respond. */
+  readonly isLeaderless?: boolean;
   /** Called with the node that leads when the nodes are ready. */
   readonly onLeader?: (id: string) => void;
 }
@@ -85,6 +88,11 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     waitForOtherCommands: () => whileLocked(async () => undefined),
     sendMissedTable: () => sendMissedTable(currentState(), options),
   };
+  if (options.isLeaderless) {
+    await waitUntilResponding({ ...started, timeoutMs: options.waitTimeoutMs ?? DEFAULT_WAIT_MS, signal: options.signal });
+    await exportUnderLock();
+    return restartedNodes;
+  }
   let leader: string;
   try {
     leader = await untilReady(started, options, withoutLock);

@@ -9,7 +9,9 @@ import { type Distribution, formatDistribution } from '../../lib/distribution.ts
 export type Action =
   | { readonly kind: 'quorum'; readonly quorum: number; readonly isForced?: boolean }
   | { readonly kind: 'network'; readonly change: NetworkChange }
-  | { readonly kind: 'kill' | 'pause' | 'resume' | 'restart'; readonly nodes: string }
+  | { readonly kind: 'kill' | 'pause' | 'resume'; readonly nodes: string }
+  /** With `mayLackLeader`, it does not wait for a leader if the last one is down or paused, and no election is possible. */
+  | { readonly kind: 'restart'; readonly nodes: string; readonly mayLackLeader?: boolean }
   /** `isForced` promotes even if acknowledged writes may be lost. `isAlone` also forces, and uses only the node's own data. */
   | { readonly kind: 'promote'; readonly nodes: string; readonly isForced?: boolean; readonly isAlone?: boolean }
   /** Links between nodes of different groups. A single group is cut from all other nodes; without groups (heal) all links are meant. */
