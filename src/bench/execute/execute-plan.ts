@@ -1,7 +1,7 @@
 /**
  * Carries out a plan: runs its steps one after the other on a testbed, and closes it.
  *
- * The raw data of a step are handed out before the next step begins, so that a run that ends early loses nothing that was measured.
+ * The raw data of a step are handed out before the next measurement begins, so that a run that ends early loses nothing that was measured.
  * However the steps end, also by Ctrl-C or an error, the testbed is closed and the results so far are returned.
  */
 
@@ -30,6 +30,11 @@ export interface Testbed {
   prepare(run: PlanRun): Promise<void>;
   /** Carries out a step. Returns null if it was interrupted. */
   execute(step: Step, run: PlanRun): Promise<StepOutcome | null>;
+  /**
+   * Records what the steps so far have postponed. Returns false if it is postponed further, because `next` must begin at once.
+   * @param next null if no step follows
+   */
+  catchUp?(next: Step | null, run: PlanRun): Promise<boolean>;
   /** Makes the final checks after the last step, except after Ctrl-C. `hasFailed` is true if an error ended the steps. */
   finish?(run: PlanRun, hasFailed: boolean): Promise<void>;
   /** Returns true for a step that sends no request, and therefore takes place after Ctrl-C, too. */
@@ -103,7 +108,7 @@ export type ExperimentEvent =
 
 export interface ExecuteOptions extends Pick<PlanRun, 'signal' | 'folder'>, Partial<Pick<PlanRun, 'keepLogs'>> {
   readonly onEvent?: (event: ExperimentEvent) => void;
-  /** Called with the raw data of a step, and the results so far, before the next step begins. */
+  /** Called with the raw data of a step, and the results so far, before the next measurement begins. */
   readonly keep?: (data: StepData, resultSoFar: RunResult) => Promise<void>;
 }
 
@@ -150,6 +155,8 @@ class Execution {
   #endedMs: Ms | null = null;
   /** Null before the first step. */
   #currentStep: string | null = null;
+  /** The steps that have ended, and whose results the observer has not got yet. */
+  readonly #unannounced: { readonly step: Step; readonly text: string }[] = [];
 
   constructor(plan: ExperimentPlan, testbed: Testbed, { signal, folder, onEvent, keep, keepLogs }: ExecuteOptions) {
     this.#testbed = testbed;
@@ -195,11 +202,18 @@ class Execution {
     const { plan, signal, nowMs } = this.#run;
     try {
       for (const step of plan.steps) {
+        await this.#catchUp(step);
         if (!signal.aborted || this.#testbed.isComputed?.(step)) await this.#runStep(step);
       }
     } finally {
       this.#endedMs = nowMs();
+      await this.#catchUp(null);
     }
+  }
+
+  async #catchUp(next: Step | null): Promise<void> {
+    if ((await this.#testbed.catchUp?.(next, this.#run)) === false) return;
+    for (const ended of this.#unannounced.splice(0)) this.#onEvent?.({ kind: 'finished', ...ended, result: this.result() });
   }
 
   async #runStep(step: Step): Promise<void> {
@@ -212,7 +226,7 @@ class Execution {
       const outcome = await this.#testbed.execute(step, this.#run);
       if (outcome === null || signal.aborted) return recordEnd('failed', INTERRUPTED);
       recordEnd(outcome.isMet ? 'done' : 'failed', outcome.detail);
-      this.#onEvent?.({ kind: 'finished', step, text: outcome.detail, result: this.result() });
+      this.#unannounced.push({ step, text: outcome.detail });
     } catch (thrown) {
       const explained = await this.#explain(thrown);
       const error = explained instanceof KvctlError ? adaptToTemporaryCluster(this.#run, explained) : explained;

@@ -79,17 +79,18 @@ export class Marks {
   }
 
   /**
-   * Returns all marks in the order in which they began. Faults that still last end at `nowMs`. Nodes whose faults began and ended
+   * Returns the marks up to `nowMs` in the order in which they began. Faults that still last then end at `nowMs`. Nodes whose faults began and ended
    * together share a mark.
    */
   list(nowMs: Ms): Mark[] {
     const merged = new Map<string, Mark>();
-    for (const { kind, text, operands, node, atMs, untilMs } of this.#faults) {
+    for (const { kind, text, operands, node, atMs, untilMs: endMs } of this.#faults) {
+      const untilMs = Math.min(endMs ?? nowMs, nowMs);
       const key = `${kind} ${text} ${atMs} ${untilMs}`;
       const nodes = [...(merged.get(key)?.nodes ?? []), node];
-      merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs ?? nowMs });
+      merged.set(key, { kind, text, nodes, ...operands, at_ms: atMs, until_ms: untilMs });
     }
-    return [...this.#instantMarks, ...merged.values()].sort((a, b) => a.at_ms - b.at_ms);
+    return [...this.#instantMarks, ...merged.values()].filter(({ at_ms: atMs }) => atMs <= nowMs).sort((a, b) => a.at_ms - b.at_ms);
   }
 }
 

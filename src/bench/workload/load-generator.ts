@@ -82,6 +82,9 @@ interface LoadHooks {
 export interface LoadOutcome {
   /** The samples in the order in which the requests ended. */
   readonly samples: readonly Sample[];
+  /** The number of writes among them, and of those that were acknowledged. */
+  readonly endedWrites: number;
+  readonly acknowledged: number;
   /** The fraction of the time, from 0 to 1, in which the event loop of this process was busy, without polling for the next due time. */
   readonly busy: number;
   /** The longest stall of this process: the largest amount by which a periodic timer fired late. */
@@ -146,6 +149,8 @@ class LoadGenerator {
   #busyWaitMs = 0;
   #dropped = 0;
   #endedWrites = 0;
+  #acknowledged = 0;
+  #elapsedMs = 0;
   #sent = 0;
   #reads = 0;
   #isAtLimit = false;
@@ -179,11 +184,11 @@ class LoadGenerator {
     await (this.#spec.rate === null ? this.#closedLoop() : this.#openLoop());
     const { active, idle } = performance.eventLoopUtilization(before);
     const longestStallMs = endStallMeasurement();
-    const elapsedMs = this.#samples.reduce((last, { endMs }) => Math.max(last, endMs), 0);
     const busy = active + idle === 0 ? 0 : Math.max(0, active - this.#busyWaitMs) / (active + idle);
     if (this.#isAtLimit) this.#spec.limit?.onReached();
     const { offeredMs } = this.#pacer;
-    return { samples: this.#samples, busy, longestStallMs, elapsedMs, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
+    const counted = { elapsedMs: this.#elapsedMs, endedWrites: this.#endedWrites, acknowledged: this.#acknowledged };
+    return { samples: this.#samples, busy, longestStallMs, ...counted, offeredMs, dropped: this.#dropped, isInterrupted: signal.aborted };
   }
 
   async #closedLoop(): Promise<void> {
@@ -296,7 +301,9 @@ class LoadGenerator {
       startMs,
       endMs: response.endMs - this.#originMs,
     });
+    this.#elapsedMs = Math.max(this.#elapsedMs, response.endMs - this.#originMs);
     if (request.op === 'put') this.#endedWrites += 1;
+    if (request.op === 'put' && response.ok) this.#acknowledged += 1;
     this.#hooks.onSample?.(this.#samples.length, this.#dropped, this.#endedWrites);
     return response;
   }

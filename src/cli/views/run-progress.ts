@@ -127,7 +127,9 @@ export class RunProgress implements RunObserver {
     if (isCount && nowMs - this.#drawnMs < REDRAW_MS) return;
     this.#drawnMs = nowMs;
     const step = this.#plan?.steps.find((each) => each.step === event.step);
-    this.#detail(event.step ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing, step));
+    // The line of a load stays open until its row is recorded, and meanwhile shows the steps that follow it.
+    const stepLine = step === undefined ? undefined : this.#current?.name;
+    this.#detail(stepLine ?? (isWarmUp ? WARM_UP : OPENING), describeDoing(event.doing, step));
   }
 
   /** A terminal holds back other output until the list ends, so the running step shows the warning meanwhile. */

@@ -7,6 +7,7 @@ import type { RunResult } from '../../../src/bench/analysis/schemas/result-schem
 import { runHere } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
 import { homeOfTest } from '../home-per-test.ts';
+import { expectRestartWithoutLeader } from '../restart-without-leader.ts';
 import { expectSafeQuorum } from '../safe-quorum.ts';
 
 async function run(home: Home, scenario: object, ...options: string[]) {
@@ -101,4 +102,23 @@ test('each row of a sweep of `down` has its quorum and its followers, also witho
     ['n4', 2, 0],
     ['n4', 1, 0],
   ]);
+});
+
+test.for(['kill', 'pause'])('after a %s of the leader, a follower starts without one, and a promotion has its majority', (fault) =>
+  expectRestartWithoutLeader({}, [{ [fault]: 'n1' }], [{ promote: 'n2' }]),
+);
+
+test('with failover, a restart waits for a leader only once a majority can elect one', () =>
+  expectRestartWithoutLeader({ failover: '1s' }, [{ kill: 'n1,n2' }], [{ restart: 'n2' }]));
+
+test('the cause of a failed step is given once: in the error, and in the headline of the stored run', async () => {
+  const home = homeOfTest();
+  const steps = [{ kill: 'n1,n3' }, { load: { writes: 1 } }];
+  writeFileSync(join(home.path, 's.yaml'), JSON.stringify({ name: 's', cluster: { followers: 2, delay: 0 }, steps }));
+  const timesIn = (text: string): number => text.replace(/\s+/g, ' ').split('the leader n1 is down').length - 1;
+  const { stdout, stderr } = await home.kvctl('run s.yaml --initial-warmup 0 --no-report --out run'.split(' '));
+  expect([timesIn(stdout), timesIn(stderr)]).toEqual([0, 1]);
+  expect(stdout).toContain('A step failed: load.');
+  const { answer }: RunResult = JSON.parse(readFileSync(join(home.path, 'run/summary.json'), 'utf8'));
+  expect(timesIn(answer?.sentence ?? '')).toBe(1);
 });

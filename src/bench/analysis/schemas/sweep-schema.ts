@@ -153,7 +153,7 @@ const row = requests.extend({
     .object({
       /** `trace`: computed from the acknowledgements in the leader's trace; `read`: the replicas were read after the load. */
       source: z.enum(['trace', 'read']),
-      /** Time from the last acknowledgement to the end of the first reading of the replicas; null for `trace`. */
+      /** Time from the last acknowledgement to the end of the first reading of the replicas; null for `trace`, and if it was skipped. */
       read_after_ms: numberOrNull,
       /** Time from the last acknowledgement to the end of the final comparison, which always reads the replicas. Absent if the row has none. */
       waited_ms: number.optional(),

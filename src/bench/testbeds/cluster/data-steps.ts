@@ -33,11 +33,15 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const isDone = (answer: DataResponse) => meets(answer, step.expect) || context.signal.aborted;
   const sentMs = context.nowMs();
   const answer = await pollFor(() => sendRequest(client, step, node), isDone, { withinMs: step.withinMs, everyMs: POLL_MS });
-  if (step.kind === 'get') await noteRead(context, step, answer);
-  else noteWrite(context, step, answer, { node: node.id, sentMs });
   const isMet = meets(answer, step.expect);
   const got = describeResponse(answer);
-  context.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
+  // A later step can change the quorum before the write is entered.
+  const quorum = step.quorum ?? context.control.settings.quorum;
+  await context.backlog.inTurn(context, async (then) => {
+    if (step.kind === 'get') await noteRead(then, step, answer);
+    else noteWrite(then, step, answer, { node: node.id, sentMs, quorum });
+    then.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
+  });
   return { isMet, detail: got };
 }
 
@@ -46,11 +50,11 @@ async function noteRead(context: StepContext, step: DataStep, answer: DataRespon
   else if (answer.code === 'key_not_found') await context.audit.judgeRead(context, step, null);
 }
 
-function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, sent: Pick<StepWrite, 'node' | 'sentMs'>): void {
-  const { audit, control } = context;
+function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, sent: Pick<StepWrite, 'node' | 'sentMs' | 'quorum'>): void {
+  const { audit } = context;
   const { key } = step;
   const kind = step.kind === 'del' ? 'delete' : 'put';
-  if (answer.ok) audit.addWrite(context, { ...sent, key, kind, version: answer.version, quorum: step.quorum ?? control.settings.quorum });
+  if (answer.ok) audit.addWrite(context, { ...sent, key, kind, version: answer.version });
   else if (answer.committed !== null) audit.addWrite(context, { ...sent, ...answer.committed, key, kind, quorum: 0 });
   // A delete that failed may still have removed the key. The audit records it, so that it does not take that for a lost write.
   else if (kind === 'delete') audit.addFailedDelete(context, key);
@@ -113,7 +117,7 @@ const STATUS_TIMEOUT_MS = 1_000;
 const NO_LEADER_METRICS: WaitMetrics = { lag_records: null, lag_ms: null, up: null, streaming: null, waiting_writes: null, leader: 'none' };
 
 export async function runWaitStep(context: StepContext, step: WaitStep): Promise<StepOutcome> {
-  const { signal, recorder } = context;
+  const { signal, backlog } = context;
   const { until: threshold, withinMs } = step;
   if (threshold === null) {
     await sleep(withinMs, signal);
@@ -124,7 +128,7 @@ export async function runWaitStep(context: StepContext, step: WaitStep): Promise
   const judged = async () => judge(threshold, lookupOf(WAIT_METRICS, await readWaitMetrics(context, client, step.nodes)));
   const { got, isMet } = await pollFor(judged, (seen) => seen.isMet || signal.aborted, { withinMs, everyMs: POLL_MS });
   const tookMs = Math.round(performance.now() - beganMs);
-  recorder.recordExpectation(step.step, threshold.text, got, isMet);
+  await backlog.inTurn(context, ({ recorder }) => recorder.recordExpectation(step.step, threshold.text, got, isMet));
   return { isMet, detail: isMet ? `after ${tookMs} ms` : `still ${got ?? 'unknown'} after ${tookMs} ms` };
 }
 

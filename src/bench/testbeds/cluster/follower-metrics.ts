@@ -13,7 +13,7 @@ import { type AcknowledgedWrite, ReadJudge } from '../../analysis/followers/stal
 import { eventTimes } from '../../analysis/timeline.ts';
 import type { LagObserver } from './lag-observer.ts';
 import type { StepContext } from './step-context.ts';
-import type { TimedLoad } from './timed-load.ts';
+import { activeMsOf, type TimedLoad } from './timed-load.ts';
 
 interface ObservedLoad {
   readonly load: TimedLoad;
@@ -38,7 +38,7 @@ export function measureFollowers({ cluster, recorder, nowMs }: StepContext, obse
   const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
   // Events, such as a kill, divide the load into phases. `thinLag` drops samples of a long load, and keeps the peak of each phase.
   const startsMs = eventTimes(recorder.marks.list(nowMs()), load.beganMs);
-  const polls = observer.polls(load.activeMs);
+  const polls = observer.polls(activeMsOf(load));
   const pollMs = Math.max(observer.longestIntervalMs, Math.round(unobservedMs ?? 0));
   const coversLoad = traced.coversLoad && unobservedMs === null;
   const lag = provenLag({ polls, pollMs, missedByReads: reads.missed, traced: { ...traced, coversLoad }, writes, startsMs });

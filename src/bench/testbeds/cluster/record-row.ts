@@ -23,7 +23,7 @@ import { lateFaultCaveats } from './late-actions.ts';
 import type { RowParity } from './row-parity.ts';
 import { type RowSettings, settingsFor } from './row-settings.ts';
 import type { StateAfter } from './row-state.ts';
-import { isBeyondModel, type StepContext } from './step-context.ts';
+import type { StepContext } from './step-context.ts';
 import type { ChangedSettings, TimedLoad } from './timed-load.ts';
 
 /** Everything that was observed for a load. */
@@ -36,6 +36,8 @@ export interface LoadObservations {
   readonly hasNewLeader: boolean;
   /** True if the trace was read while writes were still on their way, so that it lacks the slowest acknowledgements. */
   readonly wasCutShort: boolean;
+  /** True with simulated loss or a slow disk, which the model of the latency leaves out. */
+  readonly isBeyondModel: boolean;
   readonly load: TimedLoad;
   /** The requests of the warm-up and of the load. */
   readonly samples: readonly Sample[];
@@ -161,7 +163,7 @@ function segmentInput(step: MeasureStep, { load, after }: LoadObservations, segm
 
 /** Returns the input of `summarizeRow` that the whole load and its segments share. */
 function commonInput(context: StepContext, step: MeasureStep, observed: LoadObservations) {
-  const { settings, leaders, hasNewLeader, wasCutShort, load, after, parity } = observed;
+  const { leaders, hasNewLeader, wasCutShort, isBeyondModel, load, after, parity } = observed;
   return {
     wasCutShort,
     readShare: step.load.readShare,
@@ -172,11 +174,11 @@ function commonInput(context: StepContext, step: MeasureStep, observed: LoadObse
     locksRows: traitsOf(context.cluster.store).locksRows,
     parityAtLastAck: parity.totals,
     // The number of followers that responded to kvctl, but were partitioned from the leader.
-    cutOff: parity.atLastAck.filter(({ node, status }) => status !== 'unreachable' && after.partitioned.includes(node)).length,
+    cutOff: parity.reached.filter((node) => after.partitioned.includes(node)).length,
     parityMethod: parity.method,
     settleMs: parity.settleMs,
     reachableSettleMs: parity.reachableSettleMs,
-    isBeyondModel: isBeyondModel(context, settings),
+    isBeyondModel,
     generatorBusy: load.busy,
     hasNewLeader,
     leaders: step.during.length > 0 || hasNewLeader ? [...leaders] : undefined,

@@ -32,6 +32,8 @@ export interface ReplicaReading {
   readonly rows: readonly ParityRow[];
   /** True if the leader could not be read. The only row is then its own. */
   readonly isWithoutLeader: boolean;
+  /** Present if the replicas were not read. The rows then show only which nodes a fault has made unavailable. */
+  readonly isSkipped?: true;
   readonly beganMs: Ms;
   readonly endedMs: Ms;
 }
@@ -42,7 +44,10 @@ export interface FinalReading extends Pick<ReplicaReading, 'rows' | 'endedMs'> {
 }
 
 export interface RowParity {
+  /** Empty if neither the trace nor a reading shows that moment. `totals` then counts the followers that are up as `unknown`. */
   readonly atLastAck: readonly ParityRow[];
+  /** The followers that kvctl had no reason to count as unreachable. */
+  readonly reached: readonly string[];
   /** Empty, and its time null, if the row has no final comparison. */
   readonly settled: readonly ParityRow[];
   readonly comparedAtMs: { readonly atLastAck: Ms; readonly settled: Ms | null };
@@ -67,16 +72,15 @@ export async function readReplicas({ cluster, control, signal, nowMs }: StepCont
 }
 
 /**
- * Stands in for the first reading if the next step must begin at once. The trace then supplies the state of each follower that is up, and
- * only a load that it does not cover needs the reading.
+ * Stands in for the first reading if the next step must begin at once. The trace then supplies the state of each follower that is up.
+ * Without a trace, that state stays unknown.
  */
-export async function readUnlessTraced(context: StepContext, load: TimedLoad, trace: readonly WriteTrace[]): Promise<ReplicaReading> {
-  const { cluster, control, nowMs } = context;
-  if (parityFromTrace(load.samples, trace) === null) return readReplicas(context);
-  const rows = cluster.followers.map(({ id, url }) => {
-    return control.faults.unavailable.has(id) ? unreachableRow(id, url) : unknownRow(id, url, 'the trace lacks this follower');
+export function skipReading({ cluster: { leader, followers }, control: { faults }, nowMs }: StepContext): ReplicaReading {
+  const isWithoutLeader = faults.unavailable.has(leader.id);
+  const rows = (isWithoutLeader ? [leader] : followers).map(({ id, url }) => {
+    return faults.unavailable.has(id) ? unreachableRow(id, url) : unknownRow(id, url, 'not read, because the next step began at once');
   });
-  return { rows, isWithoutLeader: false, beganMs: nowMs(), endedMs: nowMs() };
+  return { rows, isWithoutLeader, isSkipped: true, beganMs: nowMs(), endedMs: nowMs() };
 }
 
 export async function readWhenInSync({ cluster, control, signal, progress, nowMs }: StepContext, withinMs: Ms): Promise<FinalReading> {
@@ -121,7 +125,7 @@ export function rowParity(context: StepContext, evidence: ParityEvidence): RowPa
   const observedSettleMs = final?.inSyncMs == null ? null : Math.max(0, final.inSyncMs - lastResponseOf(load));
   const method: RowParity['method'] = {
     source: traced === null ? 'read' : 'trace',
-    read_after_ms: traced === null ? first.endedMs - lastAckMs : null,
+    read_after_ms: traced === null && !first.isSkipped ? first.endedMs - lastAckMs : null,
     ...(final !== null && { waited_ms: final.endedMs - lastAckMs }),
   };
   // The trace has the exact time until the followers were in sync, unless it lacks an acknowledgement (`inSyncAfterMs` is null). The
@@ -129,8 +133,10 @@ export function rowParity(context: StepContext, evidence: ParityEvidence): RowPa
   const isSettleBound = traced?.inSyncAfterMs === null && observedSettleMs !== null;
   // If the leader did not respond, there is only its row, and all followers count as unreachable.
   const responding = totals.match + totals.lag + totals.mismatch + (totals.unknown ?? 0);
+  const isUnobserved = traced === null && first.isSkipped && !first.isWithoutLeader;
   return {
-    atLastAck,
+    atLastAck: isUnobserved ? [] : atLastAck,
+    reached: atLastAck.filter(({ status }) => status !== 'unreachable').map(({ node }) => node),
     settled: final?.rows ?? [],
     comparedAtMs: { atLastAck: traced === null ? first.beganMs : lastAckMs, settled: final?.endedMs ?? null },
     totals: { ...totals, unreachable: context.cluster.followers.length - responding },

@@ -35,19 +35,11 @@ export interface RowSettings {
  * `injected` names these nodes, and in a running one their processes show it.
  */
 export async function readRowSettings(cluster: ExperimentCluster, injected: ReadonlySet<string> = new Set()): Promise<RowSettings> {
-  const { client, leader, found } = cluster;
-  const down = found === undefined ? injected : new Set(await findSilentNodes(found));
-  const [{ engine, fsync }, network, { write_quorum: quorum }, { replicas }] = await Promise.all([
+  const { client, leader } = cluster;
+  const [{ engine, fsync }, { quorum, network, down, links, delays, up }] = await Promise.all([
     client.status(leader.url),
-    client.network(leader.url),
-    client.quorum(leader.url),
-    client.replicaStatus(leader.url),
+    readReplication(cluster, injected),
   ]);
-  const links = [...decodeLinks(network.nodes)];
-  const delays = new Map(links.map(([id, { delay }]) => [id, delay]));
-  const isUp = (id: string) =>
-    replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
-  const up = new Map([...delays].filter(([id]) => isUp(id)));
   const losses = links.filter(([id]) => up.has(id)).map(([, { loss }]) => loss);
   const cut = cutPeers(network);
   // The leader cannot tell whether a follower behind a partition is down, so such a follower is silent only if `down` names it.
@@ -67,6 +59,22 @@ export async function readRowSettings(cluster: ExperimentCluster, injected: Read
     conditions: { down: downCondition(silent), loss: lossInForce(network.nodes), failover },
   };
   return { quorum, facts, delays, up, cut, silent };
+}
+
+/** Returns the part of the settings that can change during a row. */
+async function readReplication({ client, leader, found }: ExperimentCluster, injected: ReadonlySet<string>) {
+  const down = found === undefined ? injected : new Set(await findSilentNodes(found));
+  const [network, { write_quorum: quorum }, { replicas }] = await Promise.all([
+    client.network(leader.url),
+    client.quorum(leader.url),
+    client.replicaStatus(leader.url),
+  ]);
+  const links = [...decodeLinks(network.nodes)];
+  const delays: Delays = new Map(links.map(([id, { delay }]) => [id, delay]));
+  const isUp = (id: string) =>
+    replicas.some((replica) => replica.node === id && replica.is_up) && !network.nodes[id]?.is_partitioned && !down.has(id);
+  const up: Delays = new Map([...delays].filter(([id]) => isUp(id)));
+  return { quorum, network, down, links, delays, up };
 }
 
 /** Returns the nodes from which a partition separates the node that has reported this network. */
@@ -89,10 +97,7 @@ export async function changesSince(
   network: NetworkResponse,
   down: ReadonlySet<string>,
 ): Promise<Caveat[]> {
-  const [{ quorum: quorumNow, up: upNow }, networkNow] = await Promise.all([
-    readRowSettings(cluster, down),
-    cluster.client.network(cluster.leader.url),
-  ]);
+  const { quorum: quorumNow, up: upNow, network: networkNow } = await readReplication(cluster, down);
   const returned = [...upNow.keys()].filter((id) => !up.has(id));
   const gone = [...up.keys()].filter((id) => !upNow.has(id));
   const isSameNetwork = isDeepStrictEqual(withoutPartitions(networkNow), withoutPartitions(network));

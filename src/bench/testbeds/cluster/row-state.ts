@@ -1,18 +1,20 @@
 /** Reads the state of the cluster right before the load of a row and after it, and says what has changed in between. */
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
-import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
+import { TraceCopy } from '../../../store/client/trace-copy.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
+import { restartsNode } from '../../plan/follower-waits.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
+import type { LagObserver } from './lag-observer.ts';
 import { busyBetween, type MachineTimes, othersBusyBetween, readMachineTimes, throttlingBetween } from './machine-load.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import { FAILOVER_TIMEOUT_MS } from './prepare-row.ts';
-import { type FinalReading, type ReplicaReading, readFinally, readReplicas, readUnlessTraced } from './row-parity.ts';
+import { type FinalReading, type ReplicaReading, readFinally, readReplicas, skipReading } from './row-parity.ts';
 import { changesSince, cutPeers, type RowSettings } from './row-settings.ts';
 import { detectSlowDisk } from './slow-disk.ts';
 import type { StepContext } from './step-context.ts';
@@ -26,11 +28,13 @@ export interface StateBefore {
   readonly network: NetworkResponse;
   readonly machine: MachineTimes | null;
   readonly status: NodeStatus;
+  /** Gets the leader's trace of the writes from now on. Null for a database, which has none. */
+  readonly trace: TraceCopy | null;
 }
 
 export interface StateAfter {
-  /** The leader's trace of the writes of all clients since the load began. */
-  readonly trace: readonly WriteTrace[];
+  /** The leader's trace of the writes of all clients since the load began; null if there is none, or if the leader is gone. */
+  readonly trace: TraceCopy | null;
   /** What other clients or a failover have changed during the load. */
   readonly changes: readonly Caveat[];
   /** The followers that a partition separated from the leader when the load ended. */
@@ -47,6 +51,7 @@ interface FinishedRowLoad {
   readonly settings: RowSettings;
   readonly before: StateBefore;
   readonly load: TimedLoad;
+  readonly observer: LagObserver;
   /** The nodes that have led until the end of the load, in order. */
   readonly leaders: readonly string[];
 }
@@ -59,7 +64,8 @@ export async function reseedAndReadState(context: StepContext, settings: RowSett
   // varies.
   const network = await context.control.settings.restartSequence(plan.seed);
   const machine = readTimesIfLocal(cluster, await fetchStatuses(context, settings));
-  return { leader, network, machine, status: await client.status(leader.url) };
+  const status = await client.status(leader.url);
+  return { leader, network, machine, status, trace: traitsOf(cluster.store).hasGateway ? null : new TraceCopy(client, status.head) };
 }
 
 /**
@@ -81,25 +87,38 @@ function readTimesIfLocal({ place }: ExperimentCluster, statuses: readonly NodeS
   return isRemote || statuses.length === 0 ? null : readMachineTimes(statuses);
 }
 
-/** Compares the replicas at once, and again when they are in sync, unless the next step must begin at once. */
+/**
+ * Compares the replicas at once, and again when they are in sync. If the next step must begin at once, it makes only a single round of
+ * requests, none of which takes longer after more writes, unless only a reading of the replicas can show the parity.
+ */
 export async function readStateAfter(context: StepContext, step: MeasureStep, finished: FinishedRowLoad): Promise<StateAfter> {
   const { cluster } = context;
-  const { settings, before, load } = finished;
+  const { settings, before, load, observer } = finished;
   const partitioned = partitionedFollowers(context, step, before);
-  const readRest = () => Promise.all([fetchStatuses(context, settings), traceSince(cluster, before.status.head)]);
-  // If nothing has to be waited for, the next step begins after a single round of small requests.
-  const endsAtOnce = step.skipsWait && step.parityWithinMs === undefined && step.during.length === 0 && !traitsOf(cluster.store).hasGateway;
+  const readRest = () => Promise.all([fetchStatuses(context, settings), completeTrace(cluster, before.trace)]);
+  const endsAtOnce = step.skipsWait && step.parityWithinMs === undefined && load.done.length === step.during.length;
   const earlyRest = endsAtOnce ? readRest() : null;
+  // A gateway passes each request on to the servers of the database, some of which read all keys for it.
+  const asksNothing = step.skipsReading && before.trace === null;
+  const lastPoll = endsAtOnce ? observer.stop() : null;
+  const readStatus = async (): Promise<NodeStatus | null> => {
+    if (asksNothing) return null;
+    const [statuses = []] = (await earlyRest) ?? [];
+    return statuses.find(({ node }) => node === before.leader.id) ?? cluster.client.status(before.leader.url).catch(() => null);
+  };
+  const readFirst = async (): Promise<ReplicaReading> => {
+    if (step.skipsReading) return skipReading(context);
+    const [, trace] = (await earlyRest) ?? [];
+    const isTraced = trace?.isWhole && !restartsNode(step) && load.acknowledged > 0;
+    return isTraced ? skipReading(context) : readReplicas(context);
+  };
   // The requests are concurrent, because any wait would give the followers time to catch up before the first comparison.
-  const [status, first, changes] = await Promise.all([
-    cluster.client.status(before.leader.url).catch(() => null),
-    earlyRest?.then(([, trace]) => readUnlessTraced(context, load, trace)) ?? readReplicas(context),
-    unplannedChanges(context, step, finished),
-  ]);
+  const [status, first, changes] = await Promise.all([readStatus(), readFirst(), unplannedChanges(context, step, finished, !asksNothing)]);
   warnOfUnloggedWrites(context, step, before.status, status);
   await load.actions;
   const final = await readFinally(context, step, load, settings.delays);
-  const [statuses, trace] = await (earlyRest ?? readRest());
+  const stopping = lastPoll ?? observer.stop();
+  const [[statuses, trace]] = await Promise.all([earlyRest ?? readRest(), asksNothing ? null : stopping]);
   const machine = readTimesIfLocal(cluster, statuses);
   return {
     trace,
@@ -120,9 +139,11 @@ async function unplannedChanges(
   { cluster, control }: StepContext,
   step: MeasureStep,
   { settings, leaders, before }: FinishedRowLoad,
+  mayAsk: boolean,
 ): Promise<readonly Caveat[]> {
   if (step.during.length > 0) return [];
   if (leaders.length > 1) return [{ code: 'leader_changed', nodes: leaders.slice(1) }];
+  if (!mayAsk) return [];
   try {
     return await changesSince(cluster, settings, before.network, control.faults.unavailable);
   } catch (error) {
@@ -162,10 +183,12 @@ function warnOfUnloggedWrites(context: StepContext, { label }: MeasureStep, befo
   context.warn(`${label}: the leader's log omits ${unlogged} of the measured writes, because ${limit}`);
 }
 
-/**
- * Returns the leader's record of the delays and acknowledgements of each write after version `since`; none if the leader no longer has it.
- * It includes late acknowledgements only if the followers had time to catch up.
- */
-export async function traceSince({ client, leader }: ExperimentCluster, since: string): Promise<WriteTrace[]> {
-  return (await client.trace(leader.url, since).catch(() => [])).map(toWriteTrace);
+/** Returns null if the leader does not respond. The copy includes late acknowledgements only if the followers had time to catch up. */
+async function completeTrace({ leader }: ExperimentCluster, trace: TraceCopy | null): Promise<TraceCopy | null> {
+  return (
+    trace?.readRest(leader.url).then(
+      () => trace,
+      () => null,
+    ) ?? null
+  );
 }

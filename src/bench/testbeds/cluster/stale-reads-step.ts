@@ -6,7 +6,7 @@
  */
 
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
-import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
 import { traitsOf } from '../../../databases/traits.ts';
 import { sleepUntil } from '../../../io/clock.ts';
@@ -24,7 +24,6 @@ import { combineResponses, ReadChoice } from '../../workload/quorum-read.ts';
 import { prepareRow } from './prepare-row.ts';
 import { readWhenInSync } from './row-parity.ts';
 import { readRowSettings } from './row-settings.ts';
-import { traceSince } from './row-state.ts';
 import { isBeyondModel, type StepContext } from './step-context.ts';
 
 /** Number of writers. More of them would put so much load on the cluster that it changes the results. */
@@ -71,7 +70,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
   if (changesClusterQuorum) await control.settings.setQuorum(settingsBefore.quorum);
   const trace = isDatabase
     ? reads.map(({ version }) => constantTrace(version, quorum, settingsBefore.up))
-    : await traceSince(cluster, statusBefore.head);
+    : (await cluster.client.trace(cluster.leader.url, statusBefore.head).catch(() => [])).map(toWriteTrace);
   await context.keep({ row: step.step, trace, staleReads: reads });
   if (signal.aborted) return null;
   const points = stalePoints(step, reads, trace, isBeyondModel(context, settingsBefore));

@@ -16,6 +16,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';
+import type { Backlog } from './backlog.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { OtherClients } from './other-clients.ts';
 import type { RowSettings } from './row-settings.ts';
@@ -28,6 +29,8 @@ export interface StepContext extends PlanRun {
   readonly otherClients: OtherClients | null;
   /** Gets every acknowledged write, and finds the lost ones. */
   readonly audit: WriteAudit;
+  /** A step that may run before the last row is recorded passes its entries for the audit and the recorder through it. */
+  readonly backlog: Backlog;
 }
 
 /** How long a refused promotion is tried again. */
@@ -53,12 +56,16 @@ export async function perform(context: StepContext, action: Action, beganMs: Ms 
 
 /** Carries out the action of a step. If the step expects a promotion to succeed or to be refused, records whether it did. */
 export async function runActStep(context: StepContext, { step, action, expected }: ActStep): Promise<StepOutcome> {
-  if (expected === undefined) return { isMet: true, detail: await perform(context, action) };
+  // Nothing else acts during a step, so a restart cannot count on another action for a leader.
+  const alone = action.kind === 'restart' ? { ...action, mayLackLeader: true } : action;
+  if (expected === undefined) return { isMet: true, detail: await perform(context, alone) };
   // A promotion that is expected to be refused is tried only once.
   const retryMs = expected === 'refused' ? 0 : PROMOTION_RETRY_MS;
   const outcome = await attempt(context, action, retryMs, context.nowMs());
   const got = 'refusal' in outcome ? 'refused' : 'ok';
-  context.recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected);
+  await context.backlog.inTurn(context, ({ recorder }) =>
+    recorder.recordExpectation(step, `promotion==${expected}`, got, got === expected),
+  );
   return { isMet: got === expected, detail: 'refusal' in outcome ? `refused: ${outcome.refusal.finding}` : outcome.detail };
 }
 

@@ -10,6 +10,7 @@ import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
+import type { TraceCopy } from '../../../store/client/trace-copy.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, type TimedAction } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';
@@ -22,6 +23,9 @@ import { withObservedFaults } from './observed-faults.ts';
 import { connectToReadNodes } from './read-nodes.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { perform, type StepContext } from './step-context.ts';
+
+/** The trace is read after each so many writes. A reading takes the time of a few dozen writes. */
+const PIECE_WRITES = 2_000;
 
 export interface ChangedSettings {
   readonly settings: RowSettings;
@@ -36,8 +40,8 @@ export interface DoneAction extends TimedAction {
 
 export interface TimedLoad extends LoadOutcome {
   readonly beganMs: Ms;
-  /** `elapsedMs` without the wait for the last requests to time out. */
-  readonly activeMs: Ms;
+  /** The duration that the plan gives the load; null if a number of writes ends it. */
+  readonly plannedMs: Ms | null;
   /** The settings after each change of the quorum or the network, by the planned time of the change in the load. */
   readonly settings: ReadonlyMap<Ms, ChangedSettings>;
   /** The actions that have taken effect. The list is complete when `actions` has resolved. */
@@ -80,7 +84,7 @@ export async function runTimedLoad(
   context: StepContext,
   step: MeasureStep,
   { quorum }: RowSettings,
-  { connections, lag }: { readonly connections: LoadConnections; readonly lag: LagObserver },
+  { connections, lag, trace }: { readonly connections: LoadConnections; readonly lag: LagObserver; readonly trace: TraceCopy | null },
 ): Promise<TimedLoad> {
   const { load } = step;
   const failure = new AbortController();
@@ -121,7 +125,16 @@ export async function runTimedLoad(
     seed: context.plan.seed,
   } as const;
   let isWarned = false;
+  let nextPieceAt = PIECE_WRITES;
+  const readPiece = async (): Promise<void> => {
+    const dueAt = nextPieceAt + PIECE_WRITES;
+    nextPieceAt = Number.POSITIVE_INFINITY;
+    await trace?.readPiece(context.cluster.leader.url);
+    nextPieceAt = dueAt;
+  };
   const onSample = (ended: number, dropped: number, writes: number) => {
+    // Only a row after which the next step begins at once lacks the time to read its whole trace afterwards.
+    if (step.skipsWait && writes >= nextPieceAt) void readPiece();
     if (dropped > 0 && !isWarned) {
       isWarned = true;
       context.warn(
@@ -132,11 +145,11 @@ export async function runTimedLoad(
   };
   const outcome = await runLoadOn(connections, spec, { signal, onBegin, onSample });
   lag.observeNow();
-  return { ...outcome, beganMs, activeMs: activeMsOf(outcome, spec.durationMs), settings, done, actions };
+  return { ...outcome, beganMs, plannedMs: spec.durationMs, settings, done, actions };
 }
 
 /** Returns how long the load lasted, without the wait for its last requests to time out. */
-function activeMsOf({ samples, elapsedMs }: LoadOutcome, plannedMs: Ms | null): Ms {
+export function activeMsOf({ samples, elapsedMs, plannedMs }: TimedLoad): Ms {
   // A failed request counts only until it was sent, because the rest of its time may be the wait for a timeout.
   const lastActivityMs = samples.reduce((last, { ok, startMs, endMs }) => Math.max(last, ok ? endMs : startMs), 0);
   if (plannedMs === null) return lastActivityMs;
