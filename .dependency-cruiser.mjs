@@ -1,7 +1,7 @@
 // Which module may import which. The table is the rule: everything below it only turns its rows into rules for dependency-cruiser.
 //
-// A row names a module (a directory of src/) or a part of it (a directory within), and what it may import besides its own module. The modules are in
-// order: each imports only modules above it.
+// A row names a module (a directory of src/ or of src/extensions/) or a part of it (a directory within), and what it may import besides its own module. The modules are in
+// order: each imports only modules above it, except that no extension imports another.
 //   'store'            the whole module
 //   'store:types'      only its types (`import type`)
 //   'store/api'        one part of a module, or one file
@@ -83,6 +83,9 @@ const TABLE = {
     'lib',
   ],
   pages: ['cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
+  'extensions/pages': ['pages', 'cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
+  'extensions/programs': ['grader', 'cli', 'bench', 'cluster', 'store', 'io', 'lib'],
+  'extensions/databases': ['cli', 'bench', 'cluster', 'databases', 'store', 'io', 'lib'],
 };
 
 /** The empty prefix, with which every path begins. */
@@ -236,7 +239,11 @@ const INTERFACES = {
     'testbeds/program/',
   ],
   cli: [
+    'command-list.ts',
+    'commands/env.ts',
+    'commands/exec.ts',
     'context.ts',
+    'extension.ts',
     'exit-codes.ts',
     'open-page.ts',
     'select-cluster.ts',
@@ -246,8 +253,8 @@ const INTERFACES = {
     'options/failover.ts',
     'options/parsers.ts',
   ],
-  grader: [],
-  pages: [],
+  grader: ['command/check.ts'],
+  pages: ['dashboard/command.ts', 'playground-command.ts'],
 };
 
 /** Pure parts that need no package either: mathematics has no dependencies. */
@@ -256,7 +263,8 @@ const BARE = ['lib', 'store/core'];
 const PURE_PACKAGES = ['tinyqueue', '@exodus/bytes'];
 
 const rows = Object.keys(TABLE);
-const modules = rows.filter((row) => !row.includes('/'));
+const coreModules = rows.filter((row) => !row.includes('/'));
+const modules = [...coreModules, ...rows.filter((row) => /^extensions\/[^/]+$/.test(row))];
 
 /**
  * Returns the regular expression of the files of a module or part.
@@ -347,7 +355,7 @@ function layerRules(name) {
 export default {
   forbidden: [
     ...Object.keys(TABLE).flatMap(rulesOf),
-    ...modules.map(interfaceRule),
+    ...coreModules.map(interfaceRule),
     ...modules.flatMap(layerRules),
     {
       name: 'a-module-without-a-row',
@@ -355,6 +363,27 @@ export default {
       severity,
       from: { path: '^src/', pathNot: [...modules.map(pattern), '^src/commands[.]ts$'] },
       to: {},
+    },
+    {
+      name: 'the-core-imports-no-extension',
+      comment: 'The core imports nothing from src/extensions, not even a type: pass a value through a seam of src/cli/extension.ts',
+      severity,
+      from: { path: '^src/', pathNot: ['^src/extensions/', '^src/commands[.]ts$'] },
+      to: { path: '^src/extensions/' },
+    },
+    {
+      name: 'the-program-imports-only-the-value-of-an-extension',
+      comment: 'src/commands.ts imports only extension.ts of each extension',
+      severity,
+      from: { path: '^src/commands[.]ts$' },
+      to: { path: '^src/extensions/', pathNot: '^src/extensions/[^/]+/extension[.]ts$' },
+    },
+    {
+      name: 'no-extension-imports-another',
+      comment: 'What two extensions share belongs to the core',
+      severity,
+      from: { path: '^src/extensions/([^/]+)/' },
+      to: { path: '^src/extensions/', pathNot: '^src/extensions/$1/' },
     },
     {
       name: 'nothing-imports-the-program',

@@ -7,11 +7,11 @@ import { EXTENDED_TESTS } from './test/support/extended-tests.ts';
 import SummaryReporter from './test/support/summary-reporter.ts';
 
 // The directory of a test says what it needs, and `.slow` in its name that only `.ci/run --full` runs it. CONTRIBUTING.md has the table.
-export const END_TO_END = 'test/e2e/**';
+export const END_TO_END = 'test/**/e2e/**';
 export const SLOW = 'test/**/*.slow.test.ts';
 const PRERELEASE = 'test/prerelease/**';
 const INTEGRATION = 'test/**/*.integration.test.ts';
-const testsIn = (directory: string): string[] => [`test/e2e/${directory}/**/*.test.ts`];
+const testsIn = (directory: string): string[] => [`test/**/e2e/${directory}/**/*.test.ts`];
 
 // The projects run in two groups. The browser is in the first, because it breaks off what it loads when a network of the machine appears,
 // as those of containers do in the second. There are more workers than cores, because tests also wait for processes and timers.
@@ -35,7 +35,7 @@ export const PROJECTS = [
   },
   // A whole grading takes minutes, and several times that on a busy machine.
   { ...SECOND_GROUP, name: 'grading', include: testsIn('containers/grading'), maxConcurrency: 4, testTimeout: 900_000 },
-  { ...ON_CLUSTERS, name: 'containers', include: ['test/e2e/containers/*.test.ts'] },
+  { ...ON_CLUSTERS, name: 'containers', include: ['test/**/e2e/containers/*.test.ts'] },
   { ...ON_CLUSTERS, name: 'databases', include: testsIn('databases') },
   { ...ON_CLUSTERS, name: 'processes', include: testsIn('processes') },
 ];

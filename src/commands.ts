@@ -1,10 +1,16 @@
-/** The program: the module of each command, and `main`. Nothing imports this file, and a product is left out with its line here. */
+/** Puts the program together: the commands of the core, and the extensions. Nothing else imports an extension. */
 
 import type { CommandEntry, CommandTable } from './cli/command.ts';
 import { COMMAND_LIST, type CommandName } from './cli/command-list.ts';
+import { type Extension, withAddedCommands } from './cli/extension.ts';
 import { main as run } from './cli/main.ts';
+import { databases } from './extensions/databases/extension.ts';
+import { pages } from './extensions/pages/extension.ts';
+import { programs } from './extensions/programs/extension.ts';
 
-const MODULES: Readonly<Partial<Record<CommandName, CommandEntry['load']>>> = {
+export const EXTENSIONS: readonly Extension[] = [pages, programs, databases];
+
+const MODULES: Readonly<Record<CommandName, CommandEntry['load']>> = {
   up: () => import('./cli/commands/up.ts'),
   down: () => import('./cli/commands/down.ts'),
   restart: () => import('./cli/commands/restart.ts'),
@@ -12,8 +18,6 @@ const MODULES: Readonly<Partial<Record<CommandName, CommandEntry['load']>>> = {
   status: () => import('./cli/commands/status.ts'),
   logs: () => import('./cli/commands/logs.ts'),
   token: () => import('./cli/commands/token.ts'),
-  exec: () => import('./cli/commands/exec.ts'),
-  env: () => import('./cli/commands/env.ts'),
   promote: () => import('./cli/commands/promote.ts'),
   put: () => import('./cli/commands/put.ts'),
   get: () => import('./cli/commands/get.ts'),
@@ -27,9 +31,6 @@ const MODULES: Readonly<Partial<Record<CommandName, CommandEntry['load']>>> = {
   network: () => import('./cli/commands/network.ts'),
   report: () => import('./cli/commands/report.ts'),
   compare: () => import('./cli/commands/compare.ts'),
-  dashboard: () => import('./pages/dashboard/command.ts'),
-  playground: () => import('./pages/playground-command.ts'),
-  check: () => import('./grader/command/check.ts'),
   'check-history': () => import('./cli/commands/check-history.ts'),
   chaos: () => import('./cli/commands/chaos.ts'),
   kill: () => import('./cli/commands/kill.ts'),
@@ -41,14 +42,13 @@ const MODULES: Readonly<Partial<Record<CommandName, CommandEntry['load']>>> = {
   completion: () => import('./cli/commands/completion.ts'),
 };
 
-export const COMMANDS: CommandTable = Object.fromEntries(
-  Object.entries(COMMAND_LIST).flatMap(([name, traits]) => {
-    const load = MODULES[name as CommandName];
-    return load === undefined ? [] : [[name, { ...traits, load }]];
-  }),
+const CORE_COMMANDS: CommandTable = Object.fromEntries(
+  Object.entries(COMMAND_LIST).map(([name, traits]) => [name, { ...traits, load: MODULES[name as CommandName] }]),
 );
+
+export const COMMANDS: CommandTable = withAddedCommands(CORE_COMMANDS, EXTENSIONS);
 
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
 export function main(args: readonly string[]): Promise<number> {
-  return run(args, COMMANDS);
+  return run(args, { commands: COMMANDS, extensions: EXTENSIONS });
 }

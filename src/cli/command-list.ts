@@ -1,10 +1,14 @@
-/** The names of all commands, with their help and what main.ts needs before it loads one. src/commands.ts has their modules. */
+/** The names of the core's commands, with their help and what main.ts needs before it loads one. src/commands.ts has their modules. */
 import type { Feature } from '../io/host/types.ts';
+
+export type ShortHelp = readonly [options: string, ...examples: string[]];
 
 export interface CommandTraits {
   /** One line for the list of commands and for the command's own help. */
   readonly summary: string;
   readonly group: string;
+  /** For `-h` of a command with many options: the names of the usual ones, and the words of each example after the command. */
+  readonly shortHelp?: ShortHelp;
   /** True if the command has to put something back when it is interrupted. */
   readonly cleansUp?: boolean;
   /** True if wrong or lost data that the command found before an interrupt still give exit code 3. */
@@ -28,9 +32,9 @@ export interface CommandTraits {
 const BASICS = 'Basics';
 const CLUSTER = 'Cluster and data';
 const FAULTS = 'Faults';
-const EXPERIMENTS = 'Experiments';
-const CHECKING = 'Checking';
-const APPLICATIONS = 'Applications';
+export const EXPERIMENTS = 'Experiments';
+export const CHECKING = 'Checking';
+export const APPLICATIONS = 'Applications';
 const HELP = 'Help';
 
 const CLEANS_UP = { cleansUp: true } as const;
@@ -42,7 +46,14 @@ const ANY_PROTOCOL = { acceptsAnyProtocol: true } as const;
 const DESTRUCTIVE = { isDestructive: true } as const;
 
 export const COMMAND_LIST = {
-  up: { group: BASICS, summary: 'start a cluster: one leader and its followers', ...LOCAL, ...CLEANS_UP, ...ANY_PROTOCOL },
+  up: {
+    group: BASICS,
+    summary: 'start a cluster: one leader and its followers',
+    shortHelp: ['followers quorum delay failover target', '', '--followers 2 --quorum 1 --delay 0-200', '--target compose'],
+    ...LOCAL,
+    ...CLEANS_UP,
+    ...ANY_PROTOCOL,
+  },
   down: {
     group: BASICS,
     summary: 'stop one cluster or all; data are kept, unless --purge',
@@ -53,10 +64,32 @@ export const COMMAND_LIST = {
   },
   put: { group: BASICS, summary: 'write a key, or many from a file', ...QUICK, ...ANY_PROTOCOL },
   get: { group: BASICS, summary: 'read a key', ...QUICK, ...ANY_PROTOCOL },
-  quorum: { group: BASICS, summary: 'show or set the write quorum' },
-  bench: { group: BASICS, summary: 'measure what each write quorum costs', ...EXPERIMENT },
-  parity: { group: BASICS, summary: 'compare every replica with the leader', ...CLEANS_UP },
-  run: { group: BASICS, summary: 'run a scenario file and check its expectations', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
+  quorum: { group: BASICS, summary: 'show or set the write quorum', shortHelp: ['force', '', '5', '0'] },
+  bench: {
+    group: BASICS,
+    summary: 'measure what each write quorum costs',
+    shortHelp: [
+      'quorums delay writes concurrency keys expect',
+      '--quorums 1-5 --delay 0-400',
+      '--quorums 3 --expect "p(95) < 2000"',
+      'my-lab',
+    ],
+    ...EXPERIMENT,
+  },
+  parity: {
+    group: BASICS,
+    summary: 'compare every replica with the leader',
+    shortHelp: ['wait full', '', '--wait 20s', 'my-lab'],
+    ...CLEANS_UP,
+  },
+  run: {
+    group: BASICS,
+    summary: 'run a scenario file and check its expectations',
+    shortHelp: ['set dry-run out open', 'lab-2', 'lab-2 --dry-run', 'my.yaml --set steps.0.load.writes=20'],
+    ...LOCAL,
+    ...EXPERIMENT,
+    ...NO_CLUSTER,
+  },
 
   status: { group: CLUSTER, summary: 'show role, version and replication lag of every node', ...ANY_PROTOCOL },
   restart: {
@@ -82,23 +115,29 @@ export const COMMAND_LIST = {
 
   scenarios: { group: EXPERIMENTS, summary: 'list the scenarios that come with kvctl', ...NO_CLUSTER },
   report: { group: EXPERIMENTS, summary: 'regenerate the report of an earlier run', ...NO_CLUSTER },
-  compare: { group: EXPERIMENTS, summary: 'compare two runs: better, worse or inconclusive', ...CLEANS_UP, ...NO_CLUSTER },
-  dashboard: { group: EXPERIMENTS, summary: 'watch and control a cluster in the browser', ...CLEANS_UP },
-  playground: { group: EXPERIMENTS, summary: 'open a simulated cluster in the browser', ...CLEANS_UP, ...NO_CLUSTER },
-
-  check: { group: CHECKING, summary: 'grade an implementation of the lab assignment', feature: 'programs', ...CLEANS_UP, ...NO_CLUSTER },
-  'check-history': { group: CHECKING, summary: 'check whether a recorded history is linearizable', ...NO_CLUSTER },
-  chaos: { group: CHECKING, summary: 'inject faults under load and check consistency', ...LOCAL, ...EXPERIMENT, ...NO_CLUSTER },
-
-  exec: {
-    group: APPLICATIONS,
-    summary: 'run a command against a temporary cluster',
-    feature: 'programs',
-    ...LOCAL,
+  compare: {
+    group: EXPERIMENTS,
+    summary: 'compare two runs: better, worse or inconclusive',
+    shortHelp: ['expect min-change', 'before after', 'before after --expect "p(95) < 10%"', 'my-lab kvctl'],
     ...CLEANS_UP,
     ...NO_CLUSTER,
   },
-  env: { group: APPLICATIONS, summary: 'print connection strings for an application', isEvaluated: true, ...LOCAL },
+
+  'check-history': {
+    group: CHECKING,
+    summary: 'check whether a recorded history is linearizable',
+    shortHelp: ['timeout only html', 'history.ndjson', 'store/latest/history.edn', 'history.ndjson --html history.html'],
+    ...NO_CLUSTER,
+  },
+  chaos: {
+    group: CHECKING,
+    summary: 'inject faults under load and check consistency',
+    shortHelp: ['for faults failover seed dry-run', '--for 60s', '--for 20s --faults kill,partition', '--for 20s --dry-run'],
+    ...LOCAL,
+    ...EXPERIMENT,
+    ...NO_CLUSTER,
+  },
+
   token: { group: APPLICATIONS, summary: 'print the token for requests to /admin', ...LOCAL, ...ANY_PROTOCOL },
 
   doctor: { group: HELP, summary: 'check whether this machine can run a cluster', ...NO_CLUSTER },

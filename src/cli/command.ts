@@ -1,7 +1,8 @@
 /**
  * How a command of the command line is written.
  *
- * A command is a row of command-list.ts and a module in src/commands.ts, which is loaded on demand. The module exports two functions:
+ * A command is a row of command-list.ts and a module in src/commands.ts, which is loaded on demand. An extension has both in
+ * its value (extension.ts). The module exports two functions:
  *
  *   export function describe(command: Command): void {
  *     command

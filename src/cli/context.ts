@@ -1,6 +1,7 @@
 /** What every command gets from the command line. */
 import type { Cluster, RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
 import type { Output } from './output/output.ts';
+import type { Services } from './services.ts';
 
 export interface Context {
   /** The name of the cluster: that of -n, else KVCTL_NAME, else `default`. */
@@ -21,6 +22,7 @@ export interface Context {
   readonly acceptsAnyProtocol: boolean;
   /** The cluster that the command has selected, whose diagnosis can explain a failure. Null before that, and for a temporary cluster. */
   usedCluster: Cluster | null;
+  readonly extensions: readonly Services[];
   readonly out: Output;
   /** Aborts on Ctrl-C and SIGTERM, and when the reader of stdout has gone. command.ts says what a command has to do then. */
   readonly signal: AbortSignal;

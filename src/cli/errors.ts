@@ -2,6 +2,7 @@
 import { type Command, CommanderError } from 'commander';
 import { EXIT, KvctlError } from '../lib/errors.ts';
 import { suggest } from '../lib/suggested-command.ts';
+import type { CommandTable } from './command.ts';
 import { usualUse } from './short-help.ts';
 import { dashesHint, suggestionFor, withoutHarmfulSuggestion } from './suggestions.ts';
 
@@ -13,25 +14,35 @@ export interface Failure {
   readonly error: KvctlError | null;
 }
 
+export interface Circumstances {
+  readonly commands: CommandTable;
+  /** True if the command ran on a cluster that --leader named. */
+  readonly isRemote?: boolean;
+  /** False if the command was not interrupted, so that an aborted call is an ordinary failure. */
+  readonly isAborted?: boolean | undefined;
+}
+
 /**
  * Explains an error.
  * @param command the command whose words were parsed, or whose command ran
- * @param isRemote true if the command ran on a cluster that --leader named
- * @param isAborted false if the command was not interrupted, so that an aborted call is an ordinary failure
  */
-export function describeFailure(thrown: unknown, command: Command, isRemote = false, isAborted = true): Failure {
+export function describeFailure(
+  thrown: unknown,
+  command: Command,
+  { commands, isRemote = false, isAborted = true }: Circumstances,
+): Failure {
   if (thrown instanceof CommanderError) {
     if (thrown.exitCode === 0) return { exitCode: EXIT.ok, error: null };
     return {
       exitCode: EXIT.usage,
-      error: new KvctlError('usage', `${withoutPasswords(parseMessage(thrown, command))}\n${usageOf(command)}`, {}, thrown),
+      error: new KvctlError('usage', `${withoutPasswords(parseMessage(thrown, command, commands))}\n${usageOf(command)}`, {}, thrown),
     };
   }
   if (thrown instanceof KvctlError) {
     if (thrown.code === 'unauthorized' && isRemote) return { exitCode: thrown.exitCode, error: withTokenAdvice(thrown) };
     // The usage line does not help if the system lacks a feature.
     if (thrown.code !== 'usage' || thrown.detail.feature !== undefined) return { exitCode: thrown.exitCode, error: thrown };
-    const hints = thrown.detail.is_stray_word ? [usualUse(command)] : [];
+    const hints = thrown.detail.is_stray_word ? [usualUse(command, commands[command.name()]?.shortHelp)] : [];
     const message = [withoutPasswords(thrown.message), ...hints, usageOf(command)].join('\n');
     return { exitCode: EXIT.usage, error: new KvctlError('usage', message, thrown.detail, thrown) };
   }
@@ -65,7 +76,7 @@ function withoutPasswords(text: string): string {
 }
 
 /** Returns commander's message on one line, with a hint or else the usual use of the command. */
-function parseMessage(thrown: CommanderError, command: Command): string {
+function parseMessage(thrown: CommanderError, command: Command, commands: CommandTable): string {
   switch (thrown.code) {
     case 'commander.help':
       return `expected a command, got none; ${suggest('--help')} lists them`;
@@ -82,10 +93,12 @@ function parseMessage(thrown: CommanderError, command: Command): string {
         .replaceAll('\n', ' ');
       if (guess !== null) return `${message.replace(/ \(Did you mean .*\?\)$/, '')} (${guess})`;
       const dashes = dashesHint(thrown, command);
-      const harmless = withoutHarmfulSuggestion(message) + (dashes === null ? '' : ` (${dashes})`);
+      const harmless = withoutHarmfulSuggestion(message, commands) + (dashes === null ? '' : ` (${dashes})`);
       // An option of another tool is often spelt like an unrelated one, so only a guessed command replaces the usual use.
       const isCorrected = thrown.code === 'commander.unknownCommand' && harmless.endsWith('?)');
-      return UNKNOWN_WORDS.includes(thrown.code) && !isCorrected ? `${harmless}\n${usualUse(command)}` : harmless;
+      return UNKNOWN_WORDS.includes(thrown.code) && !isCorrected
+        ? `${harmless}\n${usualUse(command, commands[command.name()]?.shortHelp)}`
+        : harmless;
     }
   }
 }

@@ -13,9 +13,9 @@ import { EXIT, KvctlError } from '../lib/errors.ts';
 import { programName, setInvocation } from '../lib/suggested-command.ts';
 import { visible } from '../lib/text.ts';
 import type { CommandEntry, CommandTable } from './command.ts';
-import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
 import type { Context } from './context.ts';
 import { describeFailure, stackOf } from './errors.ts';
+import type { Extension } from './extension.ts';
 import { selectRemote } from './options/remote.ts';
 import { joinRepeatedLists } from './options/repeated-lists.ts';
 import { printText, sanitize } from './output/terminal.ts';
@@ -24,20 +24,28 @@ import { shortenHelp } from './short-help.ts';
 import { Interrupts } from './signals.ts';
 import { afterDashes } from './suggestions.ts';
 
+/** What src/commands.ts has put together. */
+export interface Parts {
+  /** Those of the core and of the extensions. */
+  readonly commands: CommandTable;
+  readonly extensions: readonly Extension[];
+}
+
 /** Runs the words after `kvctl` and returns the exit code. Never throws. */
-export async function main(args: readonly string[], commands: CommandTable): Promise<number> {
+export async function main(args: readonly string[], parts: Parts): Promise<number> {
+  const { commands } = parts;
   const interrupts = new Interrupts((text) => process.stderr.write(`${text}\n`));
   surviveClosedPipes(() => interrupts.stopWriting());
-  setInvocation({ program: typedProgram() });
+  setInvocation({ program: typedProgram(), commandNames: Object.keys(commands) });
   const program = createProgram(commands);
   // Commander's own listener prints the version, so this one has to come first. Its types hide that a command is an EventEmitter.
-  (program as unknown as EventEmitter).prependListener('option:version', () => refuseVersionAsData(args));
+  (program as unknown as EventEmitter).prependListener('option:version', () => refuseVersionAsData(args, commands));
   let command = program;
   let context: Context | undefined;
   let exitCode: number = EXIT.ok;
   const failShell = (): void => {
     // An error in a global option comes before commander has chosen the command.
-    const entry = commands[command === program ? (commandNameIn(args) ?? '') : command.name()];
+    const entry = commands[command === program ? (commandNameIn(args, commands) ?? '') : command.name()];
     const isShellCode = entry?.isEvaluated === true && program.opts<GlobalOptions>().output === 'table';
     if (isShellCode && host.failingLine !== null) process.stdout.write(`${host.failingLine}\n`);
   };
@@ -49,9 +57,9 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     command = chosen;
     describe(chosen);
     joinRepeatedLists(chosen);
-    if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen);
+    if (args.find((arg) => arg === '-h' || arg === '--help') === '-h') shortenHelp(chosen, entry.shortHelp);
     chosen.action(async () => {
-      const ready = await createContext(program, entry, interrupts);
+      const ready = await createContext(program, entry, parts, interrupts);
       context = ready;
       if (entry.feature !== undefined) requireFeature(entry.feature, chosen.name());
       interrupts.isGraceful = entry.cleansUp ?? false;
@@ -71,7 +79,7 @@ export async function main(args: readonly string[], commands: CommandTable): Pro
     else if (args.length === 0) printText(process.stdout, overview(commands), { width: process.stdout.columns || 80 });
     else await program.parseAsync(withHelp(args), { from: 'user' });
   } catch (thrown) {
-    const failure = describeFailure(thrown, command, context?.remote != null, context?.signal.aborted);
+    const failure = describeFailure(thrown, command, { commands, isRemote: context?.remote != null, isAborted: context?.signal.aborted });
     if (failure.error !== null) printFailure(failure.error, context);
     exitCode = failure.exitCode;
   }
@@ -109,14 +117,14 @@ function printFailure(error: KvctlError, context: Context | undefined): void {
   if (process.env['KVCTL_DEBUG']) process.stderr.write(sanitize(`${stackOf(error)}\n`));
 }
 
-function commandNameIn(args: readonly string[]): string | undefined {
-  return args.find((arg) => Object.hasOwn(COMMAND_LIST, arg));
+function commandNameIn(args: readonly string[], commands: CommandTable): string | undefined {
+  return args.find((arg) => Object.hasOwn(commands, arg));
 }
 
 /** `kvctl put flag -V` would print the version and succeed without a write. */
-function refuseVersionAsData(args: readonly string[]): void {
+function refuseVersionAsData(args: readonly string[], commands: CommandTable): void {
   const at = args.findIndex((arg) => arg === '--version' || /^-q?V/.test(arg));
-  const name = commandNameIn(args.slice(0, at)) ?? '';
+  const name = commandNameIn(args.slice(0, at), commands) ?? '';
   if (!['put', 'get', 'del'].includes(name) || (args.length === 2 && args[at] === '--version')) return;
   throw new KvctlError('usage', `${args[at]} is not an option of ${name} (${afterDashes(`${args[at]}`)})`);
 }
@@ -141,7 +149,12 @@ async function printCandidates(words: readonly string[], commands: CommandTable)
 }
 
 /** output/output.ts is imported here and not above, because help does not need it and should be fast. */
-async function createContext(program: Command, entry: CommandEntry, interrupts: Interrupts): Promise<Context> {
+async function createContext(
+  program: Command,
+  entry: CommandEntry,
+  { commands, extensions }: Parts,
+  interrupts: Interrupts,
+): Promise<Context> {
   watchSuspensions();
   const { Output } = await import('./output/output.ts');
   const globals = program.opts<GlobalOptions>();
@@ -149,9 +162,13 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
   const remote = await selectRemote(program, entry);
   const named = globals.name === 'default' ? '' : ` -n ${globals.name}`;
   const cluster = remote?.option ?? named;
-  const traits = new Map<string, CommandTraits>(Object.entries(COMMAND_LIST));
-  const takesCluster = (name: string): boolean => traits.has(name) && traits.get(name)?.hasNoCluster !== true;
-  setInvocation({ program: programName(), clusterOptionFor: (name) => (takesCluster(name) ? cluster : ''), hasProcesses: remote === null });
+  const takesCluster = (name: string): boolean => Object.hasOwn(commands, name) && commands[name]?.hasNoCluster !== true;
+  setInvocation({
+    program: programName(),
+    commandNames: Object.keys(commands),
+    clusterOptionFor: (name) => (takesCluster(name) ? cluster : ''),
+    hasProcesses: remote === null,
+  });
   const options = { format: globals.output, color: globals.color, isQuiet: globals.quiet ?? false, isWide: globals.wide ?? false };
   const out = new Output(options, process);
   const home = process.env['KVCTL_HOME'];
@@ -167,6 +184,7 @@ async function createContext(program: Command, entry: CommandEntry, interrupts: 
     isLocal: entry.isLocal ?? false,
     acceptsAnyProtocol: entry.acceptsAnyProtocol ?? false,
     usedCluster: null,
+    extensions,
     out,
     signal: interrupts.signal,
     setInterruptMessage: (text) => {

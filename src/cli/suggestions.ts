@@ -5,7 +5,7 @@
 import type { Command, CommanderError } from 'commander';
 import { host } from '../io/host/host.ts';
 import { suggest } from '../lib/suggested-command.ts';
-import { COMMAND_LIST, type CommandTraits } from './command-list.ts';
+import type { CommandTable } from './command.ts';
 
 /** What Docker Compose, Redis and others call what a command does, and commands in full. */
 const OTHER_NAMES = new Map(
@@ -138,10 +138,9 @@ export function afterDashes(word: string): string {
 }
 
 /** Returns commander's message without its guesses by spelling that could do harm. */
-export function withoutHarmfulSuggestion(message: string): string {
-  const commands = new Map<string, CommandTraits>(Object.entries(COMMAND_LIST));
+export function withoutHarmfulSuggestion(message: string, commands: CommandTable): string {
   const names = BY_SPELLING.exec(message)?.[1]?.split(', ') ?? [];
-  const harmless = names.filter((name) => name !== DELETES && !commands.get(name)?.isDestructive);
+  const harmless = names.filter((name) => name !== DELETES && !commands[name]?.isDestructive);
   return message.replace(BY_SPELLING, harmless.length === 0 ? '' : ` (Did you mean ${harmless.join(' or ')}?)`);
 }
 

@@ -6,11 +6,10 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
-import { versionOf } from '../databases/programs.ts';
 import { whenReleased } from '../io/busy-files.ts';
 import { adviceOn } from '../io/file-error.ts';
 import { FSYNC_BYTES, measureFsyncMs, SLOW_FSYNC_MS } from '../io/fsync-time.ts';
-import { FEATURE_USES, hasFeature } from '../io/host/features.ts';
+import { FEATURE_USES } from '../io/host/features.ts';
 import { host } from '../io/host/host.ts';
 import { oldestNode } from '../io/installation.ts';
 import { ANOTHER_HOME } from '../io/private-files.ts';
@@ -21,10 +20,8 @@ import { percentile } from '../lib/quantile.ts';
 import { suggest } from '../lib/suggested-command.ts';
 import { count } from '../lib/text.ts';
 import { formatMs } from '../lib/units.ts';
-import { ENGINES } from '../store/api/store.ts';
 import { killedRunLeftovers } from './admin/settings-backup.ts';
 import { dockerVersion, findCompose, requireCompatibleCompose } from './drivers/compose/docker.ts';
-import { abandonedProjects } from './drivers/compose/submission-projects.ts';
 import { busyPorts } from './drivers/ports.ts';
 import { observeNodes } from './drivers/select-driver.ts';
 import { diagnoseStatus, isStopped } from './inspect/advice.ts';
@@ -58,7 +55,10 @@ const TIMER_ROUNDS = 40;
 /** A timer may always be up to 1 ms late. If it is later than this, in ms, the processor is busy with something else. */
 const LATE_TIMER_MS = 2;
 
-export async function runDoctorChecks(home = stateHome()): Promise<DoctorCheck[]> {
+/** Further checks, which get the state directory. */
+export type AddedChecks = (home: string) => Promise<readonly DoctorCheck[]>;
+
+export async function runDoctorChecks(added: readonly AddedChecks[], home = stateHome()): Promise<DoctorCheck[]> {
   // The checks run one after the other, because each would disturb the times that the next one measures.
   const timers = await checkTimers();
   const directory = checkDirectory(home);
@@ -74,8 +74,7 @@ export async function runDoctorChecks(home = stateHome()): Promise<DoctorCheck[]
     timers,
     judgePorts(DEFAULT_BASE_PORT, await busyPorts(DEFAULT_BASE_PORT, NODES)),
     await checkDocker(),
-    ...(await checkSubmissions(home)),
-    ...(hasFeature('databases') ? [checkEngines()] : []),
+    ...(await Promise.all(added.map((checksOf) => checksOf(home)))).flat(),
     ...checkFeatures(),
     ...clusterChecks,
   ];
@@ -205,32 +204,9 @@ async function checkDocker(): Promise<DoctorCheck> {
   }
 }
 
-/** Finds submissions whose `kvctl check` was killed. Without Docker there are none. */
-async function checkSubmissions(home: string): Promise<DoctorCheck[]> {
-  const projects = await abandonedProjects(home).catch(() => []);
-  if (projects.length === 0) return [];
-  const found = `\`kvctl check\` was killed and left submissions in Docker: ${projects.join(', ')}`;
-  return [check('submissions', 'warn', found, 'the next `kvctl check` of a submission removes them', projects.length)];
-}
-
 function checkFeatures(): DoctorCheck[] {
   const missing = host.missingFeatures.flatMap((feature) => FEATURE_USES[feature]);
   return missing.length === 0 ? [] : [check('system', 'ok', `these need WSL 2: ${missing.join(', ')}`, null)];
-}
-
-/** The databases that `--engine` can use. It is not a fault to have none. */
-function checkEngines(): DoctorCheck {
-  const missing: string[] = [];
-  const found: string[] = [];
-  for (const engine of ENGINES) {
-    try {
-      found.push(versionOf(engine));
-    } catch (error) {
-      missing.push(error instanceof Error ? error.message : String(error));
-    }
-  }
-  const advice = missing.length === 0 ? null : `nothing, unless you want to measure them: ${missing.join('; ')}`;
-  return check('engines', 'ok', found.length === 0 ? 'no databases for --engine' : found.join(', '), advice, found.length);
 }
 
 /** Finds clusters whose processes ended without `down`, and the temporary clusters and changed settings of runs that were killed. */

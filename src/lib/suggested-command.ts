@@ -24,6 +24,8 @@ export interface CommandsFor {
 export interface Invocation {
   /** The words that start kvctl. */
   readonly program: string;
+  /** The commands that may follow those words, including those of extensions. */
+  readonly commandNames: readonly string[];
   /** Returns the option that selects the current cluster for this command, with a space before it, or an empty string. */
   readonly clusterOptionFor: (command: string) => string;
   readonly hasProcesses: boolean;
@@ -31,7 +33,7 @@ export interface Invocation {
   readonly foundCluster?: CommandsFor;
 }
 
-const PLAIN: Invocation = { program: 'kvctl', clusterOptionFor: () => '', hasProcesses: true };
+const PLAIN: Invocation = { program: 'kvctl', commandNames: [], clusterOptionFor: () => '', hasProcesses: true };
 
 let invocation = PLAIN;
 
@@ -51,6 +53,10 @@ export function currentCluster(): CommandsFor {
 
 export function programName(): string {
   return invocation.program;
+}
+
+export function isCommandName(word: string): boolean {
+  return invocation.commandNames.includes(word);
 }
 
 /**

@@ -4,8 +4,10 @@ import type { CommandName } from '../../src/cli/command-list.ts';
 /** The command does not work on the selected cluster's nodes, so no state of them can make it fail. */
 const INDEPENDENT: readonly string[] = [];
 
+type AddedName = 'dashboard' | 'playground' | 'check' | 'exec' | 'env';
+
 /** Uses of each command. They name only n2, which runs in every state, so that nothing but the cluster's state can make them fail. */
-export const USES: Readonly<Record<CommandName, readonly string[]>> = {
+export const USES: Readonly<Record<CommandName | AddedName, readonly string[]>> = {
   up: ['up --wait-timeout 3s'],
   down: ['down'],
   put: ['put b 2', 'put --from keys.csv'],

@@ -1,7 +1,7 @@
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { printText } from '../../src/cli/output/terminal.ts';
 import { createProgram } from '../../src/cli/program.ts';
-import { SHORT_HELP, shortenHelp, usualUse } from '../../src/cli/short-help.ts';
+import { shortenHelp, usualUse } from '../../src/cli/short-help.ts';
 import { COMMANDS } from '../../src/commands.ts';
 import { setInvocation } from '../../src/lib/suggested-command.ts';
 
@@ -12,7 +12,7 @@ async function helpOf(name: string | null, columns: number, isShort = false): Pr
   const program = createProgram(COMMANDS);
   const command = program.commands.find((each) => each.name() === name) ?? program;
   if (name !== null) (await COMMANDS[name]!.load()).describe(command);
-  if (isShort) shortenHelp(command);
+  if (isShort) shortenHelp(command, COMMANDS[command.name()]?.shortHelp);
   let help = '';
   command.configureOutput({ writeOut: (text) => (help += text), getOutHelpWidth: () => columns }).outputHelp();
   return help;
@@ -44,7 +44,9 @@ test('docs/commands.md has the help of every command', async () => {
   await expect(sections.join('\n')).toMatchFileSnapshot('../../docs/commands.md');
 });
 
-test.each(Object.entries(SHORT_HELP))('-h of %s fits a screen, and shows only options that exist', async (name, [options, ...lines]) => {
+const SHORT_HELPS = Object.entries(COMMANDS).flatMap(([name, { shortHelp }]) => (shortHelp ? [[name, shortHelp] as const] : []));
+
+test.each(SHORT_HELPS)('-h of %s fits a screen, and shows only options that exist', async (name, [options, ...lines]) => {
   const [short, long] = [await helpOf(name, 80, true), await helpOf(name, 80)];
   expect(short.split('\n').length, short).toBeLessThanOrEqual(24);
   expect(short.match(/(?<=^ {2}--)\S+/gm)).toEqual(options.split(' '));
@@ -52,7 +54,7 @@ test.each(Object.entries(SHORT_HELP))('-h of %s fits a screen, and shows only op
 });
 
 test('every help page says how to start kvctl, and fits a terminal of 80 columns with its examples', async () => {
-  setInvocation({ program: 'npx kvctl' });
+  setInvocation({ program: 'npx kvctl', commandNames: Object.keys(COMMANDS) });
   onTestFinished(() => setInvocation());
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   const program = createProgram(COMMANDS);
@@ -70,7 +72,7 @@ test('every help page says how to start kvctl, and fits a terminal of 80 columns
 test.each(Object.keys(COMMANDS))('the usual use of %s has an example, and fits a screen below an error', async (name) => {
   const command = createProgram(COMMANDS).commands.find((each) => each.name() === name)!;
   (await COMMANDS[name]!.load()).describe(command);
-  const lines = usualUse(command).split('\n');
+  const lines = usualUse(command, COMMANDS[name]!.shortHelp).split('\n');
   expect(lines.filter((line) => line.startsWith('  -')).length).toBeGreaterThan(Math.min(1, command.options.length));
   expect(lines.at(-1)).toContain(`kvctl ${name}${command.registeredArguments.some(({ required }) => required) ? ' ' : ''}`);
   expect(lines.length).toBeLessThanOrEqual(19);

@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
-import { COMMAND_LIST, type CommandTraits } from '../../src/cli/command-list.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { hasState, removeState } from '../../src/cluster/state/state-file.ts';
+import { COMMANDS as ALL_COMMANDS } from '../../src/commands.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { DockerStandIn } from '../support/docker-stand-in.ts';
@@ -140,7 +140,7 @@ async function prepare(state: Situation, variables: Readonly<Record<string, stri
 }
 
 test('the table has every command that uses a cluster', () => {
-  const withCluster = Object.entries<CommandTraits>(COMMAND_LIST).filter(([, { hasNoCluster }]) => !hasNoCluster);
+  const withCluster = Object.entries(ALL_COMMANDS).filter(([, { hasNoCluster }]) => !hasNoCluster);
   expect(COMMANDS.map(([line]) => nameOf(line)).toSorted()).toEqual(withCluster.map(([name]) => name).toSorted());
 });
 

@@ -14,7 +14,8 @@ export function describe(command: Command): void {
 
 export async function run(context: Context): Promise<number> {
   const { out } = context;
-  const checks = await out.step('looking at this machine', () => runDoctorChecks());
+  const added = context.extensions.flatMap(({ doctorChecks }) => doctorChecks ?? []);
+  const checks = await out.step('looking at this machine', () => runDoctorChecks(added));
   const lines = checks.flatMap(({ id, verdict, found, advice }) => [
     `${out.paint(STYLES[verdict], verdict.padEnd(4))}  ${id}: ${found}`,
     ...(advice === null ? [] : [`      ${advice}`]),

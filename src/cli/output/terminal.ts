@@ -8,6 +8,7 @@
 import { stripVTControlCharacters, styleText } from 'node:util';
 import { Help } from 'commander';
 import { displayWidth } from '../../io/display-width.ts';
+import { isCommandName } from '../../lib/suggested-command.ts';
 import { visible, visibleLines } from '../../lib/text.ts';
 import { COMMAND_LIST } from '../command-list.ts';
 
@@ -67,11 +68,9 @@ function isSet(value: string | undefined): boolean {
   return value !== undefined && value !== '';
 }
 
-const COMMAND = `kvctl(?= (?:${Object.keys(COMMAND_LIST).join('|')}|COMMAND|--help)(?![\\w-]))`;
-/** Lines that people copy into a shell or a configuration file, where a line feed would end the command. */
-const COMMAND_LINE = new RegExp(
-  `^\\s*(?:curl|echo|eval|export|unset|sh -c|-H|ALTER SYSTEM|synchronous_standby_names =|(?:npx |node bin/)?${COMMAND}) `,
-);
+const OTHER_COMMAND_LINE = /^\s*(?:curl|echo|eval|export|unset|sh -c|-H|ALTER SYSTEM|synchronous_standby_names =) /;
+/** A sentence can begin with "kvctl" too, so the next word decides. */
+const WORD_AFTER_KVCTL = /^\s*(?:npx |node bin\/)?kvctl ([\w-]+)/;
 /** A statement for a database begins with a word in capitals. */
 const QUOTED_COMMAND = /`(?:kvctl|npx|node|cmd|(?:docker|podman)(?:-compose)?|kubectl|kill|systemctl|[A-Z]{3,9}) [^`]*`/g;
 /** Stands for a space at which a line must not be broken. No sanitized text contains this character. */
@@ -102,12 +101,19 @@ export function heightOf(text: string, width: number): number {
   return text.split('\n').flatMap((line) => wrap(line, width).split('\n')).length;
 }
 
+/** True for a line that people copy into a shell or a configuration file, where a line feed would end the command. */
+function isCommandLine(line: string): boolean {
+  const word = WORD_AFTER_KVCTL.exec(line)?.[1];
+  if (word === undefined) return OTHER_COMMAND_LINE.test(line);
+  return Object.hasOwn(COMMAND_LIST, word) || isCommandName(word) || word === 'COMMAND' || word === '--help';
+}
+
 /**
  * Breaks a line between words. The next lines are indented to the second column of the text, which begins after two spaces, or else like
  * the first line.
  */
 function wrap(line: string, width: number, column?: number): string {
-  if (displayWidth(line) <= width || COMMAND_LINE.test(stripVTControlCharacters(line))) return line;
+  if (displayWidth(line) <= width || isCommandLine(stripVTControlCharacters(line))) return line;
   const starts = [/^\s*\S.*?\s{2,}/, /^\s*/].flatMap((start) => start.exec(line) ?? []);
   if (column !== undefined) starts.unshift(line.slice(0, column));
   const start = starts.find((start) => displayWidth(start) <= width / 2) ?? '';

@@ -38,6 +38,7 @@ export function watchedContext(signal = new AbortController().signal) {
     usedCluster: null,
     remote: null, // Otherwise a test would use the containers that a developer has started in the repository.
     isClusterNamed: true,
+    extensions: [],
     isNameTyped: true,
     mustBeQuick: false,
     isLeaderTyped: false,

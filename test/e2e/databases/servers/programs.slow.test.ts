@@ -2,11 +2,10 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { runDoctorChecks } from '../../../../src/cluster/doctor.ts';
 import { containerDriver } from '../../../../src/cluster/drivers/database/container-driver.ts';
 import { parseSpec } from '../../../../src/cluster/spec/spec.ts';
 import { findProgram, serverUserOf, versionOf } from '../../../../src/databases/programs.ts';
-import { makeHome } from '../../../cluster/sandbox.ts';
+import { checkEngines } from '../../../../src/extensions/databases/engines/doctor.ts';
 import { requireEngine } from '../../../support/require.ts';
 
 /** Makes a program that tells its version as a database does. */
@@ -33,7 +32,7 @@ test('a database that is too old is named with the version that is needed, also 
   const message = `expected Redis 7.0 or newer on this machine, found 6.0.16 (${redis.file}): install a newer one (\`conda install`;
   expect(() => findProgram('redis')).toThrow(message);
   expect(() => findProgram('etcd')).toThrow(`expected etcd 3.4 or newer on this machine, found 3.3.25 (${etcd.file})`);
-  expect((await runDoctorChecks(makeHome())).find(({ id }) => id === 'engines')?.advice).toContain(message);
+  expect(checkEngines().find(({ id }) => id === 'engines')?.advice).toContain(message);
 });
 
 test('a database that is missing is named with the commands that install it, and one that tells no version is taken', () => {

@@ -1,0 +1,33 @@
+/** What the databases add to kvctl. */
+import { APPLICATIONS } from '../../cli/command-list.ts';
+import type { Extension } from '../../cli/extension.ts';
+
+export const databases: Extension = {
+  commands: {
+    exec: {
+      group: APPLICATIONS,
+      before: 'token',
+      summary: 'run a command against a temporary cluster',
+      shortHelp: [
+        'engine hold delay',
+        '--engine postgres --hold -- npm test',
+        '--engine mariadb --delay 50 -- pytest',
+        '--engine redis -- sh',
+      ],
+      feature: 'programs',
+      isLocal: true,
+      cleansUp: true,
+      hasNoCluster: true,
+      load: () => import('../../cli/commands/exec.ts'),
+    },
+    env: {
+      group: APPLICATIONS,
+      before: 'token',
+      summary: 'print connection strings for an application',
+      isEvaluated: true,
+      isLocal: true,
+      load: () => import('../../cli/commands/env.ts'),
+    },
+  },
+  doctorChecks: async () => (await import('./engines/doctor.ts')).checkEngines(),
+};
