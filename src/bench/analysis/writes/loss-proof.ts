@@ -74,6 +74,14 @@ export class LossProof {
     return write.version.seq >= this.#firstReusedSeq(write, isRecent);
   }
 
+  /** The same for a write whose key is unknown, as in the trace of a leader. It is lost if it would be lost with any key. */
+  isVersionLost(version: Version): boolean {
+    if (version.seq >= this.#firstSeqOfLaterEpochs(version.epoch, Number.NEGATIVE_INFINITY)) return true;
+    // No row is newer, so nothing has overwritten the write. Without tombstones, it may have been a delete, or may have been deleted.
+    if (this.rows === null || !this.#evidence.traits.keepsTombstones) return false;
+    return this.rows.values().every((row) => isNewer(version, row.version));
+  }
+
   /** Returns the last of the recent writes that has this version. */
   lastWriteWith(version: Version): LedgerWrite | undefined {
     return this.#lastWriteByVersion.get(versionText(version));
