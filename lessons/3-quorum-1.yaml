@@ -36,7 +36,7 @@ steps:
     pause_after: 800ms
     look: >-
       The other nodes have continued without these writes. n1 and n2 roll them back to be in sync with the new leader, n3: their squares below each ✗ are empty now. The writes were lost when n3 was promoted by force.
-  - say: n3 is the leader now. In this simulation a delay belongs to the receiving node, so n3 also reaches n2 in 5 ms, and each other follower in 2 seconds. Next, two followers will have to store a write before it is acknowledged.
+  - say: n3 is the leader now. A simulated delay belongs to the receiving node, so n3 also reaches n2 in 5 ms, and each other follower in 2 seconds. Next, two followers will have to store a write before it is acknowledged.
     ask: How much latency will that add here?
     answers: [none, 5 ms, about 2 seconds]
     right: 3

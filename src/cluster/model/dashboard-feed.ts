@@ -9,14 +9,16 @@
  * shown in the same way. There is no clock here: times are passed in, on the clock of this process.
  */
 
+import { traitsOf } from '../../databases/traits.ts';
 import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
 import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
-import { keptLines, keptWrites } from './kept-history.ts';
+import { epochOf, keptLines, keptWrites } from './kept-history.ts';
 import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
+import { ageAt, type NodeReport, roundUp, WriteEvidence, withKept } from './write-evidence.ts';
 import { toWriteTrace } from './write-trace.ts';
 
 /** One node, as far as it can be told from outside. */
@@ -26,10 +28,8 @@ export interface NodeSnapshot extends Pick<ShownNode, 'id' | 'isEqual' | 'candid
   readonly isAnswering: boolean;
   /** True if its container was taken off the network. */
   readonly isDisconnected: boolean;
-  /** The version up to which the node has every write; null if it has not reported that lately. */
-  readonly watermark: string | null;
-  /** True if it said that it has lost its data. */
-  readonly isBlank: boolean;
+  /** The last report about its data; null if there is none. */
+  readonly report: NodeReport | null;
 }
 
 /** What the leader says of itself and its followers. */
@@ -88,6 +88,7 @@ export class DashboardFeed {
   #refused: ShownRefusal[] = [];
   /** By version, the oldest first. */
   readonly #writes = new Map<string, KeptWrite>();
+  #evidence = new WriteEvidence();
   /** The version of the newest write that was seen. */
   #newestVersion = '0.0';
   /** The line of the cluster that was sent last. */
@@ -116,10 +117,21 @@ export class DashboardFeed {
     if (snapshot === null || isReplaced) {
       // A recreated cluster begins with the same versions.
       this.#writes.clear();
+      this.#evidence = new WriteEvidence();
       this.#newestVersion = '0.0';
       this.#headSamples = [];
     }
-    const before = isReplaced ? null : last;
+    const lines = this.#describe(snapshot, isReplaced ? null : last, atMs);
+    if (snapshot === null) return lines;
+    const { nodes, leader, store } = snapshot;
+    const observed = nodes.map((node) => ({ id: node.id, isStopped: node.process === 'stopped', report: node.report }));
+    this.#evidence.observe(observed, leader, traitsOf(store).isDurable);
+    // The writes of the present leader are reviewed with its trace, whose acks have the exact times.
+    const untraced = this.writes.filter((write) => epochOf(write) !== leader?.epoch);
+    return [...lines, ...this.#store(untraced, atMs)];
+  }
+
+  #describe(snapshot: ClusterSnapshot | null, before: ShownCluster | null, atMs: Ms): DashboardLine[] {
     const beforeIfSameName = before?.name === snapshot?.name ? before : null;
     const cluster = snapshot === null ? null : this.#toShownCluster(snapshot, beforeIfSameName);
     if (this.#lastClusterLine !== null && JSON.stringify(cluster) === JSON.stringify(before)) return [];
@@ -180,47 +192,43 @@ export class DashboardFeed {
     const knownOffsetMs = this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY;
     const offsetMs = Math.min(atMs - now_ms, knownOffsetMs);
     this.#clock = { process, offsetMs };
-    const changed: ShownWrite[] = [];
+    const writes = new Map(this.writes.map((write) => [write.version, write]));
     for (const item of items) {
       const known = this.#writes.get(item.version)?.write;
       // A write that an earlier, larger stride skipped is not added afterwards.
       if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newestVersion))) continue;
       // The gateway of a database also reports the writes of an earlier leader, and does not report their loss.
-      const write = { ...known, ...toShownWrite(item, known?.atMs ?? item.at_ms + offsetMs) };
+      const write = { ...known, ...toShownWrite(item, known?.atMs ?? roundUp(item.at_ms) + offsetMs) };
       if (known === undefined) this.#newestVersion = item.version;
-      if (atMs - write.atMs > RETENTION_MS) continue;
-      const isUnchanged = known !== undefined && JSON.stringify(known) === JSON.stringify(write);
-      if (isUnchanged) continue;
-      this.#writes.set(item.version, { write, changedMs: atMs });
-      changed.push(write);
+      const isNews = known === undefined ? atMs - write.atMs <= RETENTION_MS : JSON.stringify(known) !== JSON.stringify(write);
+      if (isNews) writes.set(item.version, write);
     }
     this.#recordHead(this.#newestVersion, atMs);
-    return changed.length === 0 ? [] : [{ kind: 'writes', atMs, writes: changed, refused: [] }];
+    return this.#store(writes.values(), atMs);
   }
 
   /** Records that the current leader does not have these writes, although they were acknowledged. */
   markLost(versions: readonly string[], atMs: Ms): DashboardLine[] {
-    return this.#revise(versions, atMs, (write) => ({ ...write, lostMs: round(atMs - write.atMs) }));
+    return this.#revise(versions, atMs, (write) => ({ ...write, lostMs: ageAt(write, atMs) }));
   }
 
-  /** Records that it is unknown whether the current leader has these writes. */
-  markDoubtful(versions: readonly string[], atMs: Ms): DashboardLine[] {
-    return this.#revise(versions, atMs, (write) => (write.doubtMs === undefined ? { ...write, doubtMs: round(atMs - write.atMs) } : null));
+  /** Records that the leader of this epoch has these writes of earlier ones. */
+  markKept(versions: readonly string[], epoch: number, atMs: Ms): DashboardLine[] {
+    return this.#revise(versions, atMs, (write) => withKept(write, epoch, atMs));
   }
 
-  /** Records that the current leader has these writes. */
-  markKept(versions: readonly string[], atMs: Ms): DashboardLine[] {
-    return this.#revise(versions, atMs, ({ doubtMs, ...write }) => (doubtMs === undefined ? null : write));
+  #revise(versions: readonly string[], atMs: Ms, change: (write: ShownWrite) => ShownWrite): DashboardLine[] {
+    const revised = versions.flatMap((version) => this.#writes.get(version)?.write ?? []).map(change);
+    return this.#store(revised, atMs);
   }
 
-  /** @param change returns null for a write that stays as it is */
-  #revise(versions: readonly string[], atMs: Ms, change: (write: ShownWrite) => ShownWrite | null): DashboardLine[] {
+  /** Adds the evidence of the nodes to these writes, and returns a line with those that differ from the stored ones. */
+  #store(candidates: Iterable<ShownWrite>, atMs: Ms): DashboardLine[] {
     const writes: ShownWrite[] = [];
-    for (const version of versions) {
-      const kept = this.#writes.get(version);
-      const write = kept === undefined ? null : change(kept.write);
-      if (write === null) continue;
-      this.#writes.set(version, { write, changedMs: atMs });
+    for (const candidate of candidates) {
+      const write = this.#evidence.review(candidate, atMs);
+      if (write === this.#writes.get(write.version)?.write) continue;
+      this.#writes.set(write.version, { write, changedMs: atMs });
       writes.push(write);
     }
     return writes.length === 0 ? [] : [{ kind: 'writes', atMs, writes, refused: [] }];
@@ -282,31 +290,20 @@ export class DashboardFeed {
 
     const signals = signalsOf(node, leader === null ? undefined : link, replica);
 
-    // A leader reports the lag of each follower. Without one, the writes that a node lacks are counted here.
-    let behind: number | null = null;
-    let lacks: number | null = null;
-    if (leader !== null) behind = replica === undefined ? 0 : replica.lag_records;
-    else if (node.watermark !== null) lacks = this.#countMissingWrites(node.id, versionOf(node.watermark));
+    // Only a leader reports the lag of its followers.
+    const lag = replica === undefined ? 0 : replica.lag_records;
 
     return omitUndefined<ShownNode>({
       id: node.id,
       condition: conditionOf(signals),
-      isBlank: trueOrAbsent(replica?.is_blank ?? node.isBlank),
-      behind,
+      isBlank: trueOrAbsent(replica?.is_blank ?? node.report?.isBlank),
+      behind: leader === null ? null : lag,
       isBehind: trueOrAbsent(replica?.is_behind),
       isEqual: node.isEqual,
       delay: delay?.ok ? delay.value : null,
       loss: link?.loss ?? 0,
       candidacy: node.candidacy,
-      lacks,
     });
-  }
-
-  /** Counts the acknowledged writes that a follower lacks. A missing ack is not enough, because acks can be late or cumulative. */
-  #countMissingWrites(follower: string, watermark: Version): number {
-    const isLacked = ({ write }: KeptWrite): boolean =>
-      write.ended === 'ok' && write.followers[follower]?.ackedMs === null && isNewer(versionOf(write.version), watermark);
-    return [...this.#writes.values()].filter(isLacked).length;
   }
 
   /** Records a sample of the leader's newest version, from which `#writesPerSecond` is computed. */
@@ -385,7 +382,7 @@ function signalsOf(
 /** The part of a cluster that does not change with every write. */
 function stableFingerprint(cluster: ShownCluster | null): string {
   if (cluster === null) return '';
-  const nodes = cluster.nodes.map((node) => ({ ...node, behind: null, isBehind: undefined, lacks: null, isEqual: null }));
+  const nodes = cluster.nodes.map((node) => ({ ...node, behind: null, isBehind: undefined, isEqual: null }));
   return JSON.stringify({ ...cluster, nodes, writesPerSecond: 0, stride: 0 });
 }
 
@@ -443,40 +440,24 @@ function versionOf(text: string): Version {
 /** With times to a hundredth of a millisecond, which halves the text that a page has to read. */
 function toShownWrite(item: TraceItem, atMs: Ms): ShownWrite {
   const { version, need, storedMs, followers } = toWriteTrace(item);
+  // The moment of each event is rounded, and not its distance from the admission, so that the errors do not add up.
+  const ageOf = <T extends Ms | null>(ms: T): T => (ms === null ? ms : (round(roundUp(item.at_ms + ms) - roundUp(item.at_ms)) as T));
   const rounded = Object.entries(followers).map(([id, { delayMs, sentMs, ackedMs }]) => [
     id,
-    { delayMs: round(delayMs), sentMs: round(sentMs), ackedMs: round(ackedMs) },
+    { delayMs: round(delayMs), sentMs: ageOf(sentMs), ackedMs: ageOf(ackedMs) },
   ]);
   const { ended, ended_ms } = item;
   return {
     version,
     need,
-    storedMs: round(storedMs),
+    storedMs: ageOf(storedMs),
     followers: Object.fromEntries(rounded),
     atMs: round(atMs),
     ended,
-    endedMs: round(ended_ms),
+    endedMs: ageOf(ended_ms),
   };
 }
 
-function round<T extends Ms | null>(ms: T): T {
-  return (ms === null ? null : Math.round(ms * 100) / 100) as T;
-}
-
-export interface Acknowledged {
-  readonly key: string;
-  readonly version: string;
-}
-
-/**
- * Returns the versions of acknowledged writes that the new leader does not have.
- * @param newest the version of each key at the new leader, null if it does not have the key; keys that it was not asked for are absent
- */
-export function lostAmong(acknowledged: readonly Acknowledged[], newest: ReadonlyMap<string, string | null>): string[] {
-  const isLost = ({ key, version }: Acknowledged): boolean => {
-    const found = newest.get(key);
-    if (found === undefined) return false;
-    return isNewer(versionOf(version), found === null ? ZERO : versionOf(found));
-  };
-  return acknowledged.filter(isLost).map(({ version }) => version);
+function round(ms: Ms): Ms {
+  return Math.round(ms * 100) / 100;
 }

@@ -58,7 +58,7 @@ export interface TimeLine {
 /**
  * The whole cluster as it was at `atMs`; it replaces the previous line. It is sent after changes, at most four times a second.
  *
- * A page that opens later gets the past without the older lines in which only `behind`, `isBehind`, `lacks`, `isEqual`,
+ * A page that opens later gets the past without the older lines in which only `behind`, `isBehind`, `isEqual`,
  * `writesPerSecond` or `stride` changed. The remaining lines show since when a node was away, and when the quorum and the delays changed.
  */
 export interface ClusterLine {
@@ -112,16 +112,11 @@ export interface ShownNode extends SeenNode {
   readonly delay: Distribution | null;
   /** Probability that a message to the node is lost, 0 to 1. */
   readonly loss: number;
-  /**
-   * How many acknowledged writes of the stream the node lacks at most, by its own watermark. It takes the place of `behind` while there is
-   * no leader, and is null otherwise. An ack that the leader got just before it died may be unknown here.
-   */
-  readonly lacks: number | null;
 }
 
 /**
- * Writes that are new or have changed since they were sent last, the oldest first. A write comes again, with the same version, until all
- * followers have acknowledged it or it is too old to be asked for.
+ * Writes that are new or have changed since they were sent last, the oldest first. A write comes again, with the same version, whenever
+ * more is known of it. Each fact has its time, so the last state of a write describes every earlier moment, too.
  */
 export interface WritesLine {
   readonly kind: 'writes';
@@ -141,8 +136,18 @@ export interface ShownWrite extends WriteTrace {
   readonly endedMs: Ms | null;
   /** When a leader without this acknowledged write was opened; absent if the write is not known to be lost. */
   readonly lostMs?: Ms;
-  /** Since when it is unknown whether the leader of a later epoch has this write; absent once that leader was observed to have it. */
-  readonly doubtMs?: Ms;
+  /** The later epochs whose leaders have the write, and when that was observed. In any other later epoch, it is lost or unknown. */
+  readonly kept?: readonly { readonly epoch: number; readonly afterMs: Ms }[];
+  /** What the reports of the nodes add to their acks, the oldest first. */
+  readonly sightings?: readonly Sighting[];
+}
+
+/** A report has shown that a node has a write, or has ended the earlier evidence, as after a rollback or a restart without data. */
+export interface Sighting {
+  readonly node: string;
+  readonly isStored: boolean;
+  /** When it was observed, since the `atMs` of the write. */
+  readonly afterMs: Ms;
 }
 
 export interface ShownRefusal {

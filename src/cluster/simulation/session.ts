@@ -38,8 +38,12 @@ interface Track {
 
 export class PlaygroundSession {
   readonly settings: Simulation;
-  /** Called before and after each action on the present cluster, so that the page sees what a kill destroys, and when it happens. */
-  onAction: () => void = () => undefined;
+  /**
+   * Called when an observer polls the present cluster. The run alone decides these moments, so every replay observes the same. There is
+   * also a poll before and after each action, so that the page sees what a kill destroys, and when it happens.
+   */
+  onPoll: () => void = () => undefined;
+  onAcknowledged: TimedCluster['onAcknowledged'] = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
   actions: readonly SessionAction[];
   #present: Track;
@@ -88,11 +92,11 @@ export class PlaygroundSession {
 
   /** Performs the action now, and discards the actions that were planned for later. */
   act(action: PageAction, done: (outcome: ActionOutcome) => void): void {
-    this.onAction();
+    this.onPoll();
     this.actions = [...this.actions.slice(0, this.#present.performedActions), { atMs: this.now, action }];
     this.#present.performedActions = this.actions.length;
     this.cluster.act(action, done);
-    this.onAction();
+    this.onPoll();
   }
 
   /** Replaces the actions that were planned for later. Each time counts from now, and the earliest comes first. */
@@ -118,7 +122,14 @@ export class PlaygroundSession {
   }
 
   #newTrack(): Track {
-    return { cluster: new TimedCluster(this.settings), performedActions: 0 };
+    const cluster = new TimedCluster(this.settings);
+    cluster.onPoll = () => {
+      if (cluster === this.cluster) this.onPoll();
+    };
+    cluster.onAcknowledged = (write) => {
+      if (cluster === this.cluster) this.onAcknowledged(write);
+    };
+    return { cluster, performedActions: 0 };
   }
 
   #advance(track: Track, until: Ms): void {
@@ -127,10 +138,10 @@ export class PlaygroundSession {
       const isDue = next !== undefined && next.atMs <= until;
       if (!isDue) break;
       track.cluster.advanceTo(next.atMs);
-      if (track === this.#present) this.onAction();
+      if (track === this.#present) this.onPoll();
       track.performedActions += 1;
       track.cluster.act(next.action, () => undefined);
-      if (track === this.#present) this.onAction();
+      if (track === this.#present) this.onPoll();
     }
     track.cluster.advanceTo(until);
   }

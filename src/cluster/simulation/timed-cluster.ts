@@ -59,6 +59,8 @@ const CALL_TIMEOUT_MS: Ms = 5_000;
 const CLIENT_TIMEOUT_MS: Ms = 10_000;
 /** How often the nodes are asked who could lead, while there is no leader. */
 export const ASK_MS: Ms = 500;
+/** How often an observer polls the nodes, as the dashboard does. */
+const POLL_MS: Ms = 250;
 const NO_DELAY: Distribution = { kind: 'constant', value: 0 };
 const UNKNOWN_OUTCOME = 'the write may still be committed';
 const KEYS = ['a', 'b', 'c', 'd', 'e'];
@@ -95,6 +97,10 @@ export class TimedCluster {
   refused: ShownRefusal[] = [];
   /** The result of the last action if that was a read; otherwise null. */
   reading: NodeRead | null = null;
+  /** Called when an observer polls: regularly, and after a leader has opened, before it has stored a write. */
+  onPoll: () => void = () => undefined;
+  /** Called when a client is told that its write is stored. */
+  onAcknowledged: (write: ClientWrite) => void = () => undefined;
   readonly #schedule = new EventQueue();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
@@ -118,6 +124,7 @@ export class TimedCluster {
     this.rate = 0;
     this.#setRate(rate);
     this.#pollCandidacies();
+    this.#schedulePoll();
   }
 
   get now(): Ms {
@@ -387,6 +394,7 @@ export class TimedCluster {
     this.#writes.delete(id);
     if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#describeFailure(result) });
     const acknowledged = { key: write.key, version: result.version };
+    this.onAcknowledged(acknowledged);
     if (isNewer(result.version, this.#lastAcknowledged?.version ?? ZERO)) this.#lastAcknowledged = { ...acknowledged, value: write.value };
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
@@ -403,6 +411,15 @@ export class TimedCluster {
     this.lostBefore = this.lost.length;
     this.lost.push(...this.#acknowledged.filter(lacks));
     this.#acknowledged = [];
+    // A link can name this moment exactly, and no commit ends before it.
+    this.#schedule.push(Math.ceil(this.now / MESSAGE_MS) * MESSAGE_MS, () => this.onPoll());
+  }
+
+  #schedulePoll(): void {
+    this.#after(POLL_MS, () => {
+      this.#schedulePoll();
+      this.onPoll();
+    });
   }
 
   #pollCandidacies(): void {

@@ -1,6 +1,7 @@
 /** The picture in the middle: the clients, the nodes, and which node has which write. */
 
 import type { VNode } from 'preact';
+import { hasHappened } from '../../cluster/model/write-evidence.ts';
 import { formatDelaysByNode } from '../../lib/delay-plan.ts';
 import { formatDistribution } from '../../lib/distribution.ts';
 import { count } from '../../lib/text.ts';
@@ -21,7 +22,7 @@ export function picture(shown: ShownWithCluster, matrix: Matrix, controls: Contr
   const { feed, cluster, nowMs } = shown;
   const { chosen } = shown.state;
   const write = chosen !== null && 'write' in chosen ? feed.writes.find(({ version }) => version === chosen.write) : undefined;
-  const column = write === undefined ? undefined : holdersAt(feed, cluster, nowMs)(write);
+  const column = write === undefined ? undefined : holdersAt(cluster, nowMs)(write);
   return el(
     'section',
     { class: 'cluster', 'aria-label': 'The cluster' },
@@ -69,6 +70,10 @@ const SAID: Readonly<Record<Fate, string>> = {
   lost: 'acknowledged, and lost',
   unknown: 'acknowledged, and perhaps lost',
 };
+
+/** What the details of a write add to its result, and say of a node that is not known to have it. */
+const ENDINGS: Partial<Record<Fate, string>> = { lost: ', and lost', unknown: ', and perhaps lost' };
+const ABSENCES: Partial<Record<Fate, string>> = { lost: 'not there', unknown: 'not confirmed' };
 
 function squares({ cluster }: ShownWithCluster, { columns, kept = 0 }: Matrix, { tell }: Controls): VNode {
   const open = (write: string): void => tell({ kind: 'set', change: { chosen: { write } } });
@@ -120,20 +125,20 @@ function isOvertaken({ columns }: Matrix, { write }: Column): boolean {
 }
 
 /** One write: when each node had it, and when its client was told. */
-function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, { write, fate }: Column, isLate: boolean, { tell }: Controls): VNode {
+function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, column: Column, isLate: boolean, { tell }: Controls): VNode {
+  const { write, fate, sinceMs } = column;
   const ageMs = nowMs - write.atMs;
   const place = (timeMs: Ms): string => Math.min(1, timeMs / scaleMs).toFixed(4);
-  const end = write.endedMs !== null && write.endedMs <= ageMs ? write.endedMs : null;
-  const rows = cluster.nodes.map(({ id }) => {
-    const isFollower = id in write.followers;
-    const timeMs = isFollower ? (write.followers[id]?.ackedMs ?? null) : write.storedMs;
-    const isThere = timeMs !== null && timeMs <= ageMs;
+  const end = hasHappened(write.endedMs, ageMs) ? write.endedMs : null;
+  const rows = cluster.nodes.map(({ id }, index) => {
+    const timeMs = sinceMs[index] ?? null;
+    const isThere = timeMs !== null;
     const isCounted = isThere && end !== null && timeMs <= end;
     return el(
       'div',
       { key: id, class: `time${isCounted ? ' counted' : ''}`, style: { '--at': place(isThere ? timeMs : 0) } },
       el('i', { class: 'bar' }),
-      el('span', {}, isThere ? `${ms(timeMs)} ms` : 'not there yet'),
+      el('span', {}, isThere ? `${ms(timeMs)} ms` : (ABSENCES[fate] ?? 'not there yet')),
     );
   });
   const result = end === null ? 'its client waits' : `${fate === 'failed' ? 'failed' : 'acknowledged'} after ${ms(end)} ms`;
@@ -144,7 +149,7 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, { write, fa
       'p',
       {},
       el('strong', {}, `Write ${write.version}`),
-      ` ${result}`,
+      ` ${result}${ENDINGS[fate] ?? ''}`,
       button(
         { class: 'close', 'aria-label': 'Show all writes', onClick: () => tell({ kind: 'set', change: { chosen: null } }) },
         icon('close'),
@@ -163,7 +168,7 @@ function legend({ state, cluster, headline }: ShownWithCluster, { stride, column
   const has = (fate: Fate): boolean => columns.some((column) => column.fate === fate);
   const hasGrey = cluster.nodes.some((node, index) => isAway(cluster, node) && columns.some((column) => column.has[index]));
   if (state.chosen !== null && 'write' in state.chosen)
-    return el('p', { class: 'legend' }, 'the time until each node had stored this write');
+    return el('p', { class: 'legend' }, 'the time until each node had confirmed this write');
   return el(
     'div',
     { class: 'legend' },

@@ -40,7 +40,7 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
   if (cluster === null || second === null || loss === undefined) return null;
   // A dashboard reports the number of lost writes before it marks them, and the page may show a moment in between.
   const markedMs = loss.writes.map(({ atMs, lostMs = 0 }) => atMs + lostMs);
-  const all = first.writes.map(holdersAt(first, cluster, Math.max(first.atMs, ...markedMs)));
+  const all = first.writes.map(holdersAt(cluster, Math.max(first.atMs, ...markedMs)));
   const firstLost = all.findIndex(({ write }) => write === loss.writes[0]);
   const lost = all[firstLost];
   if (lost === undefined) return null;
@@ -52,7 +52,7 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
   const away = failuresIn(first, sinceMs);
   const failedMs = Math.min(away[0]?.atMs ?? lost.write.atMs, lost.write.atMs + (lost.write.lostMs ?? 0));
   const sameWrites = new Map(other.writes.map((write) => [write.atMs, write]));
-  const holders = holdersAt(other, second, other.atMs);
+  const holders = holdersAt(second, other.atMs);
   const again = columns.map(({ write }) => {
     const same = sameWrites.get(write.atMs);
     return same === undefined ? null : holders(same);

@@ -80,6 +80,7 @@ export function headlineOf(facts: PageFacts): PageHeadline {
     leaderCut(cluster) ??
     failingWrites(known) ??
     followersUnavailable(cluster) ??
+    lowerQuorum(known) ??
     lossyNetwork(known) ??
     slowFollower(cluster, costs) ??
     normalOperation(known)
@@ -184,13 +185,11 @@ function failoverText(failoverMs: Ms): string {
   return `Automatic failover begins after ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s.`;
 }
 
-/** Returns the acknowledged writes that no available node has. */
+/** Returns the acknowledged writes that only unavailable nodes have. */
 function endangeredWrites({ cluster, feed, nowMs }: FactsOfCluster): Column[] {
   const { nodes } = cluster;
-  // The sample of the writes can lack acks, so a node's own watermark decides.
-  if (nodes.some((node) => isAvailable(node) && node.lacks === 0)) return [];
-  const isOnAvailableNode = ({ has }: Column): boolean => nodes.some((node, index) => has[index] && isAvailable(node));
-  return columnsAt(feed, cluster, nowMs).filter((write) => write.fate === 'acknowledged' && !isOnAvailableNode(write));
+  const isEndangered = ({ has }: Column): boolean => has.includes(true) && !nodes.some((node, index) => has[index] && isAvailable(node));
+  return columnsAt(feed, cluster, nowMs).filter((write) => write.fate === 'acknowledged' && isEndangered(write));
 }
 
 function endangeredWritesText(endangered: readonly Column[], plan: readonly NextStep[], { cluster, source }: FactsOfCluster): string {
@@ -257,6 +256,17 @@ function failingWrites({ feed, cluster, nowMs }: FactsOfCluster): PageHeadline |
   return alarm(finding, `A write times out after ${ms(afterMs)} ms. ${remedy}`);
 }
 
+/** Explains a ✓ above fewer squares than the quorum of the cluster asks for. */
+function lowerQuorum({ feed, cluster }: FactsOfCluster): PageHeadline | null {
+  const last = feed.writes.at(-1);
+  if (last === undefined || last.need >= cluster.quorum) return null;
+  if (last.atMs <= lastImprovementMs(feed) || feed.atMs - last.atMs > NEWS_MS) return null;
+  return calm(
+    `The last write waits for ${awaitedText({ ...cluster, quorum: last.need })}.`,
+    `A client can choose a lower quorum, as the warm-up of a benchmark does. The quorum of the cluster is ${cluster.quorum}.`,
+  );
+}
+
 /** The prediction from the delays does not cover messages that are sent again. */
 function lossyNetwork({ cluster, costs }: FactsOfCluster): PageHeadline | null {
   const loss = messageLossText(cluster);
@@ -318,7 +328,7 @@ function leaderCut(cluster: ShownCluster): PageHeadline | null {
 
 /** Returns all known writes, with the nodes that had them at `nowMs`. */
 function columnsAt(feed: Feed, cluster: ShownCluster, nowMs: Ms): readonly Column[] {
-  return feed.writes.filter(({ atMs }) => atMs <= nowMs).map(holdersAt(feed, cluster, nowMs));
+  return feed.writes.filter(({ atMs }) => atMs <= nowMs).map(holdersAt(cluster, nowMs));
 }
 
 function holdersOf(columns: readonly Column[], { nodes }: ShownCluster): string {
@@ -338,7 +348,7 @@ function lostWrites({ feed, cluster, source }: FactsOfCluster): PageHeadline | n
   const finding = `${source === 'simulated' ? number : `At least ${number}`} ${verb} lost, though the client was told “stored”.`;
   // The holders are determined right after the loss, because they roll the writes back later.
   const seenMs = Math.max(counted.atMs, ...writes.map(({ atMs, lostMs = 0 }) => atMs + lostMs + 1));
-  const columns = writes.map(holdersAt(feed, counted.cluster, seenMs));
+  const columns = writes.map(holdersAt(counted.cluster, seenMs));
   const holders = holdersOf(columns, counted.cluster);
   const quorums = [...new Set(writes.map(({ need }) => need))].sort((a, b) => a - b);
   const failing = unreplicatedWrites(cluster) ?? quorumUnavailable(cluster);

@@ -18,12 +18,14 @@ const expectations = new WeakMap<Lesson, readonly Facts[]>();
 /** Phrases in a fixed order. Null stands for a fact that is unknown, or that differs from run to run. */
 type Facts = readonly (string | null)[];
 
-/** Returns the first difference as a sentence; null if there is none, or while the step itself changes the cluster. */
+/** Returns the first difference as a sentence; null if there is none, while the step itself changes the cluster, or after the lesson. */
 export function changeOf(state: State): string | null {
   const { progress, feed, computed } = state;
   const cluster = feed.clusters.at(-1)?.cluster ?? null;
   if (progress === null || cluster === null || cluster.lastLeader === null || computed !== null || isStepRunning(state)) return null;
   const { lesson, at, isDone } = progress;
+  // After the last step, no text is left that a change could contradict.
+  if (isDone && at === lesson.steps.length - 1) return null;
   if (!expectations.has(lesson)) expectations.set(lesson, simulate(lesson));
   const expected = expectations.get(lesson)?.[isDone ? at + 1 : at] ?? [];
   for (const [index, fact] of factsOf(cluster).entries()) {

@@ -1,6 +1,7 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
 import type { ClusterSnapshot, LeaderReport, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
+import type { NodeReport } from '../../cluster/model/write-evidence.ts';
 import { type CoreNode, processOf } from '../../cluster/simulation/stepped-cluster.ts';
 import type { TimedCluster } from '../../cluster/simulation/timed-cluster.ts';
 import type { NodeStatus, TraceResponse } from '../../store/api/api.ts';
@@ -10,8 +11,11 @@ import { formatVersion, parseVersion, ZERO } from '../../store/core/version.ts';
 /** As many as a node tells at once. */
 const TRACED = 1_000;
 
-/** @param name of the cluster, for the commands that the page shows */
-export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
+/**
+ * @param name of the cluster, for the commands that the page shows
+ * @param reports the result of the last `pollNodes`
+ */
+export function lookAt(cluster: TimedCluster, name: string, reports: ReadonlyMap<string, NodeReport>): ClusterSnapshot {
   const { leader, core, rate, candidacies } = cluster;
   const { failoverMs = 0 } = core.options;
   const mayTakeOver = ({ isRunning, paused, replica }: CoreNode): boolean =>
@@ -32,17 +36,29 @@ export function lookAt(cluster: TimedCluster, name: string): ClusterSnapshot {
       const isComparable = leaders !== undefined && formatVersion(node.store.head()) === formatVersion((leader as CoreNode).store.head());
       return {
         id: node.id,
-        watermark: formatVersion(node.store.position().watermark),
+        report: reports.get(node.id) ?? null,
         process: processOf(node),
         isAnswering: node.isRunning && node.paused === null && node.replica.storageFailure === null,
         isDisconnected: cluster.isCut(node.id),
         cutFrom: cluster.isCut(node.id) ? core.nodes.filter((other) => other !== node).map(({ id }) => id) : [],
-        isBlank: node.replica.follower.isBlank,
         isEqual: isComparable ? own.digest === leaders.digest : null,
         candidacy: leader === null ? (candidacies.get(node.id) ?? null) : null,
       };
     }),
   };
+}
+
+/** Returns the reports of the nodes that would respond to a dashboard. A node that is down or paused reports nothing. */
+export function pollNodes({ core }: TimedCluster): ReadonlyMap<string, NodeReport> {
+  const reportOf = ({ id, replica }: CoreNode): NodeReport => ({
+    answeredMs: core.now,
+    epoch: replica.epoch,
+    watermark: formatVersion(replica.watermark),
+    isBlank: replica.follower.isBlank,
+    // A simulated node never loses its disk.
+    incarnation: id,
+  });
+  return new Map(core.nodes.filter((node) => processOf(node) === 'running').map((node) => [node.id, reportOf(node)]));
 }
 
 function leaderLook(node: CoreNode, now: number): LeaderReport {

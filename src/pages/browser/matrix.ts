@@ -1,13 +1,12 @@
 /**
- * Which node has which write, at one moment: a row for each node, a column for each write. What it says follows from
- * the times of the acks and the states of the nodes, so it holds for any moment that the page knows.
+ * Which node has which write, at one moment: a row for each node, a column for each write. A `Column` is the only state of a write that
+ * the page shows. It follows from the evidence in the write (write-evidence.ts), so it holds for any moment that the page knows.
  */
 
 import type { ShownCluster, ShownNode, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { isAvailable } from '../../cluster/model/diagnosis.ts';
 import { epochOf } from '../../cluster/model/kept-history.ts';
-import { traitsOf } from '../../databases/traits.ts';
-import { meanOf } from '../../lib/distribution.ts';
+import { hasHappened, isKeptIn, SAME_MS, storedSince } from '../../cluster/model/write-evidence.ts';
 import type { Ms } from '../../lib/units.ts';
 import { changesIn, ROUNDED_MS } from './changes.ts';
 import { delaysOf, longestDelay } from './costs.ts';
@@ -19,8 +18,12 @@ export type Fate = 'waits' | 'acknowledged' | 'failed' | 'lost' | 'unknown';
 export interface Column {
   readonly write: ShownWrite;
   readonly fate: Fate;
-  /** Whether each node has the write, in the order of the nodes. */
+  /** True if a later leader has replaced the one that accepted the write. */
+  readonly isInherited: boolean;
+  /** Whether each node is known to have the write, in the order of the nodes. */
   readonly has: readonly boolean[];
+  /** Since when that is known, counted from the beginning of the write; null where `has` is false. */
+  readonly sinceMs: readonly (Ms | null)[];
   /** Number of nodes that have it, besides the leader that accepted it. */
   readonly copies: number;
 }
@@ -33,8 +36,6 @@ export interface Matrix {
   readonly kept?: number;
 }
 
-/** An ack may be this much later than its delay. */
-const LATE_MS: Ms = 500;
 /** With more new columns per second, they could not be followed. */
 const FOLLOWED_RATE = 8;
 /** The counted rate varies, so it changes the columns only if it exceeds the configured rate by this factor. */
@@ -47,92 +48,25 @@ export function isAway({ leader }: ShownCluster, node: ShownNode): boolean {
   return !isAvailable(node) && node.id !== leader;
 }
 
-/** A write at one moment. */
-interface WriteAt {
-  readonly write: ShownWrite;
-  readonly ageMs: Ms;
-  /** True if a later leader has replaced the one that accepted the write. */
-  readonly isInherited: boolean;
-}
-
-/** Returns a function that says of any write which nodes have it at `nowMs`. */
-export function holdersAt({ clusters }: Pick<Feed, 'clusters'>, cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
-  const complete = cluster.nodes.map(({ id }) => lastComplete(clusters, id));
+/** Returns a function that says of any write which nodes have it at `nowMs`. `cluster` is the state at that moment. */
+export function holdersAt(cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
   return (write) => {
+    const ageMs = nowMs - write.atMs;
     const isInherited = epochOf(write) < cluster.epoch;
-    const moment: WriteAt = { write, ageMs: nowMs - write.atMs, isInherited };
-    const fate = fateOf(moment, cluster);
-    const wasCollected = (): boolean => collectedFrom(clusters, cluster, write).some((node) => hasConfirmed(moment, node));
-    // A node that returns after a change of the leader rolls back what the new leader lacks, or may lack.
-    const mayBeLacked = fate === 'lost' || hasHappened(moment, write.doubtMs);
-    const isDiscarded = isInherited && (mayBeLacked || (fate === 'failed' && !wasCollected()));
-    const has = cluster.nodes.map((node, index) => {
-      // Without a leader, the node itself has reported that. A leader also assumes it of a node that it has not reached yet.
-      if (node.isBlank && cluster.leader === null) return false;
-      const { sinceMs, epoch } = complete[index] as Completeness;
-      if (isDiscarded) return isAway(cluster, node) && hasConfirmed(moment, node) && epoch <= epochOf(write);
-      return hasConfirmed(moment, node) || hasCaughtUp(moment, node, cluster, sinceMs);
-    });
+    const sinceMs = cluster.nodes.map(({ id }) => storedSince(write, id, ageMs));
+    const has = sinceMs.map((timeMs) => timeMs !== null);
     const copies = cluster.nodes.filter(({ id }, index) => has[index] && id in write.followers).length;
-    return { write, fate, has, copies };
+    return { write, fate: fateOf(write, cluster, ageMs), isInherited, has, sinceMs, copies };
   };
 }
 
-/** @param afterMs when it happens, counted from the beginning of the write; absent if it never does */
-function hasHappened({ ageMs }: WriteAt, afterMs: Ms | null | undefined): boolean {
-  return typeof afterMs === 'number' && afterMs <= ageMs + ROUNDED_MS;
-}
-
-function fateOf(moment: WriteAt, { leader }: ShownCluster): Fate {
-  const { write, isInherited } = moment;
-  if (hasHappened(moment, write.lostMs)) return 'lost';
-  if (write.ended === 'ok' && hasHappened(moment, write.doubtMs)) return 'unknown';
-  if (hasHappened(moment, write.endedMs)) return write.ended === 'ok' ? 'acknowledged' : 'failed';
+function fateOf(write: ShownWrite, { leader, epoch }: ShownCluster, ageMs: Ms): Fate {
+  const isInherited = epochOf(write) < epoch;
+  if (hasHappened(write.lostMs, ageMs)) return 'lost';
   // The client of a leader that is gone gets an error.
-  return isInherited || leader === null ? 'failed' : 'waits';
-}
-
-/** Returns true if the node has reported that it stored the write. */
-function hasConfirmed(moment: WriteAt, { id }: ShownNode): boolean {
-  const { followers, storedMs } = moment.write;
-  // The leader that accepted the write is the only node that it was not sent to.
-  return hasHappened(moment, id in followers ? followers[id]?.ackedMs : storedMs);
-}
-
-/** Returns true if the node has received the write together with others that it had missed, for which no ack is shown. */
-function hasCaughtUp({ write, ageMs, isInherited }: WriteAt, node: ShownNode, { store }: ShownCluster, completeSinceMs: Ms): boolean {
-  if (write.atMs > completeSinceMs) return false;
-  if (!isInherited) return ageMs > (write.followers[node.id]?.delayMs ?? 0) + LATE_MS;
-  // The replica of a database follows its new primary at once, and gets the writes that it has missed only after its delay.
-  const followedMs = write.atMs + ageMs - completeSinceMs;
-  return !traitsOf(store).hasGateway || node.delay === null || node.isEqual === true || followedMs > meanOf(node.delay) + LATE_MS;
-}
-
-/** Returns the nodes whose writes the next leader after this write has collected, which are those that it reached. */
-function collectedFrom(clusters: Feed['clusters'], present: ShownCluster, write: ShownWrite): readonly ShownNode[] {
-  const opened = clusters.find((line) => line.cluster?.leader != null && line.cluster.epoch > epochOf(write));
-  return (opened?.cluster ?? present).nodes.filter(isAvailable);
-}
-
-interface Completeness {
-  readonly sinceMs: Ms;
-  readonly epoch: number;
-}
-
-/**
- * Returns when and in which epoch the node was last found to follow a leader without a gap, or to lead. What was written before has
- * reached it, whether or not an ack was seen: it got what it had missed at once, and not write by write.
- */
-function lastComplete(clusters: Feed['clusters'], id: string): Completeness {
-  let last: Completeness = { sinceMs: Number.NEGATIVE_INFINITY, epoch: 0 };
-  let previousLeadership: string | null = null;
-  for (const { atMs, cluster } of clusters) {
-    const isComplete = cluster?.leader != null && cluster.nodes.find((node) => node.id === id)?.condition === 'running';
-    const leadership = isComplete ? `${cluster.epoch} ${cluster.leader}` : null;
-    if (isComplete && leadership !== previousLeadership) last = { sinceMs: atMs, epoch: cluster.epoch };
-    previousLeadership = leadership;
-  }
-  return last;
+  if (!hasHappened(write.endedMs, ageMs)) return isInherited || leader === null ? 'failed' : 'waits';
+  if (write.ended !== 'ok') return 'failed';
+  return isInherited && !isKeptIn(write, epoch, ageMs) ? 'unknown' : 'acknowledged';
 }
 
 /** The time that the page shows, and how fast it passes; 1 is as fast as in the cluster. */
@@ -147,7 +81,7 @@ interface PageTime {
  */
 export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: PageTime, count: number): Matrix {
   const stride = strideOf(feed, cluster, speed, count);
-  const columnOf = holdersAt(feed, cluster, nowMs);
+  const columnOf = holdersAt(cluster, nowMs);
   const newest = (writes: readonly ShownWrite[], most: number, isWanted: (column: Column) => boolean): Column[] => {
     const columns: Column[] = [];
     for (let index = writes.length - 1; index >= 0 && columns.length < most; index -= 1) {
@@ -179,16 +113,18 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: P
 
 /**
  * Returns a function that is true for a write that was lost, or sent, since the last change of the cluster. If the last changes have only
- * brought nodes back, it is also true for the writes that these nodes have rolled back.
+ * brought nodes back, it is also true for the writes that these nodes have rolled back, or will.
  */
 function concernsLastChange(feed: Feed): (column: Column) => boolean {
   const changes = changesIn(feed.clusters);
   const changedMs = changes.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY;
   const recovery = changes[changes.findLastIndex(({ isRecovery }) => !isRecovery) + 1];
-  const columnBefore = recovery && holdersAt({ clusters: feed.clusters.slice(0, recovery.index) }, recovery.before, recovery.atMs);
-  return ({ write, has }) => {
+  const columnBefore = recovery && holdersAt(recovery.before, recovery.atMs - 2 * ROUNDED_MS);
+  const nodes = feed.clusters.at(-1)?.cluster?.nodes ?? [];
+  return ({ write, fate, has }) => {
     if (write.atMs + (write.lostMs ?? 0) + ROUNDED_MS >= changedMs) return true;
-    return columnBefore?.(write).has.some((had, index) => had && !has[index]) ?? false;
+    const before = columnBefore?.(write).has ?? [];
+    return nodes.some((node, index) => before[index] && (!has[index] || (fate === 'lost' && isAvailable(node))));
   };
 }
 
@@ -207,7 +143,7 @@ function strideOf(feed: Feed, cluster: ShownCluster, speed: number, count: numbe
 
 /** Returns how many acknowledged writes of the feed each node lacks, by its id. */
 export function lackedBy(feed: Feed, cluster: ShownCluster, nowMs: Ms): ReadonlyMap<string, number> {
-  const columnOf = holdersAt(feed, cluster, nowMs);
+  const columnOf = holdersAt(cluster, nowMs);
   const columns = feed.writes.filter(({ atMs }) => atMs <= nowMs).map(columnOf);
   const acknowledged = columns.filter(({ fate }) => fate === 'acknowledged');
   return new Map(cluster.nodes.map(({ id }, index) => [id, acknowledged.filter(({ has }) => !has[index]).length]));
@@ -215,13 +151,16 @@ export function lackedBy(feed: Feed, cluster: ShownCluster, nowMs: Ms): Readonly
 
 /**
  * Returns the nearest moment before or after `nowMs` at which the picture changes: a write with a column begins, a node has stored it,
- * its client is told, or something is done to the cluster. Returns null if the feed has none.
+ * its client is told, more is observed of it, or something is done to the cluster. Returns null if the feed has none.
  */
 export function nearestEvent({ writes, marks }: Feed, stride: number, nowMs: Ms, direction: -1 | 1): Ms | null {
-  const timesOf = ({ atMs, storedMs, endedMs, followers }: ShownWrite): readonly Ms[] =>
-    [0, storedMs, endedMs, ...Object.values(followers).map(({ ackedMs }) => ackedMs)].flatMap((time) => (time === null ? [] : atMs + time));
-  const shown = writes.filter((write) => seqOf(write) % stride === 0);
-  const times = [...shown.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > ROUNDED_MS);
+  const timesOf = ({ atMs, storedMs, endedMs, lostMs, followers, kept = [], sightings = [] }: ShownWrite): readonly Ms[] => {
+    const acks = Object.values(followers).map(({ ackedMs }) => ackedMs);
+    const observations = [...kept, ...sightings].map(({ afterMs }) => afterMs);
+    return [0, storedMs, endedMs, lostMs, ...acks, ...observations].flatMap((time) => (typeof time === 'number' ? atMs + time : []));
+  };
+  const shown = writes.filter((write) => seqOf(write) % stride === 0 || write.lostMs !== undefined);
+  const times = [...shown.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > SAME_MS);
   return times.length === 0 ? null : times.reduce((a, b) => ((b - a) * direction < 0 ? b : a));
 }
 

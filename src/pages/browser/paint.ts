@@ -79,10 +79,14 @@ export function paintLinks(brush: Brush, places: Places, { cluster, state }: Sho
   // The clients have a link only where the layout puts them left of the leader.
   const clientLink = clients.right < leader.left ? paintClientLink(brush, clients, leader, hasLeader) : null;
   if (!hasLeader) return;
+  const indexes = new Map(cluster.nodes.map(({ id }, index) => [id, index]));
   const requestMs = REQUEST_MS * Math.min(1, state.speed);
   for (const column of writes) {
     const ageMs = nowMs - column.write.atMs;
-    paintReplication(brush, workingLinks, column, ageMs);
+    // The messages of an earlier leader have ended with it.
+    if (column.isInherited) continue;
+    const awaiting = [...workingLinks].filter(([id]) => !column.has[indexes.get(id) ?? -1]);
+    paintReplication(brush, awaiting, column, ageMs);
     if (clientLink !== null) paintRequest(brush, clientLink, column, { ageMs, requestMs });
   }
 }
@@ -103,7 +107,7 @@ function paintClientLink(brush: Brush, clients: Box, leader: Box, hasLeader: boo
 }
 
 /** Draws a dot on each link on which the write is still under way. */
-function paintReplication(brush: Brush, links: ReadonlyMap<string, Curve>, { write, fate }: Column, ageMs: Ms): void {
+function paintReplication(brush: Brush, links: readonly (readonly [string, Curve])[], { write, fate }: Column, ageMs: Ms): void {
   for (const [id, link] of links) {
     const times = write.followers[id];
     if (times === undefined) continue;

@@ -5,6 +5,7 @@
 
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
+import { roundUp } from '../../cluster/model/write-evidence.ts';
 import { PlaygroundSession } from '../../cluster/simulation/session.ts';
 import { formatRun, parseRun } from '../../cluster/simulation/session-text.ts';
 import { ASK_MS } from '../../cluster/simulation/timed-cluster.ts';
@@ -44,7 +45,9 @@ export function playgroundMode(): PageMode {
     act: (action, moment) => act(player, action, moment),
     advance: (passedMs) => player.advance(passedMs),
     step: () => {
-      player.session.step();
+      const { session } = player;
+      session.step();
+      session.advanceTo(roundUp(session.now));
       player.showCluster();
     },
     link: (nowMs, words, isQuestionOpen) => {
@@ -135,7 +138,7 @@ function pastOf({ session }: Player, nowMs: Ms): Pick<PlaygroundSession, 'settin
 function linkToRun(player: Player, nowMs: Ms, words: readonly string[]): RunLink {
   const { settings, actions } = pastOf(player, nowMs);
   // Rounded up, so that it has all that was done.
-  const text = formatRun({ settings, actions, untilMs: Math.ceil(nowMs * 100) / 100 });
+  const text = formatRun({ settings, actions, untilMs: roundUp(nowMs) });
   const [firstLine, ...others] = text.split('\n');
   const withWords = [[firstLine, ...words].join(' '), ...others].join('\n');
   return { hash: writeHash(withWords), clicks: actions.length };

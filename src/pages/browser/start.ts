@@ -8,9 +8,9 @@
 import { render } from 'preact';
 import type { PageAction } from '../../cluster/model/action.ts';
 import type { ActionResponse } from '../../cluster/model/dashboard-protocol.ts';
+import { SAME_MS } from '../../cluster/model/write-evidence.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
-import { ROUNDED_MS } from './changes.ts';
 import { compare } from './compared.ts';
 import { columnsOf, type Matrix, nearestEvent } from './matrix.ts';
 import { type Box, type Brush, type Color, type Places, paintLinks, paintMinute } from './paint.ts';
@@ -197,8 +197,13 @@ function begin(at: number): void {
 
 // Time.
 
+/** Returns the moment that a live page shows. A change of the cluster is shown at once, so the time jumps to it, and then waits. */
+function liveMs(passedMs: Ms): Ms {
+  return Math.max(mode.advance(passedMs), nowMs, state.feed.clusters.at(-1)?.atMs ?? 0);
+}
+
 function pause(): void {
-  const newestMs = state.held === null ? mode.advance(0) : nowMs;
+  const newestMs = state.held === null ? liveMs(0) : nowMs;
   if (state.held === null) dispatch({ kind: 'hold', isStill: true, nowMs: newestMs });
   else dispatch({ kind: 'set', change: { isStill: true } });
 }
@@ -266,14 +271,14 @@ function advanceTime(): void {
   else if (replay.feed === null) computeReplay(replay);
   if (computed !== null) return void mode.advance(0);
   // The newest moment is known a little later than that at which time stood still.
-  if (held === null) nowMs = Math.max(nowMs, mode.advance(passedMs));
+  if (held === null) nowMs = liveMs(passedMs);
   // A promotion, for example, needs time to end.
   else if (isStill && pending !== null && mode.source === 'simulated') dispatch({ kind: 'follow' });
   else if (!isStill) {
     nowMs = Math.min(held.atMs, nowMs + passedMs);
     if (nowMs === held.atMs) dispatch(mode.source === 'recorded' ? { kind: 'set', change: { isStill: true } } : { kind: 'follow' });
   }
-  if (lossMs === null || nowMs + ROUNDED_MS < lossMs) return;
+  if (lossMs === null || nowMs + SAME_MS < lossMs) return;
   // The pause shows which nodes had the lost writes. A simulated step of a lesson has its own pause.
   const hasOwnPause = mode.source === 'simulated' && isStepRunning(state);
   if (nowMs - lossMs < RECENT_LOSS_MS && !hasOwnPause) pause();
@@ -289,13 +294,16 @@ function frame(): void {
   if (reducedMotion.matches && !isUrgent && performance.now() - lastDrawnMs < REDUCED_MOTION_INTERVAL_MS) return;
   isUrgent = false;
   lastDrawnMs = performance.now();
-  const isOutdated = isChanged || Math.abs(nowMs - shown.nowMs) >= RECOMPUTE_INTERVAL_MS * Math.min(1, state.speed);
+  const hasPassedChange = state.held?.clusters.some(({ atMs }) => atMs > shown.nowMs && atMs <= nowMs) ?? false;
+  const isOutdated = isChanged || hasPassedChange || Math.abs(nowMs - shown.nowMs) >= RECOMPUTE_INTERVAL_MS * Math.min(1, state.speed);
   if (isOutdated) shown = shownOf(state, nowMs, mode.source, shown);
   isChanged = false;
   const { cluster } = shown;
   const matrix = currentMatrix();
   const newMatrixKey = matrix.columns.map(({ write, fate, has }) => `${write.version}${fate}${has.map(Number).join('')}`).join();
   if (isOutdated || newMatrixKey !== matrixKey) {
+    // The headline and the details describe the same moment as the squares.
+    if (!isOutdated) shown = shownOf(state, nowMs, mode.source, shown);
     matrixKey = newMatrixKey;
     keepingFocus(() => render(view(shown, matrix, controls), page));
     // The text of a lesson, for example, moves the nodes.

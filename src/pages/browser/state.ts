@@ -252,7 +252,7 @@ function withLine(feed: Feed, line: Exclude<DashboardLine, { kind: 'lesson' }>):
 }
 
 /** Members of a cluster and its nodes that change with every write or poll. */
-const VOLATILE_MEMBERS = ['writesPerSecond', 'stride', 'behind', 'isBehind', 'lacks', 'isEqual', 'candidacy'];
+const VOLATILE_MEMBERS = ['writesPerSecond', 'stride', 'behind', 'isBehind', 'isEqual', 'candidacy'];
 
 /** Returns a text that is equal for two states that differ only in volatile members. */
 function stableFingerprint({ cluster }: ClusterLine): string {
@@ -280,7 +280,7 @@ export function feedAt(feed: Feed, nowMs: Ms): Feed {
   };
 }
 
-/** What the page shows. While it follows the cluster, a change is shown at once, though the writes are shown a moment later. */
+/** What the page shows. While it follows the cluster, `nowMs` is never before the last change of the cluster. */
 export function shownFeed({ feed, held }: State, nowMs: Ms): Feed {
   return withoutEarlierClusters(held === null ? feed : feedAt(held, nowMs));
 }

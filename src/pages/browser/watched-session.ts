@@ -2,12 +2,15 @@
 
 import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
+import type { NodeReport } from '../../cluster/model/write-evidence.ts';
 import type { PlaygroundSession } from '../../cluster/simulation/session.ts';
+import { traitsOf } from '../../databases/traits.ts';
 import type { Ms } from '../../lib/units.ts';
 import { formatVersion } from '../../store/core/version.ts';
-import { lookAt, traceOf } from './look.ts';
+import { lookAt, pollNodes, traceOf } from './look.ts';
+import { RowSample, WriteFates } from './write-fates.ts';
 
-/** What is computed of the past at once, and between two looks at it. */
+/** What is computed of the past at once. */
 const PIECE_MS: Ms = 250;
 /** The past is observed only within this time of its end or of an action, because nothing else changes the cluster. */
 const OBSERVED_MS: Ms = 60_000;
@@ -16,26 +19,36 @@ export class WatchedSession {
   readonly session: PlaygroundSession;
   readonly #name: string;
   readonly #feed = new DashboardFeed();
+  readonly #fates = new WriteFates();
+  #reports: ReadonlyMap<string, NodeReport> = new Map();
   #lookedMs: Ms = 0;
-  /** Number of losses that were told. */
-  #lost = 0;
+  /** The moment up to which the past is being computed; null while the run is shown. */
+  #computedToMs: Ms | null = null;
 
-  /** @param onLines receives what is seen when something is done to the cluster */
+  /** @param onLines receives what each poll has found */
   constructor(session: PlaygroundSession, name: string, onLines: (lines: readonly DashboardLine[]) => void = () => undefined) {
     this.session = session;
     this.#name = name;
-    // What is done to the cluster may take the last acks with it.
-    session.onAction = () => onLines(this.look());
+    session.onPoll = () => {
+      if (this.#isObserved) onLines(this.#poll());
+    };
+    session.onAcknowledged = ({ key, version }) => this.#fates.noteAcknowledged(key, formatVersion(version));
+  }
+
+  get #isObserved(): boolean {
+    const { now, actions } = this.session;
+    const isNear = (atMs: Ms): boolean => Math.abs(atMs - now) < OBSERVED_MS;
+    return isNear(this.#computedToMs ?? now) || actions.some(({ atMs }) => isNear(atMs));
   }
 
   get lookedMs(): Ms {
     return this.#lookedMs;
   }
 
-  /** Returns what has changed since the last look. */
+  /** Returns what has changed since the last look. Only a poll asks the nodes, so the picture does not depend on when the page looks. */
   look(): readonly DashboardLine[] {
     const { cluster, now } = this.session;
-    const [feed, seen] = [this.#feed, lookAt(cluster, this.#name)];
+    const [feed, seen] = [this.#feed, lookAt(cluster, this.#name, this.#reports)];
     this.#lookedMs = now;
     const lines = [...feed.observe(seen, now), ...feed.recordRefused(cluster.refused, now)];
     cluster.refused = [];
@@ -43,18 +56,31 @@ export class WatchedSession {
       const trace = traceOf(cluster.leader, feed.traceQuery(seen.leader, now), now);
       lines.push(...feed.mergeTrace(trace, seen.leader.node, now));
     }
-    const lost = cluster.lost.slice(this.#lost).map(({ version }) => formatVersion(version));
-    this.#lost = cluster.lost.length;
-    return [...lines, ...feed.markLost(lost, now), { kind: 'time', atMs: now }];
+    return [...lines, { kind: 'time', atMs: now }];
+  }
+
+  #poll(): readonly DashboardLine[] {
+    const { cluster, now } = this.session;
+    this.#reports = pollNodes(cluster);
+    const lines = this.look();
+    const [feed, { leader }] = [this.#feed, cluster];
+    if (leader === null) return lines;
+    const { epoch } = leader.replica;
+    const open = this.#fates.openIn(epoch, feed.writes);
+    if (open.length === 0) return lines;
+    const sample = new RowSample(open);
+    sample.add(leader.store.dump({ tombstones: true }).rows());
+    const { kept, lost } = this.#fates.judge(open, sample.rows, feed.writes, traitsOf('sqlite'));
+    return [...lines, ...feed.markKept(kept, epoch, now), ...feed.markLost(lost, now)];
   }
 
   /** Computes a piece of the run up to `toMs`. Returns false if nothing is left to compute. */
   compute(toMs: Ms): boolean {
     const { session } = this;
     if (session.now >= toMs) return false;
+    this.#computedToMs = toMs;
     session.advanceTo(Math.min(toMs, session.now + PIECE_MS));
-    const isNear = (atMs: Ms): boolean => Math.abs(atMs - session.now) < OBSERVED_MS;
-    if (isNear(toMs) || session.actions.some(({ atMs }) => isNear(atMs))) this.look();
+    this.#computedToMs = null;
     return true;
   }
 

@@ -40,6 +40,17 @@ export const WHY_NO_READS = 'Only the playground shows reads, because it can pau
 const PROMOTE_MS: Ms = 30_000;
 const GRACE_MS: Ms = 2_000;
 
+const NO_LEADER = 'no node accepts writes now';
+const NO_RESPONSE = 'the last leader does not respond';
+/** By the code of the error. */
+const WHY_UNACKNOWLEDGED: Readonly<Record<string, string>> = {
+  quorum_not_met: 'too few followers have it; it stays, and may be committed later',
+  not_leader: NO_LEADER,
+  not_open: NO_LEADER,
+  unreachable: NO_RESPONSE,
+  timeout: NO_RESPONSE,
+};
+
 const request = z.strictObject({ command: z.string() }).transform(({ command }) => parseAction(command));
 
 /** Does what `body` asks for. Never throws what a person can do something about. */
@@ -93,7 +104,7 @@ async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse
   const { key, value, answer } = written;
   const command = `kvctl put${optionOf(cluster)} ${key} ${value}`;
   if (answer.error === null) return { ok: true, command, version: answer.version };
-  const why = answer.error === 'quorum_not_met' ? 'too few followers have it; it stays, and may be committed later' : answer.error;
+  const why = WHY_UNACKNOWLEDGED[answer.error] ?? `the leader responded with the error ${answer.error}`;
   return { ok: false, command, error: answer.error, message: `The write was not acknowledged: ${why}` };
 }
 

@@ -45,11 +45,12 @@ export class Dashboard {
     this.#signal = AbortSignal.any([setup.signal, this.#closing.signal]);
     this.load = new Load(setup.rate, {
       leader: () => this.observer.leader,
+      awaitReading: () => losses.awaitReading(this.observer.leader),
+      onAcknowledged: (key, version) => losses.fates.noteAcknowledged(key, version),
       onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
     });
     const losses = new LossSearch({
       feed: this.#feed,
-      load: this.load,
       onLines: (lines) => this.#send(lines),
       refresh: () => this.observer.refresh(),
       signal: this.#signal,
@@ -58,12 +59,9 @@ export class Dashboard {
       find: setup.cluster.find,
       feed: this.#feed,
       rate: () => this.load.rate,
-      lostIn: (epoch) => losses.lostIn(epoch),
+      lostIn: (epoch) => losses.fates.lostIn(epoch),
       onLeader: (leader) => losses.review(leader),
-      onReplaced: () => {
-        this.load.forget();
-        losses.forget();
-      },
+      onReplaced: () => losses.forget(),
       onLines: (lines) => this.#send(lines),
     });
     const actions = {

@@ -2,7 +2,7 @@
  * Polls a cluster four times a second, for as long as the dashboard runs, and passes the result to the feed.
  *
  * This must not slow the cluster down. So most polls ask the leader only for its last writes, and one a second asks for
- * everything else. Other nodes are asked if there is no leader or it does not reach them, because another one may then lead them.
+ * everything else. Other nodes are asked unless the leader streams to them, because they may then roll back, or have another leader.
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
@@ -13,6 +13,7 @@ import { dryRunAt, fetchFailures, type InspectedNode, inspectNodes } from '../..
 import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { NodeCandidacy } from '../../cluster/model/diagnosis.ts';
+import type { NodeReport } from '../../cluster/model/write-evidence.ts';
 import { cutsIn } from '../../cluster/spec/runtime-settings.ts';
 import { sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -35,7 +36,6 @@ const CANDIDACY_TIMEOUT_MS: Ms = 30_000;
 const CANDIDACY_INTERVAL_MS: Ms = 5_000;
 
 export interface ObservedLeader extends Leadership {
-  readonly id: string;
   readonly store: StoreName;
   readonly client: Pick<KvClient, 'openDump'>;
 }
@@ -105,9 +105,10 @@ export class Observer {
   }
 
   /** Returns the node that takes writes; null if none does. */
-  get leader(): Leadership | null {
+  get leader(): ObservedLeader | null {
     const url = this.leaderUrl;
-    return url === null || this.#leader === null ? null : { url, epoch: this.#leader.epoch };
+    if (url === null || this.#leader === null) return null;
+    return { url, epoch: this.#leader.epoch, store: this.#leader.store, client: this.#digestClient };
   }
 
   /** Polls until aborted. */
@@ -155,12 +156,11 @@ export class Observer {
     if (isFullPollDue || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(cluster, running);
     onLines(feed.observe(this.#snapshot(cluster), nowMs()));
     const leader = this.#leader;
-    const leaderUrl = this.leaderUrl;
-    if (leader === null || leaderUrl === null) return;
-    const observed = { id: leader.node, url: leaderUrl, epoch: leader.epoch, store: storeOf(cluster), client: this.#digestClient };
+    const observed = this.leader;
+    if (leader === null || observed === null) return;
     onLeader?.(observed);
     const { since, stride } = feed.traceQuery(leader, nowMs());
-    const trace = await this.#client.traceSample(leaderUrl, since, stride).catch(() => null);
+    const trace = await this.#client.traceSample(observed.url, since, stride).catch(() => null);
     // The node may no longer lead, so make the next poll a full one.
     if (trace === null) this.#lastFullPollMs = 0;
     else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
@@ -169,12 +169,12 @@ export class Observer {
 
   async #pollFully(cluster: Cluster, running: readonly InspectedNode[]): Promise<void> {
     this.#lastFullPollMs = nowMs();
-    // Ask the last leader first, and then only the nodes that it does not reach.
+    // Ask the last leader first, and then only the nodes to which it does not stream.
     const previousLeader = this.#leader?.node;
     await this.#fetchStatuses(running.filter(({ id }) => id === previousLeader));
-    const reached = reachedBy(this.#leaderWithOpenEpoch(running));
+    const known = streamingFollowers(this.#leaderWithOpenEpoch(running)).map(({ node }) => node);
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
-    await this.#fetchStatuses(reached.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !reached.includes(id)));
+    await this.#fetchStatuses(known.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !known.includes(id)));
     this.#leader = this.#leaderWithOpenEpoch(running);
     this.#detectReplacement(cluster);
     const mayBeUnreached = cluster.target === 'remote' && cluster.compose === undefined && this.#leader === null;
@@ -219,8 +219,7 @@ export class Observer {
         cutFrom: isRecent && processState !== 'stopped' ? (status?.cut_from ?? []) : [],
         isEqual: this.#digests.isEqual(id, this.#leader?.node ?? ''),
         candidacy: this.#candidacies?.found.get(id) ?? null,
-        isBlank: status?.is_blank ?? false,
-        watermark: isRecent ? (status?.watermark ?? null) : null,
+        report: reportOf(id, status, this.#leader),
       };
     });
     const isManaged = cluster.target !== 'remote';
@@ -337,6 +336,22 @@ export class Observer {
 async function wasKilled(cluster: Cluster): Promise<boolean> {
   if (cluster.target === 'remote') return cluster.compose !== undefined;
   return (await observeNodes(cluster)).some(({ node, container }) => node.pid !== null || container !== null);
+}
+
+/** Returns the followers that get all records. The leader knows the watermarks of only these for certain. */
+function streamingFollowers(leader: NodeStatus | null): NodeStatus['replicas'] {
+  return leader?.replicas.filter(({ is_up, link }) => is_up && link === 'stream') ?? [];
+}
+
+/** Returns the newer one of what the node itself and the leader have said about its data; null if neither has said anything. */
+function reportOf(id: string, own: ReceivedStatus | undefined, leader: ReceivedStatus | null): NodeReport | null {
+  const replica = streamingFollowers(leader).find(({ node }) => node === id);
+  if (leader !== null && replica !== undefined && leader.answeredMs > (own?.answeredMs ?? 0)) {
+    const { answeredMs, epoch } = leader;
+    return { answeredMs, epoch, watermark: replica.watermark, isBlank: replica.is_blank, incarnation: null };
+  }
+  if (own === undefined) return null;
+  return { answeredMs: own.answeredMs, epoch: own.epoch, watermark: own.watermark, isBlank: own.is_blank, incarnation: own.incarnation };
 }
 
 /** Returns the followers from which the leader has an answer to its last request. */

@@ -14,6 +14,8 @@ export class Recording {
   #lines: DashboardLine[] = [];
   readonly #writes = new Map<string, ShownWrite>();
   #refused: ShownRefusal[] = [];
+  /** The time of the newest line; null before the first one. */
+  #endMs: Ms | null = null;
 
   add(lines: readonly DashboardLine[]): void {
     for (const line of lines) {
@@ -23,7 +25,9 @@ export class Recording {
       } else if (line.kind !== 'time' && line.kind !== 'lesson') this.#lines.push(line);
     }
     const last = lines.at(-1);
-    if (last !== undefined) this.#forgetBefore(last.atMs - KEPT_MS);
+    if (last === undefined) return;
+    this.#endMs = last.atMs;
+    this.#forgetBefore(last.atMs - KEPT_MS);
   }
 
   /** Returns all lines, the oldest first. */
@@ -32,7 +36,9 @@ export class Recording {
       (write): DashboardLine => ({ kind: 'writes', atMs: write.atMs, writes: [write], refused: [] }),
     );
     const refused = this.#refused.map((write): DashboardLine => ({ kind: 'writes', atMs: write.atMs, writes: [], refused: [write] }));
-    return [...this.#lines, ...writes, ...refused].sort((a, b) => a.atMs - b.atMs);
+    // A write stands at its beginning, but its acks and its loss come later.
+    const end: DashboardLine[] = this.#endMs === null ? [] : [{ kind: 'time', atMs: this.#endMs }];
+    return [...this.#lines, ...writes, ...refused, ...end].sort((a, b) => a.atMs - b.atMs);
   }
 
   /** @param playground the page of `kvctl playground` */

@@ -69,8 +69,8 @@ function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterSnapshot {
     nodes: IDS.map((id): NodeSnapshot => {
       const state = said.get(id) ?? '';
       const process = state === 'stopped' || state === 'paused' ? state : 'running';
-      const watermark = /^\d/.test(state) ? state : null;
-      return { ...SAME, id, process, isAnswering: state !== 'silent', isDisconnected: state === 'off', watermark, isBlank: false };
+      const report = /^\d/.test(state) ? { answeredMs: T + seen.said, epoch, watermark: state, isBlank: false, incarnation: id } : null;
+      return { ...SAME, id, process, isAnswering: state !== 'silent', isDisconnected: state === 'off', report };
     }),
   };
 }
@@ -91,8 +91,8 @@ function itemsOf(word: string): TraceItem[] {
   }));
 }
 
-function nodeText({ id, condition, behind, lacks, delay, ...others }: ShownNode): string {
-  const words = [condition, behind === null && 'behind ?', lacks !== null && `lacks ${lacks}`, delay !== null && formatDistribution(delay)];
+function nodeText({ id, condition, behind, delay, ...others }: ShownNode): string {
+  const words = [condition, behind === null && 'behind ?', delay !== null && formatDistribution(delay)];
   return `${id} ${[...words, 'isBlank' in others && 'blank'].filter(Boolean).join(', ')}`;
 }
 
@@ -108,9 +108,10 @@ function lineText(line: DashboardLine): string {
   if (line.kind === 'mark') return `mark: ${line.text}`;
   if (line.kind === 'cluster') return line.cluster === null ? 'no cluster' : clusterText(line.cluster);
   if (line.kind !== 'writes') return '';
-  const writes = line.writes.map(({ version, atMs, endedMs, followers, lostMs }) => {
+  const writes = line.writes.map(({ version, atMs, endedMs, followers, lostMs, sightings = [] }) => {
     const acks = Object.values(followers).map(({ ackedMs }) => ackedMs ?? '-');
-    return `${version} at ${atMs - T}, ended ${endedMs ?? '-'}, acks ${acks}${lostMs === undefined ? '' : `, lost after ${lostMs}`}`;
+    const seen = sightings.map(({ node, isStored, afterMs }) => `, ${node} ${isStored ? 'has' : 'lacks'} it after ${afterMs}`).join('');
+    return `${version} at ${atMs - T}, ended ${endedMs ?? '-'}, acks ${acks}${lostMs === undefined ? '' : `, lost after ${lostMs}`}${seen}`;
   });
   const refused = line.refused.length === 0 ? [] : [`${line.refused.length} refused`];
   return [...(writes.length > 4 ? [...writes.slice(0, 1), `${writes.length - 1} more`] : writes), ...refused].join('\n');

@@ -35,7 +35,7 @@ const STATES = {
   },
   'there is no leader': (nowMs) => {
     const nodes = NODES.map((id) =>
-      makeNode(id, { behind: null, candidacy: { kind: 'safe' }, lacks: 12, condition: id === 'n1' ? 'stopped' : 'running' }),
+      makeNode(id, { behind: null, candidacy: { kind: 'safe' }, condition: id === 'n1' ? 'stopped' : 'running' }),
     );
     return [clusterLine(nowMs - 50_000), clusterLine(nowMs - 10_000, { leader: null, nodes })];
   },

@@ -69,9 +69,11 @@ function eventsOf(text: string, index: number): PageEvent[] {
     };
   });
   const [length = 0, quorum = 3, delays = [], isLost = false] = writes ?? [];
+  // The nodes that follow the new leader have rolled the lost writes back.
+  const sightings = nodes.flatMap(({ id, condition }) => (condition === 'running' ? { node: id, isStored: false, afterMs: 900 } : []));
   const made = Array.from({ length }, (_, seq) => ({
     ...makeWrite(seq, 1_000 + seq, delays, quorum),
-    ...(isLost && { lostMs: atMs - 1_000 - seq }),
+    ...(isLost && { lostMs: atMs - 1_000 - seq, sightings }),
     ...(seq < failed && { ended: 'quorum_not_met' as const, endedMs: 5_000 }),
   }));
   return [{ kind: 'cluster', atMs, cluster: { ...cluster, nodes } }, writesLine(atMs, made)];

@@ -9,7 +9,7 @@ type Node = (typeof NODES)[number];
 
 export function makeNode(id: string, changes: Partial<ShownNode> = {}): ShownNode {
   const delay = { kind: 'uniform', min: 0, max: 1000 } as const;
-  return { id, condition: 'running', behind: 0, isEqual: null, delay, loss: 0, candidacy: null, lacks: null, ...changes };
+  return { id, condition: 'running', behind: 0, isEqual: null, delay, loss: 0, candidacy: null, ...changes };
 }
 
 type ClusterChanges = Partial<ShownCluster> & { readonly away?: Partial<Record<Node, NodeCondition>> };

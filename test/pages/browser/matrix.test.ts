@@ -1,6 +1,5 @@
 // Which node has which write, at any moment: the squares of the page.
 import { expect, test } from 'vitest';
-import type { NodeCondition } from '../../../src/cluster/model/diagnosis.ts';
 import { columnsOf, lackedBy } from '../../../src/pages/browser/matrix.ts';
 import type { PageEvent } from '../../../src/pages/browser/state.ts';
 import { after, clusterLine, makeCluster, makeWrite, NODES, writesLine } from './lines.ts';
@@ -37,56 +36,25 @@ test.each([
   expect(columnsAt(nowMs, clusterLine(500), writesLine(3_000, [slow]))[0]).toEqual(column);
 });
 
-test('a node that is away keeps what it had, and has everything again when it has caught up', () => {
+test('neither time nor the role of a node fills a square, but a sighting does', () => {
   const missed = write({ seq: 2, atMs: 2_000, delayMs: { n2: 100, n3: 200, n4: 300, n5: 400 } });
-  const line = (atMs: number, condition: NodeCondition) => clusterLine(atMs, { away: { n6: condition } });
-  const events = [clusterLine(500), line(1_950, 'stopped'), writesLine(2_500, [slow, missed])];
-  expect(columnsAt(2_600, ...events)).toEqual([
-    { fate: 'acknowledged', storedOn: NODES, copies: 5 },
-    { fate: 'acknowledged', storedOn: ['n1', 'n2', 'n3', 'n4', 'n5'], copies: 4 },
-  ]);
-  expect(columnsAt(3_100, ...events, line(3_000, 'catching up'))[1]).toEqual({
-    fate: 'acknowledged',
-    storedOn: ['n1', 'n2', 'n3', 'n4', 'n5'],
-    copies: 4,
-  });
-  const back = [...events, line(3_000, 'catching up'), line(3_200, 'running')];
-  expect(columnsAt(3_300, ...back)[1]).toEqual({ fate: 'acknowledged', storedOn: NODES, copies: 5 });
-  // It keeps this when it fails again, or when the leader does.
-  expect(columnsAt(3_500, ...back, line(3_400, 'stopped'))[1]).toEqual({ fate: 'acknowledged', storedOn: NODES, copies: 5 });
-  expect(columnsAt(3_500, ...back, clusterLine(3_400, { leader: null, away: { n1: 'stopped' } }))[1]).toEqual({
-    fate: 'acknowledged',
-    storedOn: NODES,
-    copies: 5,
-  });
+  const seen = { ...missed, sightings: [{ node: 'n6', isStored: true, afterMs: 70_000 }] };
+  const events = [clusterLine(500), clusterLine(1_950, { away: { n6: 'stopped' } }), clusterLine(3_200), writesLine(72_000, [seen])];
+  expect(columnsAt(71_999, ...events)).toEqual([{ fate: 'acknowledged', storedOn: NODES.slice(0, 5), copies: 4 }]);
+  expect(columnsAt(72_000, ...events)).toEqual([{ fate: 'acknowledged', storedOn: NODES, copies: 5 }]);
 });
 
-test('a new leader has what it could collect; what it lacks is lost, and stays on the nodes that are down', () => {
-  const gone = { ...write({ seq: 2, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000 };
-  const kept = write({ seq: 3, atMs: 2_100, quorum: 1, delayMs: { n3: 5 } });
-  const away = { n1: 'stopped', n2: 'stopped' } as const;
-  const before = [clusterLine(500, { quorum: 1 }), writesLine(2_500, [gone, kept]), clusterLine(2_600, { leader: null, away })];
-  expect(columnsAt(2_700, ...before)).toEqual([
-    { fate: 'acknowledged', storedOn: ['n1', 'n2'], copies: 1 },
-    { fate: 'acknowledged', storedOn: ['n1', 'n3'], copies: 1 },
+test('a write of an earlier epoch is unknown until the present leader is found to have it, or to lack it', () => {
+  const gone = { ...write({ seq: 2, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_200 };
+  const kept = { ...write({ seq: 3, atMs: 2_100, quorum: 1, delayMs: { n3: 5 } }), kept: [{ epoch: 2, afterMs: 1_000 }] };
+  const fatesAt = (nowMs: number, epoch: number) =>
+    columnsAt(nowMs, writesLine(2_500, [gone, kept]), clusterLine(3_000, { leader: 'n4', epoch })).map(({ fate }) => fate);
+  expect([3_000, 3_100, 3_200].map((nowMs) => fatesAt(nowMs, 2))).toEqual([
+    ['unknown', 'unknown'],
+    ['unknown', 'acknowledged'],
+    ['lost', 'acknowledged'],
   ]);
-  const next = clusterLine(3_000, { leader: 'n4', lastLeader: 'n4', epoch: 2, away });
-  expect(columnsAt(3_100, ...before, next)).toEqual([
-    { fate: 'lost', storedOn: ['n1', 'n2'], copies: 1 },
-    { fate: 'acknowledged', storedOn: ['n1', 'n3', 'n4', 'n5', 'n6'], copies: 4 },
-  ]);
-  // Back again, they follow the new leader.
-  expect(columnsAt(4_100, ...before, next, clusterLine(4_000, { leader: 'n4', lastLeader: 'n4', epoch: 2 }))).toEqual([
-    { fate: 'lost', storedOn: [], copies: 0 },
-    { fate: 'acknowledged', storedOn: NODES, copies: 5 },
-  ]);
-});
-
-test('a node that has returned without its data has no write', () => {
-  const cluster = makeCluster({ leader: null });
-  const nodes = cluster.nodes.map((node) => (node.id === 'n6' ? node : { ...node, isBlank: true }));
-  const emptied = { kind: 'cluster', atMs: 3_000, cluster: { ...cluster, nodes } } as const;
-  expect(columnsAt(4_000, clusterLine(500), writesLine(2_500, [slow]), emptied)[0]?.storedOn).toEqual(['n6']);
+  expect(fatesAt(4_000, 3)).toEqual(['lost', 'unknown']);
 });
 
 test('what a node lacks can be counted in the picture', () => {
@@ -131,22 +99,25 @@ test.for([
   ['the quorum changes', [raised], [0, 'acknowledged', 5]],
   ['its holder returns', [restarted], [1, 'lost', 0]],
   ['its holder returns after another change', [raised, clusterLine(605_000, { ...led, quorum: 4 })], [1, 'lost', 0]],
-  ['a node fails after its rollback', [restarted, clusterLine(606_000, { ...led, away: { n6: 'paused' } })], [0, 'acknowledged', 6]],
+  ['a node fails after its rollback', [restarted, clusterLine(606_000, { ...led, away: { n6: 'paused' } })], [0, 'acknowledged', 5]],
   [
     'its holder has rolled it back, and returns a second time',
     [restarted, clusterLine(606_000, { ...led, away: { n2: 'stopped' } }), clusterLine(607_000, led)],
-    [0, 'acknowledged', 6],
+    [0, 'acknowledged', 5],
   ],
   [
     'the leader restarts after its rollback',
     [restarted, clusterLine(606_000, { ...led, leader: null, away: { n4: 'stopped' } }), clusterLine(607_000, { ...led, epoch: 3 })],
-    [0, 'acknowledged', 6],
+    [0, 'acknowledged', 5],
   ],
 ] as const)('the first column, ten minutes after a loss, if %s', ([, more, expected]) => {
-  const gone = { ...write({ seq: 1, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000 };
+  const returned = more.find(({ cluster }) => cluster?.nodes[1]?.condition === 'running');
+  const rollbacks = [['n1', 1_000] as const, ...(returned ? [['n2', returned.atMs - 2_000] as const] : [])];
+  const sightings = rollbacks.map(([node, afterMs]) => ({ node, isStored: false, afterMs }));
+  const gone = { ...write({ seq: 1, atMs: 2_000, quorum: 1, delayMs: { n2: 5 } }), lostMs: 1_000, sightings };
   const later = Array.from({ length: 600 }, (_, seq) => {
     const atMs = 4_000 + 1_000 * seq;
-    return writesLine(atMs, [{ ...makeWrite(seq, atMs, [null, 5, 5, 5, 5], 1), version: `2.${seq}` }]);
+    return writesLine(atMs, [{ ...makeWrite(seq, atMs, [null, 5, 5, 5, 5], 1), version: `2.${seq}`, kept: [{ epoch: 3, afterMs: 0 }] }]);
   });
   const loss = [clusterLine(500), writesLine(2_500, [gone]), clusterLine(3_000, { ...led, away: { n2: 'stopped' } })];
   const { feed } = after(...loss, ...later, ...more);

@@ -126,9 +126,10 @@ test('a recording has the last five minutes: the cluster as it was then, and the
     { ...line, writes: [write(10)], refused: [] },
     { ...line, writes: [], refused: [refusal(10)] },
   ];
-  expect(recording.lines).toEqual([cluster(10), ...kept, cluster(12)]);
+  expect(recording.lines).toEqual([cluster(10), ...kept, cluster(12), { kind: 'time', atMs: 300_010 }]);
   recording.add([{ kind: 'mark', atMs: 900_000, text: '</script>', nodes: [] }]);
-  const data = '[{"kind":"cluster","atMs":12,"cluster":null},{"kind":"mark","atMs":900000,"text":"\\u003c/script>","nodes":[]}]';
+  const data =
+    '[{"kind":"cluster","atMs":12,"cluster":null},{"kind":"mark","atMs":900000,"text":"\\u003c/script>","nodes":[]},{"kind":"time","atMs":900000}]';
   expect(recording.pageOf('<title>Play</title>\n  <meta property="og:title" content="Play">\n<main id="page">')).toBe(
     `<title>Recording of a replicated database</title>\n<script type="application/json" id="recording">${data}</script>\n    <main id="page">`,
   );

@@ -14,7 +14,7 @@ import { chromium } from 'playwright-core';
 import { DashboardFeed } from '../../../src/cluster/model/dashboard-feed.ts';
 import { PlaygroundSession } from '../../../src/cluster/simulation/session.ts';
 import { parseRun } from '../../../src/cluster/simulation/session-text.ts';
-import { lookAt, traceOf } from '../../../src/pages/browser/look.ts';
+import { lookAt, pollNodes, traceOf } from '../../../src/pages/browser/look.ts';
 import { PLAYGROUND_FILE } from '../../../src/pages/playground-file.ts';
 import { CHROME } from '../../support/browser-path.ts';
 
@@ -71,7 +71,7 @@ for (let minute = 1; minute <= Number(options.minutes); minute += 1) {
   for (let look = 0; look < LOOKS_PER_MINUTE; look += 1) {
     session.advanceTo(session.now + 60_000 / LOOKS_PER_MINUTE);
     session.follow(() => true);
-    const seen = lookAt(session.cluster, 'playground');
+    const seen = lookAt(session.cluster, 'playground', pollNodes(session.cluster));
     feed.observe(seen, session.now);
     if (seen.leader !== null && session.cluster.leader !== null)
       feed.mergeTrace(traceOf(session.cluster.leader, feed.traceQuery(seen.leader, session.now), session.now), 'n1', session.now);
