@@ -2,7 +2,7 @@
 
 import type { CommandEntry, CommandTable } from './cli/command.ts';
 import { COMMAND_LIST, type CommandName } from './cli/command-list.ts';
-import { type Extension, withAddedCommands } from './cli/extension.ts';
+import { type Extension, loadBenchModes, withAddedCommands } from './cli/extension.ts';
 import { main as run } from './cli/main.ts';
 import { databases } from './extensions/databases/extension.ts';
 import { pages } from './extensions/pages/extension.ts';
@@ -23,7 +23,7 @@ const MODULES: Readonly<Record<CommandName, CommandEntry['load']>> = {
   get: () => import('./cli/commands/get.ts'),
   del: () => import('./cli/commands/del.ts'),
   list: () => import('./cli/commands/list.ts'),
-  bench: () => import('./cli/commands/bench.ts'),
+  bench: async () => (await import('./cli/commands/bench.ts')).benchCommand(await loadBenchModes(EXTENSIONS)),
   run: () => import('./cli/commands/run.ts'),
   scenarios: () => import('./cli/commands/scenarios.ts'),
   quorum: () => import('./cli/commands/quorum.ts'),

@@ -15,10 +15,10 @@ import { hasMeasurements, withLateInterrupt } from './analysis/verdict/run-verdi
 import { type ExecuteOptions, type ExperimentEvent, executePlan, type PlanOutcome, type Testbed } from './execute/execute-plan.ts';
 import { requireHostSupport } from './execute/host-support.ts';
 import { clusterAfter, type ExperimentPlan, isOnCluster } from './plan/plan.ts';
+import { type RunKind, withFacts } from './report/kinds/run-kind.ts';
 import { withHeadline } from './report/report.ts';
-import { RUN_FILES } from './run-folder/layout.ts';
 import { type WrittenReport, writeReport } from './run-folder/write-report.ts';
-import { type FolderOptions, keepNodeLogs, keepStep, openFolder, type RunFolder } from './run-folder/writer.ts';
+import { type FolderOptions, keepNodeLogs, keepStep, openFolder, type RunFolder, writeSummary } from './run-folder/writer.ts';
 import { type OpenOptions, startTemporaryCluster } from './testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from './testbeds/cluster/testbed.ts';
 
@@ -51,6 +51,8 @@ export interface Experiment extends FolderOptions {
   readonly description: readonly string[];
   /** Opens what the plan runs on; by default a temporary cluster. */
   readonly openTestbed?: ((plan: ExperimentPlan, options: OpenOptions) => Promise<Testbed>) | undefined;
+  /** The kind of the run, if an extension provides the testbed. */
+  readonly runKind?: RunKind | undefined;
   /** How long nodes may take to be ready, in ms. */
   readonly waitTimeout?: number | undefined;
   /** False if only the data is to be kept. */
@@ -61,6 +63,7 @@ export interface Experiment extends FolderOptions {
 export interface FinishedRun {
   readonly about: Pick<RunFolder, 'startedAt' | 'environment' | 'command'>;
   readonly result: RunResult;
+  readonly runKind: RunKind | undefined;
   /** Absolute path of the run folder. */
   readonly folder: string;
   readonly hasReport: boolean;
@@ -78,7 +81,7 @@ interface RawData {
 
 /** Throws the errors of starting a cluster, and `io` if the results cannot be stored. */
 export async function runExperiment(experiment: Experiment, context: RunContext): Promise<FinishedRun> {
-  const { plan, openTestbed = openTemporaryTestbed, waitTimeout: waitTimeoutMs } = experiment;
+  const { plan, runKind, openTestbed = openTemporaryTestbed, waitTimeout: waitTimeoutMs } = experiment;
   const { out, observer, signal, onRemark = (text) => out.warn(text) } = context;
   requireHostSupport(plan);
   warnOfLeftOverClusters(out);
@@ -104,14 +107,15 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
 
   for (const remark of remarks) onRemark(remark);
   const storeAndReport = async (concluded: RunResult): Promise<FinishedRun> => {
-    const result = withHeadline(concluded);
+    const result = withHeadline(concluded, runKind);
     const exitCode = exitCodeOf(result, error);
     // The result is stored before anything is drawn, because drawing may fail.
     await folder.finish(result, isInterrupted, { exit_code: exitCode, error: error?.toBody() ?? null, remarks });
     const wantsReport = experiment.report !== false && hasMeasurements(result);
-    const report = wantsReport ? await observer.whileReporting(() => tryWriteReport(context, folder, result, raw)) : null;
+    const report = wantsReport ? await observer.whileReporting(() => tryWriteReport(context, folder, { result, runKind }, raw)) : null;
     return {
       about: folder,
+      runKind,
       result: report?.result ?? result,
       plot: report?.plot ?? null,
       folder: folder.run.dir,
@@ -121,7 +125,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
     };
   };
   // The analysis notes which followers were down, compares the quorums, and divides each load into phases at its events.
-  const withTradeoffs = addTradeoffs(addAwayFollowers(outcome.result), raw.samples);
+  const withTradeoffs = addTradeoffs(addAwayFollowers(withFacts(outcome.result, runKind)), raw.samples);
   const analysed = addTimelines(withTradeoffs, raw.samples, raw.lag);
   const finished = await storeAndReport(analysed);
   // If the user pressed Ctrl-C after the last step, as while the report was drawn, the exit code must still say so. The result is then
@@ -153,12 +157,12 @@ function storageIn({ run }: RunFolder, { samples, lag }: RawData): Pick<ExecuteO
 async function tryWriteReport(
   { out, isWide }: RunContext,
   folder: RunFolder,
-  result: RunResult,
+  finished: Pick<FinishedRun, 'result' | 'runKind'>,
   { samples, lag }: RawData,
 ): Promise<WrittenReport | null> {
   try {
-    const written = await writeReport(folder.run, { ...folder, result, lag }, samples, isWide);
-    await folder.run.writeJson(RUN_FILES.summary, written.result);
+    const written = await writeReport(folder.run, { ...folder, ...finished, lag }, samples, isWide);
+    await writeSummary(folder.run, written.result);
     for (const failure of written.failures) out.warn(failure);
     return written;
   } catch (error) {

@@ -57,11 +57,6 @@ export function findComposeFile(root: string): string {
   );
 }
 
-/** Returns true if there is a Compose file in this directory, without those below it. */
-export function hasComposeFile(root: string): boolean {
-  return firstOf(FILES, root).length > 0;
-}
-
 /** Returns what Compose reads besides this file: nothing if it has to be told the name of the file. */
 export function overrideOf(file: string): string[] {
   return FILES.includes(basename(file)) ? firstOf(OVERRIDES, dirname(file)) : [];

@@ -4,8 +4,10 @@ import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { chooseMode } from '../../src/cli/bench/modes.ts';
 import { type RawBenchOptions, withoutAliases } from '../../src/cli/bench/options.ts';
-import * as bench from '../../src/cli/commands/bench.ts';
+import { benchCommand } from '../../src/cli/commands/bench.ts';
 import * as run from '../../src/cli/commands/run.ts';
+import { loadBenchModes } from '../../src/cli/extension.ts';
+import { EXTENSIONS } from '../../src/commands.ts';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { command } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
@@ -13,6 +15,8 @@ import { watchedContext } from './experiment/watched.ts';
 import { succeed } from './here.ts';
 
 const home = sharedHome();
+const added = await loadBenchModes(EXTENSIONS);
+const bench = benchCommand(added);
 
 /** Returns all that the words ask `bench` for, as text, or why they are refused. */
 async function askedOfBench(words: readonly string[]): Promise<string> {
@@ -21,7 +25,7 @@ async function askedOfBench(words: readonly string[]): Promise<string> {
   bench.describe(command);
   try {
     const options = withoutAliases(command.parse(words, { from: 'user' }).opts<RawBenchOptions>());
-    const mode = chooseMode(context, options, command.args[0]);
+    const mode = chooseMode(context, options, command.args[0], added);
     return JSON.stringify([mode.selectedBy, await mode.prepare(context, options, command.args[0])]);
   } catch (error) {
     return `refused: ${(error as Error).message}`;
@@ -82,7 +86,7 @@ test('--durability accepts the default concurrency with a warning', () => {
   const command = new Command();
   bench.describe(command);
   const options = command.parse(['--durability', '--concurrency', '10'], { from: 'user' }).opts<RawBenchOptions>();
-  expect(chooseMode(context, options, undefined).selectedBy).toBe('--durability');
+  expect(chooseMode(context, options, undefined, added).selectedBy).toBe('--durability');
   expect(said()).toContain('--concurrency is ignored with --durability');
 });
 

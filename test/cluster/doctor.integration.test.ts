@@ -3,13 +3,11 @@ import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished } from 'vitest';
 import * as doctor from '../../src/cluster/doctor.ts';
-import { imageNameOf, projectNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 import { changeClusterState, writeClusterState } from '../cli/cluster-state.ts';
 import { cliFixture } from '../cli/fixture.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
 import { command, number, text } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
-import { PROJECT_LABEL } from '../support/docker-stand-in/engine.ts';
 import { DockerStandIn } from '../support/docker-stand-in.ts';
 import { versionStandIns } from '../support/version-stand-ins.ts';
 import { freePorts, occupy } from './sandbox.ts';
@@ -41,16 +39,8 @@ goldenTests(import.meta, async () => {
   await occupy(port);
   const docker = await DockerStandIn.start();
   onTestFinished(() => docker[Symbol.asyncDispose]());
-  const fixture = cliFixture(({ home, names }) => ({
+  const fixture = cliFixture(({ home }) => ({
     ...JUDGES,
-    'left-over-gradings': command({
-      run: () => {
-        const running = projectNameOf(imageNameOf('/course/anna', home.path), home.path);
-        const abandoned = running.replace(/.{8}$/, '00000000');
-        names['$ABANDONED'] = abandoned;
-        for (const project of [running, abandoned]) docker.engine.createVolume(`${project}_data`, { [PROJECT_LABEL]: project });
-      },
-    }),
     'compose-fails': command({
       body: 'required',
       run: ({ body }) => {

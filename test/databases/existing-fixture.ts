@@ -10,6 +10,7 @@ import { DatabaseTestbed } from '../../src/bench/testbeds/database/testbed.ts';
 import { type Address, parseAddress } from '../../src/databases/address.ts';
 import { openExisting } from '../../src/databases/databases.ts';
 import type { ExternalDatabase } from '../../src/databases/existing.ts';
+import { databaseSchema } from '../../src/extensions/databases/existing/schema.ts';
 import type { LoadClient } from '../../src/store/client/load-client.ts';
 import { type CliFixture, cliFixture } from '../cli/fixture.ts';
 import { type Command, type Commands, command, flag, number, type Output, text } from '../support/datadriven/command.ts';
@@ -69,7 +70,7 @@ async function measure(database: ExternalDatabase, words: readonly string[], con
   // A stall can make one estimate of a lag too short, which lowers the mean but not the median.
   for (const { quorum, avg_latency_ms: mean, median_latency_ms: median } of measured)
     if (mean !== null) expect(Math.max(mean, median ?? 0)).toBeGreaterThan(DELAYS[quorum - 1] ?? 0);
-  const { replicas = [], commit_levels: levels = [], forecast, waits_for } = result.database ?? {};
+  const { replicas = [], commit_levels: levels = [], forecast, waits_for } = databaseSchema.optional().parse(result.database) ?? {};
   return [
     ...measured.map(({ quorum, successes, fails }) => `quorum ${quorum}: ${successes} ok, ${fails} failed`),
     ...levels.map(({ level, requests, successes }) => `level ${level}: ${successes} of ${requests} ok`),

@@ -14,9 +14,12 @@ import { RUN_FORMAT } from '../../src/bench/run-folder/layout.ts';
 import { readRun } from '../../src/bench/run-folder/reader.ts';
 import { readResult } from '../../src/bench/run-folder/result.ts';
 import { rawInput } from '../../src/bench/run-folder/write-report.ts';
+import { loadRunKinds } from '../../src/cli/services.ts';
+import { EXTENSIONS } from '../../src/commands.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
 const runs = join(testdata, 'runs');
+const kinds = await loadRunKinds(EXTENSIONS);
 
 test('the lag that a run of ce82732 recorded has every sample', async () => {
   const lines = readFileSync(join(runs, 'lag', 'lag.ndjson'), 'utf8')
@@ -27,11 +30,11 @@ test('the lag that a run of ce82732 recorded has every sample', async () => {
 });
 
 test('the series that ce82732 wrote has both of its runs', async () => {
-  expect(await readResult(join(testdata, 'series'))).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
+  expect(await readResult(join(testdata, 'series'), kinds)).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
 test.each(['numbered', 'listed/20270102T124806Z-bench-series'])('the series %s that 3cc10c6 wrote has both of its runs', async (folder) => {
-  const series = await readResult(join(testdata, 'series-3cc10c6', folder));
+  const series = await readResult(join(testdata, 'series-3cc10c6', folder), kinds);
   expect(series).toMatchObject({ plannedRuns: 2, runs: [{ remarks: [] }, { remarks: [] }] });
 });
 
@@ -50,7 +53,7 @@ test("today's format has a sample", () => {
 
 test.each(readdirSync(runs))('the run %s opens whole, has a report, and is not changed', async (name) => {
   const files = filesOf(name);
-  const run = await readRun(join(runs, name));
+  const run = await readRun(join(runs, name), kinds);
   const { result, samples, trials, remarks } = run;
   expect(remarks).toEqual([]);
   expect(runSchema.safeParse(result).error).toBeUndefined();
@@ -69,6 +72,14 @@ test.each(readdirSync(runs))('the run %s opens whole, has a report, and is not c
   // The migration corrects the quorum of a request that followed a change of the quorum.
   const requests = recordsIn(files['samples.ndjson']).map(({ quorum: _, ...request }) => request);
   expect([...samples.values()].flat()).toMatchObject(requests);
-  expect(documentOf({ ...run, ...rawInput(result, samples) }).sections).not.toEqual([]);
+  expect(documentOf({ ...run, ...rawInput(result, samples) }, run.runKind).sections).not.toEqual([]);
   expect(filesOf(name)).toEqual(files);
+});
+
+test.each([
+  ['e8ae87c-database', 'database'],
+  ['b4417dc-program', 'lab'],
+] as const)('without its extension, the run %s opens and keeps its field %s', async (name, field) => {
+  const { result } = await readRun(join(runs, name), []);
+  expect(result[field]).toMatchObject(JSON.parse(filesOf(name)['summary.json'] ?? '')[field]);
 });

@@ -12,7 +12,6 @@ import type { NodeState } from '../../src/cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { thisProcess } from '../../src/io/process.ts';
-import { readMapping } from '../../src/labs/api/mapping-file.ts';
 import { Home } from '../cli/kvctl.ts';
 
 const testdata = fileURLToPath(new URL('testdata', import.meta.url));
@@ -61,17 +60,5 @@ test.each(['508242e', 'format-2'])('the backup of a remote cluster that a benchm
     quorum: 2,
     network: { seed: 1, links: sample.links ?? sample.network.links },
     overrides: sample.overrides ?? { links: {} },
-  });
-});
-
-test('the mapping that 508242e wrote keeps its meaning', async () => {
-  const { parts } = await readMapping(join(testdata, 'mapping', 'kvctl-mapping.yaml'));
-  expect(parts).toEqual({
-    leader: 'primary',
-    followers: ['a', 'b'],
-    quorum: 'ACKS',
-    delay: { min: 'LAG_MIN', max: 'LAG_MAX', unit: 's' },
-    write: { method: 'POST', path: '/set', body: { k: '{key}', v: '{value}' }, ok: { status: 201, body: { done: true } } },
-    read: { method: 'GET', path: '/get/{key}', ok: { status: 200, body: { v: '{value}' } } },
   });
 });

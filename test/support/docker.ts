@@ -1,6 +1,5 @@
 /** Tells tests whether Docker is available on this machine, and what it holds. */
 import { spawnSync } from 'node:child_process';
-import { imageNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
 
 export interface DockerRan {
   readonly exitCode: number | null;
@@ -28,11 +27,6 @@ export function whyNoDocker(): string | null {
   if (exitCode === null) return 'there is no docker on the PATH';
   if (exitCode !== 0) return `the Docker engine does not answer (${stderr.split('\n')[0]})`;
   return composeCommand() === null ? 'there is neither `docker compose` nor `docker-compose`' : null;
-}
-
-/** Returns what `kvctl check` of this directory, with this state directory, left in Docker. Other tests may be checking other directories. */
-export function leftByCheck(directory: string, home: string): string[] {
-  return belongingsOf(imageNameOf(directory, home));
 }
 
 /** Returns all containers, volumes and networks of Compose projects whose name contains this text. */

@@ -4,7 +4,6 @@
  *
  * A *fragment* is a row that Ctrl-C has cut short. A read is *judged* if kvctl could decide whether it was stale.
  */
-import { levelNameOf } from '../../databases/traits.ts';
 import { type Interval, wilson } from '../stats/confidence-intervals.ts';
 import { mean, meanInterval95, notBelowZero } from '../stats/statistics.ts';
 import { sharedConditions } from './conditions.ts';
@@ -12,13 +11,13 @@ import { totalOf } from './loads.ts';
 import { reliabilityOf } from './rows/caveats.ts';
 import { NO_PERCENTILES } from './rows/row-reliability.ts';
 import { isInterruptedRow } from './rows/row-values.ts';
-import { type BenchResult, INTERRUPTED, type ReadResult, type Row, type RunResult } from './schemas/result-schema.ts';
+import { type BenchResult, INTERRUPTED, type ReadResult, type Row, type RunFacts, type RunResult } from './schemas/result-schema.ts';
 
 export interface PooledRuns {
   /** The runs without the rows that were left out. */
   readonly results: readonly RunResult[];
   readonly sweeps: readonly BenchResult[];
-  /** The rows of the sweeps, and after them the levels of `synchronous_commit` on an existing PostgreSQL. */
+  /** The rows of the sweeps, and after them those that belong to no sweep. */
   readonly rows: readonly PooledRow[];
 }
 
@@ -29,7 +28,7 @@ export interface PooledRow {
   /** The mean latency of each run in which a write succeeded, in the order of the runs. */
   readonly meansMs: readonly number[];
   readonly writes: Pick<Row, 'requests' | 'successes' | 'fails' | 'avg_latency_ms' | 'ci95_ms'>;
-  /** The row in `sweeps`; undefined for a level. */
+  /** The row in `sweeps`; undefined if it belongs to no sweep. */
   readonly row: Row | undefined;
   readonly inconclusiveRuns: number;
   /** The runs in which this row was interrupted, and is left out. */
@@ -56,12 +55,12 @@ export function poolRuns(all: readonly RunResult[]): PooledRuns {
       staleInterval: staleIntervalOf(rowsOfRuns),
     };
   });
-  const levels = [...Map.groupBy(results.flatMap(levelsIn), ({ row }) => row)].map(([name, rowsOfRuns]): PooledRow => {
-    // A level has no expected latency, so it is never inconclusive.
+  const others = [...Map.groupBy(results.flatMap(otherRowsIn), ({ row }) => row)].map(([name, rowsOfRuns]): PooledRow => {
+    // Such a row has no expected latency, so it is never inconclusive.
     const ofRuns = { meansMs: meansOf(rowsOfRuns), inconclusiveRuns: 0, leftOutRuns: leftOutRunsOf(name) };
     return { name, ...ofRuns, writes: poolWrites(rowsOfRuns), row: undefined, staleInterval: null };
   });
-  return { results, sweeps, rows: [...rows, ...levels] };
+  return { results, sweeps, rows: [...rows, ...others] };
 }
 
 /**
@@ -75,30 +74,23 @@ export function fragmentsToLeaveOut(results: readonly RunResult[]): string[][] {
   return runs.map((rows) => rows.filter(({ name, isComplete }) => !isComplete && completed.has(name)).map(({ name }) => name));
 }
 
-/** A row of a sweep records its own interruption. For a level, only the step of the same name records it. */
+/** A row of a sweep records its own interruption. For any other row, only the step of the same name records it. */
 function completenessOfRows(result: RunResult): { readonly name: string; readonly isComplete: boolean }[] {
   const isStepInterrupted = (name: string): boolean => result.steps.some(({ step, detail }) => step === name && detail === INTERRUPTED);
   const ofSweeps = rowsIn(result).map((row) => ({ name: row.row, isComplete: !isInterruptedRow(row) }));
-  const ofLevels = levelsIn(result).map(({ row }) => ({ name: row, isComplete: !isStepInterrupted(row) }));
-  return [...ofSweeps, ...ofLevels];
+  const ofOthers = otherRowsIn(result).map(({ row }) => ({ name: row, isComplete: !isStepInterrupted(row) }));
+  return [...ofSweeps, ...ofOthers];
 }
 
 export function withoutRows(result: RunResult, names: readonly string[]): RunResult {
   const isKept = ({ row }: { readonly row: string }): boolean => !names.includes(row);
   const sweeps = result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.filter(isKept) }));
-  const { database } = result;
-  if (database === undefined) return { ...result, sweeps };
-  const levels = database.commit_levels.filter(({ level }) => isKept({ row: nameOfLevel(result, level) }));
-  return { ...result, sweeps, database: { ...database, commit_levels: levels } };
+  const { facts } = result;
+  return { ...result, sweeps, ...(facts && { facts: { ...facts, otherRows: facts.otherRows.filter(isKept) } }) };
 }
 
-function levelsIn(result: RunResult): (Requests & { readonly row: string })[] {
-  const levels = result.database?.commit_levels ?? [];
-  return levels.map((each) => ({ ...each, row: nameOfLevel(result, each.level), fails: each.requests - each.successes }));
-}
-
-function nameOfLevel({ sweeps }: RunResult, level: string): string {
-  return `${levelNameOf(sweeps[0]?.cluster.store)}=${level}`;
+function otherRowsIn({ facts }: RunResult): RunFacts['otherRows'] {
+  return facts?.otherRows ?? [];
 }
 
 function rowsIn({ sweeps }: Pick<RunResult, 'sweeps'>): Row[] {

@@ -8,11 +8,12 @@
 import { measuredLevelOf } from '../../databases/advice/evaluate.ts';
 import type { Advice } from '../../databases/advice/topology.ts';
 import { descriptorOf, levelNameOf, traitsOf } from '../../databases/traits.ts';
+import type { DatabaseResult } from '../../extensions/databases/existing/schema.ts';
 import { capitalised, count } from '../../lib/text.ts';
 import { percent } from '../../lib/units.ts';
 import type { MeasuredStore } from '../../store/api/store.ts';
 import { existingLatency } from '../analysis/quorums/advice.ts';
-import type { BenchCluster, BenchResult, DatabaseResult, RunResult } from '../analysis/schemas/result-schema.ts';
+import type { BenchCluster, BenchResult } from '../analysis/schemas/result-schema.ts';
 import { type Block, type Headline, headlineFrom, tableBlock } from './document.ts';
 import { explainExisting } from './explain/advice.ts';
 import { ms, quorums } from './format.ts';
@@ -90,8 +91,7 @@ export function explainDatabase({ compared, limits }: DatabaseResult): readonly 
  * Returns the quorums whose latencies are computed from the times of the replicas. kvctl changes no setting of an existing database, so
  * its writes ran at only one quorum. A semi-synchronous server reports no such times, and has no estimates.
  */
-export function estimatedQuorums({ database, sweeps: [sweep] }: Pick<RunResult, 'database' | 'sweeps'>): readonly number[] {
-  if (database === undefined || sweep === undefined) return [];
+export function estimatedQuorums(database: DatabaseResult, sweep: BenchResult): readonly number[] {
   const { namesReplicas, withoutQuorum } = traitsOf(sweep.cluster.store);
   // Only a database whose settings name the replicas that count, as PostgreSQL's do, has estimates.
   if (!namesReplicas) return [];

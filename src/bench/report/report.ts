@@ -7,24 +7,24 @@
 
 import { type Run, withLoads } from '../analysis/loads.ts';
 import type { RunResult } from '../analysis/schemas/result-schema.ts';
-import { classify, isScenario } from './classify.ts';
+import { isScenario } from './classify.ts';
 import { type Headline, type ReportDocument, type ReportSection, titledBlocks } from './document.ts';
 import { explainRecommendation } from './explain/recommendation.ts';
 import type { ReportInput } from './input.ts';
 import { chaosReport } from './kinds/chaos.ts';
 import { clusterReport } from './kinds/cluster.ts';
-import { databaseReport } from './kinds/database.ts';
 import { durabilityReport } from './kinds/durability.ts';
 import type { ReportKind } from './kinds/kind.ts';
-import { programReport } from './kinds/program.ts';
+import type { RunKind } from './kinds/run-kind.ts';
 import { withoutFailureCaveats } from './loads/verdict.ts';
 import { referenceSections, startText } from './reference.ts';
 import { hasManyFollowers, parityTable } from './tables/parity-table.ts';
 import { uncheckedBlocks, violationHeadline } from './verdict.ts';
 
-export function documentOf(input: ReportInput): ReportDocument {
+/** `kind` is that of an extension's run. */
+export function documentOf(input: ReportInput, kind?: RunKind): ReportDocument {
   const result = prepareRun(input.result);
-  const { headline, body } = reportForKind(result);
+  const { headline, body } = reportForKind(result, kind);
   const content = body({ ...input, result });
   const { method, sections, circumstances, parts = [], headlineAt = 'end', advice = [], verdict = null, ...others } = content;
   // With many followers, the main parity table only sums them up. A section then has a column for each.
@@ -46,18 +46,17 @@ export function documentOf(input: ReportInput): ReportDocument {
   };
 }
 
-export function headlineOf(result: RunResult): Headline {
-  return reportForKind(prepareRun(result)).headline;
+export function headlineOf(result: RunResult, kind?: RunKind): Headline {
+  return reportForKind(prepareRun(result), kind).headline;
 }
 
 /** Adds the headline, and each recommendation with its condition, for programs that read the result. */
-export function withHeadline(result: RunResult): RunResult {
-  const { text: sentence, reason } = headlineOf(result);
+export function withHeadline(result: RunResult, kind?: RunKind): RunResult {
+  const { text: sentence, reason } = headlineOf(result, kind);
   const sweeps = result.sweeps.map((sweep) => {
     const { answer, results } = sweep;
     if (answer?.recommended == null) return sweep;
-    const recommendation =
-      result.database === undefined ? explainRecommendation(answer, results).text : 'kvctl recommends no setting for an existing database.';
+    const recommendation = result.facts?.recommendation ?? explainRecommendation(answer, results).text;
     return { ...sweep, answer: { ...answer, recommendation } };
   });
   return { ...result, sweeps, answer: { sentence, reason } };
@@ -68,25 +67,15 @@ function prepareRun(result: RunResult): Run {
   return withLoads(isScenario(result) ? withoutFailureCaveats(result) : result);
 }
 
-function reportForKind(result: Run): ReportKind {
-  const run = classify(result);
-  switch (run.kind) {
-    case 'cluster':
-      return violationFirst(result, clusterReport(result));
-    case 'chaos':
-      return violationFirst(result, chaosReport(result, run.chaos));
-    case 'durability':
-      return violationFirst(result, durabilityReport(result, run.durability));
-    case 'database':
-      return violationFirst(result, databaseReport(result, run.database));
-    // Its headline already explains replicas that differ.
-    case 'program':
-      return programReport(result, run.lab);
-  }
+function reportForKind(result: Run, kind: RunKind | undefined): ReportKind {
+  if (kind !== undefined) return kind.report(result);
+  const { chaos, durability } = result;
+  if (chaos !== null) return violationFirst(result, chaosReport(result, chaos));
+  return violationFirst(result, durability === null ? clusterReport(result) : durabilityReport(result, durability));
 }
 
 /** If the run found lost or wrong data (a violation), replaces the headline with that finding, and removes the recommendation. */
-function violationFirst({ verdict, reason }: RunResult, report: ReportKind): ReportKind {
+export function violationFirst({ verdict, reason }: RunResult, report: ReportKind): ReportKind {
   if (verdict !== 'violation') return report;
   return {
     headline: violationHeadline(reason),

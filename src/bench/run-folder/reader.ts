@@ -20,6 +20,7 @@ import { type RunResult, runSchema } from '../analysis/schemas/result-schema.ts'
 import { addTimelines } from '../analysis/timeline.ts';
 import { hasMeasurements } from '../analysis/verdict/run-verdict.ts';
 import type { ReportInput } from '../report/input.ts';
+import { kindOf, type RunKind, withFacts } from '../report/kinds/run-kind.ts';
 import { withHeadline } from '../report/report.ts';
 import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { FORMAT_3, format3Schema } from './migration/format-3.ts';
@@ -30,6 +31,8 @@ import { FORMAT_4, migrateFormat4 } from './migration/from-format-4.ts';
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
   /** The absolute path, in which links such as `runs/latest` are resolved. */
   readonly dir: string;
+  /** Undefined for a run of the core. */
+  readonly runKind: RunKind | undefined;
   readonly ending: z.infer<typeof outcomeSchema>['ending'];
   readonly runsOfSeries: number | undefined;
   readonly loads: readonly Load[];
@@ -59,12 +62,14 @@ export async function hasMeasured(dir: string): Promise<boolean> {
 }
 
 /** Reads the whole run into memory. A million requests take some hundred MB. */
-export async function readRun(dir: string): Promise<SavedRun> {
+export async function readRun(dir: string, kinds: readonly RunKind[] = []): Promise<SavedRun> {
   // This file comes first because it contains the format of all others.
   const { format, ending, started_at: startedAt, command, runs: runsOfSeries } = await readOutcome(dir);
   const remarks = ending === 'running' ? ['this run has not ended, or was killed: what it had measured by then is shown'] : [];
   const environment = await readDocument(dir, RUN_FILES.environment, environmentSchema);
-  const summary = await readSummary(dir, format);
+  const ofCore = await readSummary(dir, format);
+  const runKind = kindOf(ofCore, kinds);
+  const summary = withFacts({ ...ofCore, ...(runKind && checkDocument(dir, RUN_FILES.summary, ofCore, runKind.schema)) }, runKind);
   const stored = await readRecords(dir, RUN_FILES.samples, rowSampleSchema, remarks);
   const byRow = Map.groupBy(stored, ({ row }) => row);
   const samples = format === FORMAT_3 ? migrateSamples(byRow, summary) : byRow;
@@ -72,13 +77,14 @@ export async function readRun(dir: string): Promise<SavedRun> {
   // A run that was killed lacks some derived results, so they are computed here: which lagging followers were down or cut off (away), what
   // each quorum costs and protects (tradeoffs), the phases of each load (timelines), and the headline.
   const withTradeoffs = addTradeoffs(addAwayFollowers(summary), samples);
-  const result = withHeadline(addTimelines(withTradeoffs, samples, lag));
+  const result = withHeadline(addTimelines(withTradeoffs, samples, lag), runKind);
   const trials = await readRecords(dir, RUN_FILES.trials, trialSchema, remarks);
   if (result.sweeps.length > 0 && samples.size === 0) {
     remarks.push(`${RUN_FILES.samples} has no requests, so that nothing is known of single ones`);
   }
   return {
     dir,
+    runKind,
     ending,
     runsOfSeries,
     environment,

@@ -8,6 +8,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { list } from '../../lib/text.ts';
 import { differencesWithin } from '../analysis/compare/conditions.ts';
+import type { RunKind } from '../report/kinds/run-kind.ts';
 import { contentsOf, currentSeries, type FoundRun, type FoundSeries, seriesFolderOf } from './contents.ts';
 import { RUN_FILES } from './layout.ts';
 import { hasSeriesReport } from './overwrite-guard.ts';
@@ -28,12 +29,12 @@ export interface SavedResult {
 }
 
 /** Throws `io`. */
-export async function readResult(dir: string): Promise<SavedResult> {
+export async function readResult(dir: string, kinds: readonly RunKind[]): Promise<SavedResult> {
   const contents = await contentsOf(dir);
   const series = currentSeries(contents);
   if (contents.run === null && series === null && hasSeriesReport(dir))
     throw unreadableRunError(dir, `${dir} has the report of a series, but not its runs: copy the folder with its numbered directories`);
-  const result = series === null ? await readSingleRun(dir) : await readSeries(dir, series);
+  const result = series === null ? await readSingleRun(dir, kinds) : await readSeries(dir, series, kinds);
   if (contents.run === null || contents.series === null) return result;
   const ignored = series === null ? 'numbered runs, which are' : 'an earlier single run, which is';
   return withRemark(result, `${dir} also has ${ignored} left out`);
@@ -43,16 +44,16 @@ export async function readResult(dir: string): Promise<SavedResult> {
  * Like `readResult`, but if the folder has both a run and a series, and the newer one has measured nothing, it reads the earlier one. Use it
  * only to show a result: a comparison with the earlier one would pass although the last measurement has failed.
  */
-export async function readLastMeasured(dir: string): Promise<SavedResult> {
+export async function readLastMeasured(dir: string, kinds: readonly RunKind[]): Promise<SavedResult> {
   const contents = await contentsOf(dir);
   const { run, series } = contents;
-  if (run === null || series === null) return readResult(dir);
+  if (run === null || series === null) return readResult(dir, kinds);
   if (currentSeries(contents) === null) {
-    if (hasResults(run)) return readResult(dir);
-    return withRemark(await readSeries(dir, series), `the last run in ${dir} has no results, so this is the earlier series`);
+    if (hasResults(run)) return readResult(dir, kinds);
+    return withRemark(await readSeries(dir, series, kinds), `the last run in ${dir} has no results, so this is the earlier series`);
   }
-  if (series.runs.values().some(hasRequests)) return readResult(dir);
-  return withRemark(await readSingleRun(dir), `the series in ${dir} has no results, so this is the earlier run`);
+  if (series.runs.values().some(hasRequests)) return readResult(dir, kinds);
+  return withRemark(await readSingleRun(dir, kinds), `the series in ${dir} has no results, so this is the earlier run`);
 }
 
 function withRemark(result: SavedResult, remark: string): SavedResult {
@@ -63,14 +64,14 @@ export function isComplete({ runs, plannedRuns, missingNumber }: SavedResult): b
   return runs.length === plannedRuns && missingNumber === null && runs.every(({ ending }) => ending === 'complete');
 }
 
-async function readSingleRun(dir: string): Promise<SavedResult> {
-  const run = await readRun(dir);
+async function readSingleRun(dir: string, kinds: readonly RunKind[]): Promise<SavedResult> {
+  const run = await readRun(dir, kinds);
   const { runsOfSeries } = run;
   const partOf = runsOfSeries === undefined ? null : { dir: await seriesFolderOf(dir), plannedRuns: runsOfSeries };
   return { dir, kind: 'run', runs: [run], plannedRuns: 1, missingNumber: null, partOf, remarks: run.remarks };
 }
 
-async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult> {
+async function readSeries(dir: string, series: FoundSeries, kinds: readonly RunKind[]): Promise<SavedResult> {
   const { runs: found, lastNumber, plannedRuns, missingNumber, listed } = series;
   const [anyRun] = found.values();
   if (anyRun === undefined) throw missingRunsError(dir, listed);
@@ -78,8 +79,8 @@ async function readSeries(dir: string, series: FoundSeries): Promise<SavedResult
   const plannedDirs = measured.filter(([number]) => number <= lastNumber).map(([, run]) => run.dir);
   // If no planned run has results, another run is read. Unless that has results, `readRun` throws the error that says so.
   const [firstDir = anyRun.dir, ...laterDirs] = plannedDirs;
-  const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir)];
-  for (const laterDir of laterDirs) runs.push(await readRun(laterDir));
+  const runs: [SavedRun, ...SavedRun[]] = [await readRun(firstDir, kinds)];
+  for (const laterDir of laterDirs) runs.push(await readRun(laterDir, kinds));
   const remarksOfRuns = runs.flatMap((run) => run.remarks.map((remark) => `${run.dir}: ${remark}`));
   // Runs above `lastNumber` are left over from an earlier, longer series in the same folder.
   const surplus = measured.filter(([number, run]) => number > lastNumber && run.dir !== firstDir);

@@ -14,6 +14,7 @@ import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
 import type { Pictures } from '../report/formats/html.ts';
 import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
+import type { RunKind } from '../report/kinds/run-kind.ts';
 import { documentOf } from '../report/report.ts';
 import { hasCurve } from '../report/sweep.ts';
 import { cdfKth } from '../stats/order-statistic.ts';
@@ -36,12 +37,12 @@ export interface WrittenReport {
  */
 export async function writeReport(
   run: RunDirectory,
-  about: Omit<ReportInput, 'requests' | 'distributions'>,
+  about: Omit<ReportInput, 'requests' | 'distributions'> & { readonly runKind?: RunKind | undefined },
   samples: SamplesByRow,
   isWide: boolean,
 ): Promise<WrittenReport> {
   const input = { ...about, ...rawInput(about.result, samples) };
-  const document = documentOf(input);
+  const document = documentOf(input, about.runKind);
   const charts = chartsOf(document);
   const { pictures, extension, failures } = await paintCharts(run, charts);
   const pathOf = (name: string) => (pictures.has(name) ? join(run.dir, 'charts', `${name}.${extension}`) : null);

@@ -67,7 +67,7 @@ export async function openFolder(plan: ExperimentPlan, { out, runsOfSeries }: Fo
     environment,
     command,
     finish: async (result, isInterrupted, more) => {
-      await run.writeJson(RUN_FILES.summary, result);
+      await writeSummary(run, result);
       const ending = more.error === null ? 'complete' : 'failed';
       await writeOutcome(isInterrupted ? 'interrupted' : ending, { ended_at: new Date().toISOString(), ...more });
       if (hasMeasurements(result)) await run.finish();
@@ -87,7 +87,12 @@ export async function keepStep(run: RunDirectory, data: StepData, resultSoFar: R
   if (lag.length > 0) await run.appendRows(RUN_FILES.lag, withRow(row, lag));
   if (staleReads.length > 0) await run.appendRows(RUN_FILES.staleReads, withRow(row, staleReads));
   if (trials.length > 0) await run.appendRows(RUN_FILES.trials, trials);
-  await run.writeJson(RUN_FILES.summary, resultSoFar);
+  await writeSummary(run, resultSoFar);
+}
+
+/** Leaves out the facts, which are derived again when the run is opened. */
+export function writeSummary(run: RunDirectory, { facts: _, ...stored }: RunResult): Promise<void> {
+  return run.writeJson(RUN_FILES.summary, stored);
 }
 
 /** This is a generator, so that a million samples are not copied in memory. */

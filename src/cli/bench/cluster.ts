@@ -11,13 +11,12 @@ import {
 } from '../../bench/plan/plan.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { quorums as quorumsText } from '../../bench/report/format.ts';
-import { composeFileOfKvctl } from '../../cluster/inspect/compose-cluster.ts';
+import { hasOtherComposeFile } from '../../cluster/inspect/compose-cluster.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { canRestoreQuorum, describeTooFewFollowers } from '../../cluster/model/quorum-limit.ts';
 import { nodeIds, parseSpec } from '../../cluster/spec/spec.ts';
 import { traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { workingDirectory } from '../../io/working-directory.ts';
-import { hasComposeFile } from '../../labs/source-files.ts';
 import { EXIT } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
@@ -53,7 +52,7 @@ export const CLUSTER_MODE: BenchMode<ClusterRequest> = {
 
 async function prepare(context: Context, given: BenchOptions): Promise<ClusterRequest> {
   const directory = workingDirectory();
-  if (directory !== null && hasComposeFile(directory) && composeFileOfKvctl(directory) === null) {
+  if (directory !== null && hasOtherComposeFile(directory)) {
     context.out.note(`this directory has a Compose file: ${suggest('bench .')} measures its program, and this run measures nodes of kvctl`);
   }
   const options = await withImpliedOptions(context, given);

@@ -1,5 +1,6 @@
 /** `kvctl bench --database`: reads what an existing database is like, reports what a run would do there, and plans it. */
 
+import type { Command } from 'commander';
 import { checkLoad, type LoadOptions } from '../../bench/plan/load.ts';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { describeDatabase } from '../../bench/testbeds/database/describe-plan.ts';
@@ -8,10 +9,11 @@ import { spaceProblem } from '../../bench/testbeds/database/space.ts';
 import { DatabaseTestbed } from '../../bench/testbeds/database/testbed.ts';
 import { subjectsOf } from '../../bench/testbeds/database/threshold-subjects.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import { parseAddress } from '../../databases/address.ts';
+import { parseAddress, withoutPassword } from '../../databases/address.ts';
 import { openExisting } from '../../databases/databases.ts';
 import { type ExternalDatabase, type FoundDatabase, requireWritable } from '../../databases/existing.ts';
 import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
+import { DATABASE_RUN } from '../../extensions/databases/existing/run-kind.ts';
 import { EXIT, KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Zones } from '../../lib/zones.ts';
@@ -23,7 +25,7 @@ import { type RowLimit, withLimits } from '../options/fail-on.ts';
 import { orUsage, usage } from '../options/parsers.ts';
 import { withZones } from '../options/zones.ts';
 import { afterwards } from '../views/plan.ts';
-import type { BenchMode } from './mode.ts';
+import type { AddedMode } from './mode.ts';
 import { type BenchOptions, LATENCY_OPTIONS, loadOf } from './options.ts';
 
 interface DatabaseRequest extends Pick<ExperimentOptions, 'out' | 'openReport'> {
@@ -42,15 +44,32 @@ interface DatabaseRequest extends Pick<ExperimentOptions, 'out' | 'openReport'> 
   readonly isForecast: boolean;
 }
 
-export const DATABASE_MODE: BenchMode<DatabaseRequest> = {
+interface Options extends BenchOptions {
+  readonly database?: string;
+  readonly separateLoads?: boolean;
+}
+
+export const DATABASE_MODE: AddedMode<DatabaseRequest, Options> = {
   feature: 'databases',
   selectedBy: '--database',
   options: [...LATENCY_OPTIONS, 'database', 'separateLoads', 'zones', 'initialWarmup'],
+  describe,
+  isSelected: (_context, { database }) => database !== undefined,
   prepare,
   run,
 };
 
-function prepare({ remote }: Context, options: BenchOptions): DatabaseRequest {
+function describe(command: Command): void {
+  command
+    .optionsGroup('An existing database:')
+    .option(
+      '--database <url>',
+      'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)',
+    )
+    .option('--separate-loads', 'write separately for each quorum of an SQL database');
+}
+
+function prepare({ remote }: Context, options: Options): DatabaseRequest {
   if (remote !== null) throw usage('--leader cannot be used with --database');
   const { database = '', quorums = null, seed = DEFAULT_SEED, runs = 1, out, failOn, zones } = options;
   return {
@@ -112,6 +131,8 @@ async function planAndRun(
     description,
     out,
     openReport,
+    runKind: DATABASE_RUN,
+    recordedAs: { '--database': withoutPassword },
     openTestbed: async (repeated) => new DatabaseTestbed({ ...plan, seed: repeated.seed }, await connect()),
   };
   return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);

@@ -5,13 +5,11 @@ import { parseQuorums } from '../../bench/plan/command-plans.ts';
 import { executorOf, LAB_LOAD, type LoadOptions, MAX_CLOSED_LOOP_REQUESTS, MAX_RATE, MAX_VALUE_BYTES } from '../../bench/plan/load.ts';
 import { TARGETS } from '../../cluster/spec/names.ts';
 import { DEFAULT_DELAY, DEFAULT_FOLLOWERS, DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import type { LabNode } from '../../labs/servers.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { listItems } from '../../lib/text.ts';
 import { parseZones, type Zones } from '../../lib/zones.ts';
 import { BUILTIN_STORES } from '../../store/api/store.ts';
 import { ENGINE_CHOICES, parseEngines } from '../options/engine.ts';
-import { collectPeers } from '../options/external-servers.ts';
 import { expectOption, parseRowLimit, type RowLimit } from '../options/fail-on.ts';
 import { duration, integer, parsedBy, path, repeatable, share, usage } from '../options/parsers.ts';
 import { initialWarmUpOption } from '../options/warm-up.ts';
@@ -51,14 +49,6 @@ export interface BenchOptions {
 
   readonly durability?: boolean;
   readonly trials?: number;
-
-  readonly database?: string;
-  readonly separateLoads?: boolean;
-
-  readonly follower?: readonly LabNode[];
-  readonly quorumCmd?: string;
-  readonly mapping?: string;
-  readonly trust?: boolean;
 }
 
 export type BenchOption = keyof BenchOptions;
@@ -170,19 +160,6 @@ export function addBenchOptions(command: Command): void {
       `measure data loss: kill the leader at the ack, promote a follower, read the write (delay: ${DURABILITY_DELAY})`,
     )
     .option('--trials <n>', `trials per quorum and kind of promotion (default: ${DEFAULT_TRIALS})`, integer(1, MAX_TRIALS));
-  command
-    .optionsGroup('An existing database:')
-    .option(
-      '--database <url>',
-      'benchmark an existing database, for example postgres://bench@db1.internal/test (docs/existing-database.md)',
-    )
-    .option('--separate-loads', 'write separately for each quorum of an SQL database');
-  command
-    .optionsGroup('Your own program, as a directory or with --leader URL:')
-    .option('--follower <url>', 'followers of running servers, for example URL,name=URL', collectPeers)
-    .option('--quorum-cmd <command>', 'with --follower: a shell command that sets the quorum {quorum}, for example by a restart')
-    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
-    .option('--trust', 'run a Compose file without restrictions');
 }
 
 /** Returns the options with `--quorum` as `--quorums`. */

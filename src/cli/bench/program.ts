@@ -1,18 +1,22 @@
 /** `kvctl bench DIRECTORY` and `kvctl bench --leader URL --follower URL`: measures the user's own program. */
 
+import type { Command } from 'commander';
 import { requestLimitWarnings } from '../../bench/plan/request-limit.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
+import { PROGRAM_RUN } from '../../extensions/programs/run-kind.ts';
 import { assert } from '../../lib/assert.ts';
 import { EXIT } from '../../lib/errors.ts';
 import type { Context } from '../context.ts';
 import { opening, type ProgramLoad, planProgram } from '../experiment/bench-program.ts';
 import { runRepeatedly } from '../experiment/repeat-runs.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
+import { collectPeers } from '../options/external-servers.ts';
 import { type RowLimit, withLimits } from '../options/fail-on.ts';
-import { type Program, programOf } from '../options/program.ts';
+import { path } from '../options/parsers.ts';
+import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
 import { afterwards } from '../views/plan.ts';
-import type { BenchMode } from './mode.ts';
+import type { AddedMode } from './mode.ts';
 import { type BenchOptions, LATENCY_OPTIONS, loadOf } from './options.ts';
 
 interface ProgramRequest extends ProgramLoad, Pick<ExperimentOptions, 'out' | 'openReport'> {
@@ -23,15 +27,29 @@ interface ProgramRequest extends ProgramLoad, Pick<ExperimentOptions, 'out' | 'o
   readonly isForecast: boolean;
 }
 
-export const PROGRAM_MODE: BenchMode<ProgramRequest> = {
+type Options = BenchOptions & Pick<ProgramOptions, 'follower' | 'quorumCmd' | 'mapping' | 'trust'>;
+
+export const PROGRAM_MODE: AddedMode<ProgramRequest, Options> = {
   feature: 'programs',
   selectedBy: 'your own program',
   options: [...LATENCY_OPTIONS, 'delay', 'follower', 'quorumCmd', 'mapping', 'trust'],
+  describe,
+  isSelected: (context, options, directory) => programOf(context, options, directory) !== null,
   prepare,
   run,
 };
 
-function prepare(context: Context, options: BenchOptions, directory?: string): ProgramRequest {
+function describe(command: Command): void {
+  command.argument('[directory]', 'your own program: a directory with a Compose file (default: nodes of kvctl)');
+  command
+    .optionsGroup('Your own program, as a directory or with --leader URL:')
+    .option('--follower <url>', 'followers of running servers, for example URL,name=URL', collectPeers)
+    .option('--quorum-cmd <command>', 'with --follower: a shell command that sets the quorum {quorum}, for example by a restart')
+    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
+    .option('--trust', 'run a Compose file without restrictions');
+}
+
+function prepare(context: Context, options: Options, directory?: string): ProgramRequest {
   const { quorums = null, delay = null, seed = DEFAULT_SEED, runs = 1, dryRun: isForecast = false, open: openReport } = options;
   const { mapping, trust, follower, quorumCmd, out, failOn } = options;
   const program = programOf(context, options, directory);
@@ -65,6 +83,14 @@ async function run(context: Context, request: ProgramRequest): Promise<number> {
     context.out.result({ table: () => description.join('\n'), json: { ...planned.about, expected_ms: plan.expectedMs } });
     return EXIT.ok;
   }
-  const experiment: ExperimentOptions = { plan, description, out, openReport, openTestbed: opening(planned) };
+  const experiment: ExperimentOptions = {
+    plan,
+    description,
+    out,
+    openReport,
+    openTestbed: opening(planned),
+    runKind: PROGRAM_RUN,
+    recordedAs: { '--quorum-cmd': () => 'COMMAND' },
+  };
   return runs === 1 ? runAndPrint(context, experiment) : runRepeatedly(context, experiment, runs);
 }

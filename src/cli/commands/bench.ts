@@ -1,22 +1,32 @@
 /**
  * `kvctl bench`: measures every write quorum with the same load and the same delays.
  *
- * The command has five modes (bench/modes.ts). It chooses one, rejects the options that this mode does not take, and runs it.
+ * The command has three modes (bench/modes.ts), and those of the extensions. It chooses one, rejects the options that this mode does not take, and runs it.
  */
 
 import type { Command } from 'commander';
 import { requireFeature } from '../../io/host/features.ts';
+import type { AddedMode } from '../bench/mode.ts';
 import { chooseMode } from '../bench/modes.ts';
-import { addBenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
+import { addBenchOptions, type BenchOptions, type RawBenchOptions, withoutAliases } from '../bench/options.ts';
+import type { CommandModule } from '../command.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
 import { asNewRun } from '../experiment/new-run.ts';
 import { limitWarnings } from '../options/fail-on.ts';
 import { examples } from '../options/parsers.ts';
 
-export function describe(command: Command): void {
-  command.argument('[directory]', 'your own program: a directory with a Compose file (default: nodes of kvctl)');
+export function benchCommand(added: readonly AddedMode[]): CommandModule {
+  return {
+    describe: (command) => describe(command, added),
+    run: (context, options: RawBenchOptions, directory?: string) => run(context, withoutAliases(options), directory, added),
+  };
+}
+
+function describe(command: Command, added: readonly AddedMode[]): void {
   addBenchOptions(command);
+  // The help lists the modes by rising precedence.
+  for (const mode of added.toReversed()) mode.describe(command);
   command.addHelpText(
     'after',
     examples(
@@ -38,9 +48,8 @@ export function describe(command: Command): void {
   );
 }
 
-export async function run(context: Context, typed: RawBenchOptions, directory?: string): Promise<number> {
-  const options = withoutAliases(typed);
-  const mode = chooseMode(context, options, directory);
+async function run(context: Context, options: BenchOptions, directory: string | undefined, added: readonly AddedMode[]): Promise<number> {
+  const mode = chooseMode(context, options, directory, added);
   if (mode.feature !== undefined) requireFeature(mode.feature, `bench with ${mode.selectedBy}`);
   for (const warning of limitWarnings(options.failOn)) context.out.warn(warning);
   return asNewRun(context, options, async () => mode.run(context, await mode.prepare(context, options, directory)));

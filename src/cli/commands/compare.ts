@@ -19,7 +19,7 @@ import {
 import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
 import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-values.ts';
-import type { Row } from '../../bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../bench/analysis/schemas/result-schema.ts';
 import { missingNumberText } from '../../bench/analysis/verdict/series.ts';
 import {
   comparisonSentence,
@@ -30,7 +30,6 @@ import {
   parityComparisonTable,
 } from '../../bench/report/comparison.ts';
 import { markdownTable } from '../../bench/report/formats/markdown.ts';
-import { programsText } from '../../bench/report/program/program.ts';
 import { findRun } from '../../bench/run-folder/find-run.ts';
 import { staleMethodWarnings } from '../../bench/run-folder/migration/stale-method.ts';
 import type { SavedRun } from '../../bench/run-folder/reader.ts';
@@ -41,13 +40,13 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, markdownText } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { runsOf } from '../experiment/compare-programs.ts';
 import { expectOption } from '../options/fail-on.ts';
 import { examples, parsedBy, repeatable, usage } from '../options/parsers.ts';
+import { loadRunKinds } from '../services.ts';
 import { folderWord } from '../views/paths.ts';
 import { membershipText } from '../views/series.ts';
 
-interface Options {
+export interface CompareOptions {
   readonly minChange: number;
   readonly failOn: readonly Limit[];
 }
@@ -80,11 +79,26 @@ ${exitCodes({ 0: 'no limit was given, or none is broken', 5: 'a run under a limi
     );
 }
 
-export async function run(context: Context, { minChange, failOn }: Options, nameA: string, nameB: string): Promise<number> {
+export function run(context: Context, options: CompareOptions, nameA: string, nameB: string): Promise<number> {
+  return compareSides(context, options, { names: [nameA, nameB], runs: [nameA, nameB], explain: () => [] });
+}
+
+export interface Sides {
+  /** As the user has typed them. */
+  readonly names: readonly [string, string];
+  /** The runs that the names stand for. */
+  readonly runs: readonly [string, string];
+  /** Returns further paragraphs about the runs of both sides. */
+  readonly explain: (a: readonly RunResult[], b: readonly RunResult[]) => readonly string[];
+}
+
+/** Prints the comparison, and returns the exit code. */
+export async function compareSides(context: Context, { minChange, failOn }: CompareOptions, sides: Sides): Promise<number> {
   const { out } = context;
-  const [runA, runB] = await runsOf(context, [nameA, nameB]);
-  const seriesA = withoutFragments(await readResult(await findRun(runA)));
-  const seriesB = withoutFragments(await readResult(await findRun(runB)));
+  const [nameA, nameB] = sides.names;
+  const kinds = await loadRunKinds(context.extensions);
+  const seriesA = withoutFragments(await readResult(await findRun(sides.runs[0]), kinds));
+  const seriesB = withoutFragments(await readResult(await findRun(sides.runs[1]), kinds));
   requireSameUnit(seriesA, seriesB);
   // The runs of a series share their kind, and the command of the first one begins the series.
   const [a] = seriesA.runs;
@@ -123,7 +137,7 @@ export async function run(context: Context, { minChange, failOn }: Options, name
     ...compareObservations(measuredRows(seriesA), measuredRows(seriesB)),
   ];
   const observed = observationSentences(observations).join(' ');
-  const explanations = [observed, ...programsText(resultsOf(seriesA), resultsOf(seriesB))].filter((text) => text !== '');
+  const explanations = [observed, ...sides.explain(resultsOf(seriesA), resultsOf(seriesB))].filter((text) => text !== '');
   const runs = `a  ${describeFolder(seriesA)}\n   ${a.command}\nb  ${describeFolder(seriesB)}\n   ${b.command}`;
   out.result({
     table: () => [runs, ...tables.map((table) => out.reportTable(table)), out.paint('bold', conclusion), ...explanations].join('\n\n'),

@@ -12,8 +12,6 @@ import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import { isUnread } from '../../cluster/model/replica-diff.ts';
 import { type ComparedCluster, checkParity, type ParityAtVersion } from '../../cluster/parity/check-parity.ts';
 import { readAllRows, readRowsIfFew } from '../../cluster/parity/first-reading.ts';
-import { DEFAULT_SEED } from '../../cluster/spec/spec.ts';
-import { requireFeature } from '../../io/host/features.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { columnsOf } from '../../lib/csv.ts';
 import { EXIT } from '../../lib/errors.ts';
@@ -21,13 +19,11 @@ import { formatPlans } from '../../lib/next-step-text.ts';
 import { count, list } from '../../lib/text.ts';
 import type { Context } from '../context.ts';
 import { exitCodes } from '../exit-codes.ts';
-import { collectPeers } from '../options/external-servers.ts';
-import { duration, examples, path, usage } from '../options/parsers.ts';
-import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
+import { duration, examples } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
 import { type Cause, printRemarks, renderParity } from '../views/replicas.ts';
 
-interface ParityOptions extends Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'> {
+export interface ParityOptions {
   /** Longest time to wait for equal replicas, in ms. */
   readonly wait?: number;
   readonly full?: boolean;
@@ -55,16 +51,12 @@ const LONG_MS = 1_000;
 
 export function describe(command: Command): void {
   command
-    .argument('[directory]', 'your own program: a directory with a Compose file (default: the running cluster)')
     .addOption(
       new Option('--wait [duration]', `wait until all replicas are in sync, by default at most ${DEFAULT_WAIT}`)
         .preset(DEFAULT_WAIT)
         .argParser(duration),
     )
     .option('--full', 'read every row, even with more than 10,000 keys')
-    .option('--follower <url>', 'with --leader URL: followers of your own program, for example URL,name=URL', collectPeers)
-    .option('--mapping <file>', "what kvctl does not detect (default: the directory's kvctl-mapping.yaml)", path)
-    .option('--trust', 'run a Compose file without restrictions')
     .addHelpText(
       'after',
       `${examples('kvctl parity', 'kvctl parity --wait 20s', 'kvctl parity my-lab')}
@@ -75,9 +67,7 @@ ${exitCodes({ 0: 'no fault was found; with --wait, all replicas are in sync', 1:
     );
 }
 
-export async function run(context: Context, options: ParityOptions, directory?: string): Promise<number> {
-  const program = programOf(context, options, directory);
-  if (program !== null) return runForProgram(context, options, program);
+export async function run(context: Context, options: ParityOptions): Promise<number> {
   context.setCleanUpMessage('ending the comparison');
   const target = await targetNodeOf(context, { needs: 'all' });
   const parity = await compare(context, target, options);
@@ -140,28 +130,6 @@ async function comparedCluster({ cluster, client, node: leader }: TargetNode): P
   return { client, leader: { ...leader, isRunning: true }, followers, isRemote: cluster.target === 'remote' };
 }
 
-async function runForProgram(context: Context, { wait, full, ...options }: ParityOptions, program: Program): Promise<number> {
-  requireFeature('programs', 'parity of your own program');
-  if (wait !== undefined || full !== undefined)
-    throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
-  // It loads the benchmark, the reports and the sandbox.
-  const { compareProgram } = await import('../experiment/parity-program.ts');
-  const { rows, whyNotChecked, run: runFields, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
-  const { out } = context;
-  // The table of reasons would show versions that kvctl has assigned and the program does not know. `explanation` replaces it.
-  const withoutReasons = rows.map((row) => ({ ...row, reasons: [] }));
-  out.result({
-    table: () => [settings, renderParity(context, withoutReasons), ...explanation].join('\n\n'),
-    json: { parity: rows, ...runFields },
-    rows,
-  });
-  const checked = rows.filter(({ why }) => why !== whyNotChecked);
-  const exitCode = exitCodeOf(checked, true);
-  if (checked.length === rows.length) return exitCode;
-  out.warn(`parity was not checked: ${whyNotChecked}`);
-  return exitCode === EXIT.ok ? EXIT.inconclusive : exitCode;
-}
-
 async function findCauses(target: TargetNode, rows: readonly ParityRow[], cutOff: readonly string[]): Promise<Map<string, Cause>> {
   const causes = new Map<string, Cause>();
   for (const node of cutOff) causes.set(node, 'cut off');
@@ -194,7 +162,7 @@ async function findCutOffFollowers(
   return { cutOff, advice: `${finding}: ${formatPlans([[{ kind: 'heal', nodes: [] }]], commandsFor(cluster))}` };
 }
 
-function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
+export function exitCodeOf(rows: readonly ParityRow[], mustBeEqual: boolean): number {
   const has = (status: ParityRow['status']) => rows.some((row) => row.status === status);
   if (has('mismatch')) return EXIT.violation;
   if (has('unreachable') || has('unknown') || rows.some(isUnread)) return EXIT.error;

@@ -18,6 +18,7 @@ import type { Context } from '../context.ts';
 import { reportSeries } from '../experiment/series-report.ts';
 import { openPage } from '../open-page.ts';
 import { examples, path, usage } from '../options/parsers.ts';
+import { loadRunKinds } from '../services.ts';
 import { showRun } from '../views/run.ts';
 import { membershipText, showSeries } from '../views/series.ts';
 
@@ -49,7 +50,7 @@ export async function run(context: Context, options: ReportOptions, named: strin
   const { out } = context;
   if (options.list) return printRuns(context, options, named);
   if (options.out !== undefined) requireNoUserFilesReplaced(options.out);
-  const kept = await readLastMeasured(await findRun(named));
+  const kept = await readLastMeasured(await findRun(named), await loadRunKinds(context.extensions));
   const target =
     options.out === undefined
       ? new RunDirectory(kept.dir, null)
@@ -65,7 +66,7 @@ export async function run(context: Context, options: ReportOptions, named: strin
 async function redrawRun({ out }: Context, kept: SavedRun, target: RunDirectory): Promise<string> {
   const { result, plot, failures } = await writeReport(target, kept, kept.samples, out.isWide);
   for (const failure of failures) out.warn(failure);
-  out.result(showRun(out, { result, folder: target.dir, hasReport: true, plot }));
+  out.result(showRun(out, { result, runKind: kept.runKind, folder: target.dir, hasReport: true, plot }));
   return target.dir;
 }
 

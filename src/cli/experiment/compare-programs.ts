@@ -11,6 +11,7 @@ import { findRun } from '../../bench/run-folder/find-run.ts';
 import { describeLab } from '../../bench/testbeds/program/plan.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { DEFAULT_DELAY, DEFAULT_SEED, parseTemporarySpec } from '../../cluster/spec/spec.ts';
+import { PROGRAM_RUN } from '../../extensions/programs/run-kind.ts';
 import { requireFeature } from '../../io/host/features.ts';
 import { findComposeFile } from '../../labs/source-files.ts';
 import type { Context } from '../context.ts';
@@ -38,14 +39,13 @@ export async function runsOf(context: Context, names: readonly [string, string])
 async function measurePrograms(context: Context, names: readonly [string, string]): Promise<readonly [string, string]> {
   const planned = await Promise.all(names.map((name) => (name === KVCTL ? null : planOf(context, name))));
   const followers = Math.min(...planned.flatMap((each) => (each === null ? [] : [each.followers])));
-  const runs: string[] = [];
-  for (const each of planned) {
+  const measure = async (each: (typeof planned)[number] | undefined): Promise<string> => {
     const experiment = each?.experiment ?? ownNodes(followers);
-    const { folder } = await runExperiment(experiment, createRunContext(context, experiment.plan, experiment.args));
+    const { folder } = await runExperiment(experiment, createRunContext(context, experiment));
     context.signal.throwIfAborted();
-    runs.push(folder);
-  }
-  return runs as unknown as readonly [string, string];
+    return folder;
+  };
+  return [await measure(planned[0]), await measure(planned[1])];
 }
 
 /** A run with this name comes before a program, and a program before a series. */
@@ -68,7 +68,7 @@ async function planOf(context: Context, root: string): Promise<{ readonly follow
   const { about, plan } = planned;
   return {
     followers: about.followers.length,
-    experiment: { plan, description: describeLab(about, plan), openTestbed: opening(planned), args: ['bench', root] },
+    experiment: { plan, description: describeLab(about, plan), openTestbed: opening(planned), runKind: PROGRAM_RUN, args: ['bench', root] },
   };
 }
 

@@ -74,7 +74,7 @@ function measureRun(context: Context, options: ExperimentOptions, run: number, t
   const withoutRepeats = { note: (text: string) => out.once('note', text), warn: (text: string) => out.once('warn', text) };
   const measure = (line: ProgressText): Promise<FinishedRun> => {
     const observer = new SeriesProgress(title, line, (text) => out.warn(`run ${run}: ${text}`));
-    return runExperiment(experiment, { ...createRunContext(context, plan, options.args), out: withoutRepeats, observer });
+    return runExperiment(experiment, { ...createRunContext(context, experiment), out: withoutRepeats, observer });
   };
   return out.step(title, measure, ({ result }) => result.verdict !== 'failed' && result.verdict !== 'interrupted');
 }

@@ -9,12 +9,10 @@ import { openPage } from '../open-page.ts';
 import { runWarnings, showRun } from '../views/run.ts';
 import { noteKeptKeys } from './kept-keys.ts';
 import { checkOutFolder } from './out-folder.ts';
-import { createRunContext } from './run-context.ts';
+import { createRunContext, type RecordedCommand } from './run-context.ts';
 
-export interface ExperimentOptions extends Experiment {
+export interface ExperimentOptions extends Experiment, RecordedCommand {
   readonly openReport?: boolean | undefined;
-  /** The words after `kvctl` that repeat this run alone; by default those of this process. */
-  readonly args?: readonly string[];
   /** True if the cluster is known to refuse the plan, so that its steps and its empty result are not worth showing. */
   readonly isRefused?: boolean;
 }
@@ -35,7 +33,7 @@ export async function runAndPrint(context: Context, options: ExperimentOptions):
 async function runAndPrintResult(context: Context, options: ExperimentOptions, remarks: string[]): Promise<number> {
   const { out } = context;
   await checkOutFolder(out, options.out, 1);
-  const runContext = { ...createRunContext(context, options.plan, options.args), onRemark: (text: string) => remarks.push(text) };
+  const runContext = { ...createRunContext(context, options), onRemark: (text: string) => remarks.push(text) };
   const { error, exitCode, ...view } = await runExperiment(options, options.isRefused ? { ...runContext, observer: SILENT } : runContext);
   if (options.isRefused && error !== null && out.format === 'table') {
     out.failure(error);

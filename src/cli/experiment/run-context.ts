@@ -1,33 +1,30 @@
 import { portableDelay } from '../../bench/analysis/repeatability.ts';
 import type { ExperimentPlan } from '../../bench/plan/plan.ts';
 import type { RunContext } from '../../bench/run-experiment.ts';
-import { withoutPassword } from '../../databases/address.ts';
 import { programName } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import { isEngine } from '../../store/api/store.ts';
 import type { Context } from '../context.ts';
 import { RunProgress } from '../views/run-progress.ts';
 
-/** A run folder is passed on to others, so it records the values of these options without their secrets. */
-const RECORDED_AS: Readonly<Record<string, (value: string) => string>> = {
-  '--database': withoutPassword,
-  '--quorum-cmd': () => 'COMMAND',
-};
-
-/** @param args the words after `kvctl` that repeat this run alone; by default those of this process */
-export function createRunContext(
-  { out, signal }: Context,
-  plan: ExperimentPlan,
-  args: readonly string[] = process.argv.slice(2),
-): RunContext {
-  return { out, observer: new RunProgress(out), command: reproducingCommand(args, plan), isWide: out.isWide, signal };
+/** How a run folder records the command that has made it. */
+export interface RecordedCommand {
+  readonly plan: ExperimentPlan;
+  /** The words after `kvctl` that repeat this run alone; by default those of this process. */
+  readonly args?: readonly string[];
+  /** Removes the secrets from the values of these options, because a run folder is passed on to others. */
+  readonly recordedAs?: Readonly<Record<string, (value: string) => string>>;
 }
 
-function reproducingCommand(args: readonly string[], plan: ExperimentPlan): string {
+export function createRunContext({ out, signal }: Context, command: RecordedCommand): RunContext {
+  return { out, observer: new RunProgress(out), command: reproducingCommand(command), isWide: out.isWide, signal };
+}
+
+function reproducingCommand({ plan, args = process.argv.slice(2), recordedAs = {} }: RecordedCommand): string {
   // The directory of --out has this run in it, and is refused the next time. Of several runs each has a seed of its own.
   const omitted = ['--out', '--runs', '--seed', ...(plan.testbed.kind === 'running' ? ['--delay'] : [])];
-  const others = without(args, ...omitted, ...Object.keys(RECORDED_AS));
-  const cleaned = Object.entries(RECORDED_AS).flatMap(([name, recorded]) => {
+  const others = without(args, ...omitted, ...Object.keys(recordedAs));
+  const cleaned = Object.entries(recordedAs).flatMap(([name, recorded]) => {
     const value = lastValueOf(args, name);
     return value === undefined ? [] : [name, recorded(value)];
   });

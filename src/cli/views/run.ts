@@ -7,6 +7,7 @@ import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import type { ReportDocument } from '../../bench/report/document.ts';
 import { runRecords, runRows } from '../../bench/report/exports/csv.ts';
 import { screenMarkdown } from '../../bench/report/formats/markdown.ts';
+import type { RunKind } from '../../bench/report/kinds/run-kind.ts';
 import { describeLosses } from '../../bench/report/loads/losses.ts';
 import { documentOf } from '../../bench/report/report.ts';
 import { uncheckedLines } from '../../bench/report/verdict.ts';
@@ -19,6 +20,7 @@ import { folderWord, shortPath } from './paths.ts';
 
 export interface RunView {
   readonly result: RunResult;
+  readonly runKind?: RunKind | undefined;
   /** Absolute path of the run folder. */
   readonly folder: string;
   /** False if there was nothing to draw, or if --no-report was given. */
@@ -31,7 +33,7 @@ export function showRun(out: Output, view: RunView): CommandResult {
   const { result } = view;
   // Only charts and the last sections of a page need more than the result.
   const document = (): ReportDocument =>
-    documentOf({ result, requests: [], distributions: new Map(), environment: {}, startedAt: '', command: '' });
+    documentOf({ result, requests: [], distributions: new Map(), environment: {}, startedAt: '', command: '' }, view.runKind);
   return {
     table: () => documentText(out, document(), fileLines(view)),
     json: jsonDocument(result),

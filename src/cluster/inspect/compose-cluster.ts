@@ -52,6 +52,11 @@ export function composeFileOfKvctl(directory: string | null): string | null {
   return dirname(directory) === directory ? null : composeFileOfKvctl(dirname(directory));
 }
 
+/** Returns true if the directory itself has a Compose file, and that is not kvctl's. */
+export function hasOtherComposeFile(directory: string): boolean {
+  return FILES.some((name) => existsSync(join(directory, name))) && composeFileOfKvctl(directory) === null;
+}
+
 /** Returns the command that starts the containers of that file; null without the file, or without Docker. */
 export function composeUpCommand(directory: string | null): string | null {
   const program = composeFileOfKvctl(directory) === null ? null : containerProgram();

@@ -5,7 +5,8 @@
  */
 
 import { randomInt } from 'node:crypto';
-import { abandonedProjects, removeProject } from '../../cluster/drivers/compose/submission-projects.ts';
+import { removeProject } from '../../cluster/drivers/compose/remove-project.ts';
+import { abandonedProjects } from '../../cluster/drivers/compose/submission-projects.ts';
 import { isPortFree } from '../../cluster/drivers/ports.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import { INTERRUPTED, type Row, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type Spread, seriesSpread } from '../../../src/bench/report/exports/series-rows.ts';
 import { makeBenchRun } from '../report/run-fixture.ts';
 
@@ -58,26 +58,5 @@ test.each<[string, stale: number[], unjudged: number, share: number, low: number
     stale_share_ci95_low: low === null ? null : expect.closeTo(low, 4),
     stale_share_ci95_high: high === null ? null : expect.closeTo(high, 4),
     lower_bounds: unjudged === 0 ? '' : 'reads_stale stale_share',
-  });
-});
-
-test('the levels of synchronous_commit of an existing database follow the quorums, without an interrupted one', () => {
-  const runs = [4, 6, 1].map((avg_latency_ms): RunResult => {
-    const result = runWith(() => ({}), [1]);
-    const level = { level: 'on', requests: 20, successes: 19, avg_latency_ms, ci95_ms: null, median_latency_ms: 5, p95_latency_ms: 8 };
-    const about = { address: 'db1', version: 'PostgreSQL 18', replicas: [], forecast: [1], compared: [], limits: [] };
-    const step = { ...result.steps[0]!, step: 'synchronous_commit=on', detail: avg_latency_ms === 1 ? INTERRUPTED : '' };
-    return { ...result, steps: [...result.steps, step], database: { ...about, commit_levels: [level] } };
-  });
-  const spread = spreadOfRuns(runs);
-  expect(spread.map(({ row }) => row)).toEqual(['quorum=1', 'synchronous_commit=on']);
-  expect(spread[1]).toMatchObject({
-    means_ms: [4, 6],
-    mean_ms: 5,
-    lowest_ms: 4,
-    highest_ms: 6,
-    inconclusive: 0,
-    fails: 2,
-    runs_left_out: 1,
   });
 });

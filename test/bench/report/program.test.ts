@@ -1,16 +1,20 @@
 /** What the report says of users' own programs. The figures are those that the delays predict, with 5 ms for the program. */
 
 import { expect, test } from 'vitest';
-import { judgedByCurve } from '../../../src/bench/analysis/programs/program-curve.ts';
-import type { BenchResult, LabResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { judgedByCurve, labCurveOf } from '../../../src/bench/analysis/programs/program-curve.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import type { BenchResult, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { checkCommand, programsText } from '../../../src/bench/report/program/program.ts';
 import { exampleOfDifference, explainDifferences } from '../../../src/bench/report/program/program-differences.ts';
 import { documentOf, headlineOf } from '../../../src/bench/report/report.ts';
 import { expectedKth } from '../../../src/bench/stats/order-statistic.ts';
+import { PROGRAM_RUN } from '../../../src/extensions/programs/run-kind.ts';
+import type { LabResult } from '../../../src/extensions/programs/schema.ts';
 import type { Distribution } from '../../../src/lib/distribution.ts';
 import { expectSoundText } from '../../support/sound-text.ts';
 import { makeBench, withCluster } from './bench-fixture.ts';
+import { CAVEATS } from './every-caveat.ts';
 import { NOTHING } from './run-fixture.ts';
 
 const DELAYS: readonly Distribution[] = Array.from({ length: 5 }, () => ({ kind: 'uniform', min: 0, max: 1_000 }));
@@ -129,7 +133,7 @@ test('the first sentences say how the leader sends, and why followers differ', a
     'fails every write': runOf(correct, {}, () => ({ avg_latency_ms: null, successes: 0 })),
   };
   const lines = Object.entries(runs).map(([name, run]) => {
-    const { text, reason } = headlineOf(run);
+    const { text, reason } = headlineOf(run, PROGRAM_RUN);
     return `A leader that ${name}:\n  ${text}\n  ${reason}`.trimEnd();
   });
   const causes = {
@@ -182,7 +186,7 @@ test('the report recommends no quorum, says how the program ran, and points to t
       startedAt: '2026-01-02',
       command: 'kvctl bench my-lab',
     };
-    return reportMarkdown(documentOf(input), false);
+    return reportMarkdown(documentOf(input, PROGRAM_RUN), false);
   };
   const submission = textOf({ differences, remarks: ['A remark.'], connections: { closed: 250, writes: 100 } });
   const running = textOf({
@@ -195,4 +199,13 @@ test('the report recommends no quorum, says how the program ran, and points to t
   expect(submission + running).not.toContain('Recommended');
   await expect(submission).toMatchFileSnapshot('golden/program/submission.md');
   await expect(running).toMatchFileSnapshot('golden/program/running-servers.md');
+});
+
+test.each(CAVEATS)('the wording of the reason $code does not decide which rows the curve fits', (caveat) => {
+  const { result } = makeBench({ quorums: [1, 2], writes: 20, delay: '0-200' });
+  const fitted = (reworded: Partial<Row>): number => {
+    const results = result.results.map((row) => ({ ...row, ...reliabilityOf([caveat]), ...reworded }));
+    return labCurveOf({ has_known_delays: true }, { ...result, results }).rows.length;
+  };
+  expect(fitted({ reasons: ['0 other words'] })).toBe(fitted({}));
 });

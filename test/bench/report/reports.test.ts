@@ -6,25 +6,19 @@ import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { packageRoot } from '#entry';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
-import { addTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
-import type { DatabaseResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
 import { timeChart } from '../../../src/bench/report/charts/time.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
-import { runRows } from '../../../src/bench/report/exports/csv.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
-import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
-import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
 import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
-import { toCsv } from '../../../src/lib/csv.ts';
-import { expectSoundText } from '../../support/sound-text.ts';
-import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad, stepOf } from './run-fixture.ts';
+import { expectReport, goldenOf } from './expect-report.ts';
+import { makeDurabilityDocument, makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad, stepOf } from './run-fixture.ts';
 
 const COMMANDS: Readonly<Record<string, string>> = {
   bench: 'kvctl bench --seed 1',
@@ -32,16 +26,6 @@ const COMMANDS: Readonly<Record<string, string>> = {
   durability: 'kvctl bench --durability --seed 1',
   scenario: 'kvctl run sample.yaml --seed 1',
 };
-
-const goldenOf = (name: string): string => `golden/reports/${name.toLowerCase().replaceAll(',', '').replaceAll(' ', '-')}`;
-
-/** Compares summary.md and summary.csv. */
-async function expectReport(name: string, input: ReportInput): Promise<void> {
-  const markdown = reportMarkdown(documentOf(input), true);
-  expectSoundText({ text: markdown });
-  await expect(markdown).toMatchFileSnapshot(goldenOf(`${name}.md`));
-  await expect(toCsv(runRows(input.result)).replace(/(\.\d{3})\d+/g, '$1')).toMatchFileSnapshot(goldenOf(`${name}.csv`));
-}
 
 async function inputOf(name: string): Promise<ReportInput> {
   const { result, samples } = await readRun(join(packageRoot, 'test/released/testdata/runs', name));
@@ -54,51 +38,8 @@ test.each(Object.keys(COMMANDS))('the report of a run of the kind "%s"', async (
   await expectReport(name, { ...input, result: { ...input.result, stale_reads: stale } });
 });
 
-test('the report of an existing database, and of a comparison of databases', async () => {
-  const { input } = makeBenchRun({ store: 'postgres', quorums: [1, 2], followers: 2, delay: '2,n3=30', keys: 5, writes: 40 });
-  const replica = (id: string, name: string, median: number, share: number): DatabaseResult['replicas'][number] => ({
-    id,
-    name,
-    state: 'streaming',
-    noted: 40,
-    lag_ms: { median, p95: 2 * median },
-    received_ms: median / 2,
-    replayed_ms: median + 1,
-    held: [{ quorum: 1, share }],
-  });
-  const level = { requests: 40, successes: 39, avg_latency_ms: 3.5, ci95_ms: [3, 4] as const, median_latency_ms: 3.25, p95_latency_ms: 5 };
-  const database: DatabaseResult = {
-    address: 'postgresql://me@127.0.0.1:5432/db',
-    version: 'PostgreSQL 17.2',
-    replicas: [replica('n2', 'near', 2, 1), replica('n3', 'far', 30, 0.25)],
-    topology: {
-      source: 'observed',
-      primary: { is_persistent: true },
-      replicas: ['near', 'far'].map((name, index) => ({ id: `n${index + 2}`, name, condition: 'streaming' })),
-      present: { quorum: 0, replicas: [], level: 'on' },
-    },
-    forecast: [1, 2],
-    compared: [
-      { quorum: 1, forecast_ms: 4, waited_ms: 4.4 },
-      { quorum: 2, forecast_ms: 30, waited_ms: 34 },
-    ],
-    row_locks: {
-      writers: 10,
-      keys: 5,
-      waits: [
-        { quorum: 1, wait_ms: 3 },
-        { quorum: 2, wait_ms: 45 },
-      ],
-    },
-    commit_levels: [{ level: 'remote_apply', ...level }],
-    limits: ['the quorum was not changed, because that needs a superuser'],
-  };
+test('the report of a comparison of databases', async () => {
   const engine = { version: 'PostgreSQL 17.2', settings: { synchronous_commit: 'on' } };
-  const sweeps = input.result.sweeps.map((sweep) => ({ ...sweep, answer: { ...sweep.answer!, advice: undefined } }));
-  await expectReport('existing database', {
-    ...input,
-    result: addTradeoffs(migrateSummary({ ...input.result, sweeps, database }), new Map()),
-  });
   const both = makeRun({ sweeps: [quorumSweep({ name: 'kvctl' }), quorumSweep({ name: 'PostgreSQL', store: 'postgres' })] }).input;
   const [kvctl, postgres] = both.result.sweeps;
   const compared = [kvctl!, { ...postgres!, cluster: { ...postgres!.cluster, engine } }];

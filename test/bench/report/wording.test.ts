@@ -1,17 +1,12 @@
 /** No decision of a report may depend on kvctl's own sentences: with other words in them, a run gives the same report with those words. */
 import { expect, test } from 'vitest';
-import { labCurveOf } from '../../../src/bench/analysis/programs/program-curve.ts';
-import { type Caveat, caveatSchema, reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { migrateSummary } from '../../../src/bench/run-folder/migration/from-format-3.ts';
+import { CAVEATS } from './every-caveat.ts';
 import { makeBenchRun, makeRun, quorumSweep, singleLoad } from './run-fixture.ts';
-
-const DATA = { from: 3, to: 2, nodes: ['n2'], processors: 0.5, action: 'kill n4', late_ms: 860, text: 'an older reason' };
-const CAVEATS: readonly Caveat[] = caveatSchema.options
-  .flatMap(({ shape: { code } }) => ('options' in code ? code.options : [code.value]))
-  .map((code) => caveatSchema.parse({ code, ...DATA }));
 
 const lasting = { at_ms: 0, until_ms: 1e9 };
 const MARKS: Readonly<Record<string, Mark>> = {
@@ -31,8 +26,7 @@ function withRows(result: RunResult, change: (row: Row) => Partial<Row>): RunRes
 function decisionsOf(found: RunResult): string {
   const result = { ...found, ...conclude(found, { isInterrupted: false, error: null }, { failures: true, inconclusive: false }) };
   const document = documentOf({ result, requests: [], distributions: new Map(), environment: {}, startedAt: '', command: '' });
-  const fitted = result.sweeps.map((sweep) => labCurveOf({ has_known_delays: true }, sweep).rows.length);
-  return JSON.stringify({ document, exit: result.verdict, fitted }, (name, value) => (name === 'charts' ? undefined : value), 1);
+  return JSON.stringify({ document, exit: result.verdict }, (name, value) => (name === 'charts' ? undefined : value), 1);
 }
 
 function expectSameDecisions(result: RunResult, sentence: string): void {

@@ -6,8 +6,7 @@ import { onTestFinished, vi } from 'vitest';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { CLUSTER_MODE } from '../../../src/cli/bench/cluster.ts';
 import { DURABILITY_MODE } from '../../../src/cli/bench/durability.ts';
-import type { BenchOptions } from '../../../src/cli/bench/options.ts';
-import * as bench from '../../../src/cli/commands/bench.ts';
+import { addBenchOptions, type BenchOptions } from '../../../src/cli/bench/options.ts';
 import type { Context } from '../../../src/cli/context.ts';
 import { type ExperimentOptions, runAndPrint } from '../../../src/cli/experiment/run-and-print.ts';
 import { Output } from '../../../src/cli/output/output.ts';
@@ -55,7 +54,7 @@ export function watchedContext(signal = new AbortController().signal) {
 /** Returns what `kvctl bench` would do with these words. */
 export function benchWith(words: readonly string[]): (context: Context) => Promise<ExperimentOptions> {
   const command = new Command().exitOverride();
-  bench.describe(command);
+  addBenchOptions(command);
   const options = command.parse(words, { from: 'user' }).opts<BenchOptions>();
   const mode = options.durability ? DURABILITY_MODE : CLUSTER_MODE;
   return async (context) => ({ ...(await mode.prepare(context, options)), args: words });

@@ -10,26 +10,11 @@ import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { reportMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { documentOf, withHeadline } from '../../../src/bench/report/report.ts';
 import { readRun } from '../../../src/bench/run-folder/reader.ts';
-import type { Format } from '../../../src/cli/options/parsers.ts';
-import { Output } from '../../../src/cli/output/output.ts';
-import { showRun } from '../../../src/cli/views/run.ts';
 import { lookOf, makeBenchRun, makeRun, makeStale, quorumSweep, RUNS, singleLoad, stepOf } from '../../bench/report/run-fixture.ts';
 import { firstMissing } from '../../docs/transcript.ts';
 import { command, flag } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
-import { recorder } from '../../support/recorder.ts';
-
-/** Returns what is printed on stdout. `columns` is the width of the terminal; by default stdout is not a terminal. */
-function printed(result: RunResult, format: Format, columns?: number, { hasColor = false, isWide = false, hasReport = true } = {}): string {
-  const { told, stream: stdout } = recorder(columns);
-  if (columns === 80) stdout.rows = 24;
-  const color = hasColor ? 'always' : 'never';
-  const out = new Output({ format, color, isQuiet: false, isWide }, { stdout, stderr: process.stderr, env: {} });
-  out.result(
-    showRun(out, { result, folder: '/runs/x', hasReport, plot: result.kind === 'bench' ? '/runs/x/charts/latency-vs-quorum.png' : null }),
-  );
-  return told.text;
-}
+import { printed } from './printed-run.ts';
 
 function concluded(run: RunResult): RunResult {
   return { ...run, ...conclude(run, { isInterrupted: false, error: null }, { failures: run.kind === 'run', inconclusive: false }) };

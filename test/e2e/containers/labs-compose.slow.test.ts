@@ -7,8 +7,9 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { ensureImage } from '../../../src/cluster/drivers/compose/image.ts';
 import type { GradeReport } from '../../../src/grader/report/document.ts';
 import { Home } from '../../cli/kvctl.ts';
+import { leftByCheck } from '../../extensions/programs/left-by-check.ts';
 import { WHOLE } from '../../grader/grade.ts';
-import { leftByCheck, whyNoDocker } from '../../support/docker.ts';
+import { whyNoDocker } from '../../support/docker.ts';
 import { LAB_NAMES, type LabName, readLabText } from '../../support/lab-compose.ts';
 import { requireOrSkip } from '../../support/require.ts';
 

@@ -4,10 +4,11 @@
  *
  * The leader is that of the user's own program, whose code kvctl does not know.
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { type Distribution, meanOf } from '../../../lib/distribution.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import { mean, meanInterval95 } from '../../stats/statistics.ts';
-import type { LabResult } from '../schemas/result-schema.ts';
 
 /**
  * What a write waits for.

@@ -4,12 +4,14 @@
  * A leader with a mistake, such as one that waits for all followers, is far from the curve of a correct leader on any machine. So
  * infer-fan-out.ts first finds the kind of leader whose curve fits. Only a mean far above that curve is blamed on a busy machine.
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { recordedDelays } from '../../../lib/delay-plan.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import { hadBusyMachine } from '../compare/bounds.ts';
 import { type Caveat, reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
-import type { BenchResult, LabResult, Row } from '../schemas/result-schema.ts';
+import type { BenchResult, Row } from '../schemas/result-schema.ts';
 import { type FanOut, type FanOutEvidence, inferFanOut, meanDelayOf, predictedLatencyMs } from './infer-fan-out.ts';
 
 /** The mean of fewer writes varies too much for a fit. */

@@ -2,7 +2,7 @@
 
 import { latencyOf, measured, type Sample, sequenceOf } from '../../../store/client/sample.ts';
 import { isDisturbed } from '../loads.ts';
-import type { BenchResult, DatabaseResult, QuorumTradeoffs, Row, RunResult } from '../schemas/result-schema.ts';
+import type { BenchResult, ObservedServer, QuorumTradeoffs, Row, RunResult } from '../schemas/result-schema.ts';
 import { existingAdvice, type Placement } from './advice.ts';
 import { computeTradeoffs, type MeasuredCost } from './quorum-tradeoffs.ts';
 import { followerIds, observedSlowFollower } from './slow-follower.ts';
@@ -16,7 +16,7 @@ export function addTradeoffs(result: RunResult, samples: SamplesByRow): RunResul
   return { ...result, sweeps: result.sweeps.map((sweep) => addSweepTradeoffs(sweep, samples, result.database)) };
 }
 
-export function addSweepTradeoffs(sweep: BenchResult, samples: SamplesByRow, database?: DatabaseResult): BenchResult {
+export function addSweepTradeoffs(sweep: BenchResult, samples: SamplesByRow, database?: ObservedServer): BenchResult {
   if (sweep.answer !== undefined || sweep.sweep.parameter !== 'quorum') return sweep;
   const ids = followerIds(sweep.cluster);
   const costs = sweep.results.map((row) => ({
@@ -31,7 +31,7 @@ export function addSweepTradeoffs(sweep: BenchResult, samples: SamplesByRow, dat
   return { ...sweep, answer: database?.topology === undefined ? withObservedOutages(answer, sweep) : answer };
 }
 
-export function placementOf(sweep: BenchResult, database: DatabaseResult | undefined): Placement {
+export function placementOf(sweep: BenchResult, database: ObservedServer | undefined): Placement {
   return database === undefined ? sweep.cluster : { ...sweep.cluster, existing: existingAdvice(database, sweep) };
 }
 

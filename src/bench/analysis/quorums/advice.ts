@@ -9,7 +9,7 @@ import type { Advice, SettingLatency, Topology } from '../../../databases/advice
 import { descriptorOf, type MeasuredDescriptor } from '../../../databases/traits.ts';
 import { delaysOf, recordedDelays } from '../../../lib/delay-plan.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
-import type { BenchResult, DatabaseResult, QuorumTradeoffs } from '../schemas/result-schema.ts';
+import type { BenchResult, ObservedServer, QuorumTradeoffs } from '../schemas/result-schema.ts';
 import { isAsFastAs } from './recommendation.ts';
 
 /** The nodes that were measured, with their zones and delays. */
@@ -72,7 +72,7 @@ function simulatedLatency(rows: QuorumTradeoffs['quorums'], { nodes, leader, del
 }
 
 /** Evaluates the settings of an existing database. */
-export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Advice | undefined {
+export function existingAdvice(database: ObservedServer, sweep: BenchResult): Advice | undefined {
   const descriptor = descriptorOf(sweep.cluster.store);
   const quorums = sweep.results.filter(({ successes }) => successes > 0).map(({ quorum }) => quorum);
   // `isAlike` lets the advice choose a higher quorum that is certainly as fast as a lower one. That is never claimed for this database.
@@ -84,7 +84,7 @@ export function existingAdvice(database: DatabaseResult, sweep: BenchResult): Ad
  * Returns the latency of a setting on an existing database. If the setting names the replicas that the server waits for at present, that
  * is the latency of real commits, or unknown. Any other setting has an estimate.
  */
-export function existingLatency(database: DatabaseResult, { results }: BenchResult): Latency {
+export function existingLatency(database: ObservedServer, { results }: BenchResult): Latency {
   const { topology, commit_levels: levels, estimates } = database;
   // `present` is the setting that the server has now. `levels` are real commits at each level of `synchronous_commit`.
   const present = topology?.present;
@@ -108,7 +108,7 @@ export function existingLatency(database: DatabaseResult, { results }: BenchResu
   };
 }
 
-function measuredLatency(row?: Pick<DatabaseResult['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'>): ReturnType<Latency> {
+function measuredLatency(row?: Pick<ObservedServer['commit_levels'][number], 'avg_latency_ms' | 'unknown_because'>): ReturnType<Latency> {
   if (row?.avg_latency_ms != null) return { ms: row.avg_latency_ms, is_estimated: false };
   return { ms: null, is_estimated: false, unknown_because: row?.unknown_because ?? 'no commit with this setting was completed' };
 }

@@ -3,9 +3,11 @@
  * Neither proves that the quorum is in force. The measurement confirms it if writes take clearly longer at the highest quorum than at the
  * lowest. Otherwise each row gets a caveat.
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { reliabilityOf } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
-import type { LabResult, Row } from '../schemas/result-schema.ts';
+import type { Row } from '../schemas/result-schema.ts';
 
 /** The intervals of the two means must be this factor apart, because the speed of a machine also changes between rows. */
 const MIN_RISE = 1.05;

@@ -12,7 +12,7 @@ import { parityRowSchema } from '../../../cluster/model/parity-schema.ts';
 import { settingsInForceSchema } from '../../../cluster/model/settings-in-force.ts';
 import type { Document } from '../../../lib/document.ts';
 import { findingSchema } from '../verdict/finding.ts';
-import { chaosSchema, databaseSchema, durabilitySchema, labSchema, staleReadsSchema } from './kind-schemas.ts';
+import { chaosSchema, durabilitySchema, measuredProgramSchema, observedServerSchema, staleReadsSchema } from './kind-schemas.ts';
 import { sweepSchema, type tradeoffsSchema } from './sweep-schema.ts';
 import { timelineSchema } from './timeline-schema.ts';
 
@@ -70,9 +70,9 @@ export const runSchema = z.object({
   /** Null unless it is a run of chaos. */
   chaos: chaosSchema.nullable(),
   /** Present only for `bench --database`. */
-  database: databaseSchema.optional(),
+  database: observedServerSchema.optional(),
   /** Present only for a benchmark of the user's own program. */
-  lab: labSchema.optional(),
+  lab: measuredProgramSchema.optional(),
   /** All steps in order, including those that were skipped after a failure or Ctrl-C. */
   steps: z.array(
     z.object({
@@ -165,9 +165,23 @@ export const runSchema = z.object({
   ),
 });
 
-export type RunResult = Document<z.infer<typeof runSchema>>;
+/** What differs from a run on a cluster of kvctl. The kind of a run derives these facts when the run is opened, and they are not stored. */
+export interface RunFacts {
+  /** True if the replicas were compared by their replication positions, and not by their data. */
+  readonly isComparedByPosition: boolean;
+  /** The quorums whose latencies are computed, and not measured. */
+  readonly estimatedQuorums: readonly number[];
+  /** Loads that belong to no sweep, each with the name of its step. A series pools them too. */
+  readonly otherRows: readonly Pick<Row, 'row' | 'requests' | 'successes' | 'fails' | 'avg_latency_ms'>[];
+  /** The sentence that replaces the recommendation of a quorum. */
+  readonly recommendation: string;
+}
+
+/** The content of `summary.json`. */
+export type StoredResult = Document<z.infer<typeof runSchema>>;
+export type RunResult = StoredResult & { readonly facts?: RunFacts };
 /** One sweep of a run, with its rows. */
-export type BenchResult = RunResult['sweeps'][number];
+export type BenchResult = StoredResult['sweeps'][number];
 /** The setting that a sweep varies. */
 export type Parameter = BenchResult['sweep']['parameter'];
 export type Row = BenchResult['results'][number];
@@ -202,9 +216,7 @@ export type Mark = RunResult['marks'][number];
 export type ParityColumn = RunResult['parity'][number];
 export type ExpectationResult = RunResult['expectations'][number];
 export type DurabilityResult = NonNullable<RunResult['durability']>;
-export type DatabaseResult = NonNullable<RunResult['database']>;
-/** The result of a benchmark of the user's own program. */
-export type LabResult = NonNullable<RunResult['lab']>;
+export type ObservedServer = NonNullable<RunResult['database']>;
 export type DurabilityRow = DurabilityResult['results'][number];
 /** How many trials of `durability` lost their write, for one quorum and one kind of promotion. */
 export type LossRow = DurabilityRow['alone'];

@@ -5,20 +5,14 @@
  * the present replication setting and the other possible ones.
  */
 import type { Advice } from '../../../databases/advice/topology.ts';
+import type { DatabaseResult } from '../../../extensions/databases/existing/schema.ts';
 import { type Run, withLoads } from '../../analysis/loads.ts';
 import { existingAdvice } from '../../analysis/quorums/advice.ts';
 import { hasOnlyReads, isUntimed } from '../../analysis/rows/row-values.ts';
-import type { BenchResult, DatabaseResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, titledBlocks } from '../document.ts';
-import {
-  databaseHeadline,
-  databaseMethod,
-  databaseTables,
-  databaseTitle,
-  estimatedQuorums,
-  explainDatabase,
-} from '../existing-database.ts';
+import { databaseHeadline, databaseMethod, databaseTables, databaseTitle, explainDatabase } from '../existing-database.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { explainDetails } from '../explain/run.ts';
 import { quorums } from '../format.ts';
@@ -57,7 +51,7 @@ function databaseBody(input: RunInput, database: DatabaseResult, advice: Advice 
   const [sweep] = measuredSweeps(timed);
   const firstChart = sweep === undefined ? null : mainChart(input, sweep);
   const settings = advice === undefined ? [] : candidateBlocks(advice, store);
-  const estimated = estimatedQuorums(result);
+  const estimated = result.facts?.estimatedQuorums ?? [];
   // The notes explain estimated and missing latencies. They are shown only without a table of the settings, which has them already.
   const reasonsForUnknown = new Set(database.estimates?.flatMap((each) => each.unknown_because ?? []));
   const notes = [...reasonsForUnknown].map((reason) => `Latencies are left out, because ${reason}.`);

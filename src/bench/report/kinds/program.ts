@@ -4,9 +4,10 @@
  * `lab` is the stored name for the data about that program. The run has one sweep, with a row for each quorum. A *difference* is a key
  * whose value on a follower stayed different from the leader's.
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import type { Run } from '../../analysis/loads.ts';
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
-import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts } from '../captions.ts';
 import { type Block, chartBlocks, headlineFrom, listBlocks, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import { explainOnlyReads } from '../headline/requests.ts';

@@ -23,7 +23,6 @@ import type { BenchResult, Row, Timeline } from '../../analysis/schemas/result-s
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import { actionLines, conditionColumn, titleWithConditions } from '../captions.ts';
 import { isScenario } from '../classify.ts';
-import { estimatedQuorums } from '../existing-database.ts';
 import { explainRowLocks } from '../explain/engine.ts';
 import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
@@ -102,7 +101,7 @@ export function phasesTable(run: Run): TitledTable | null {
 
 /** A sweep has only a line for each row. Any other load also has a line for each of its phases. */
 function linesOf(run: Run): Line[] {
-  const estimated = estimatedQuorums(run);
+  const estimated = run.facts?.estimatedQuorums ?? [];
   return labelledLoads(run).flatMap((load, index, loads): Line[] => {
     const previous = loads[index - 1];
     const isCompared = previous?.sweep === load.sweep && !isDisturbed(previous) && !isDisturbed(load);

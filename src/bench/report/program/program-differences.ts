@@ -7,8 +7,10 @@
  * - `missing_concurrent`: the same for keys that were written concurrently
  * - `reordered`: keys that were written twice, and whose final value a follower has replaced with the other one
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { capitalised, visible } from '../../../lib/text.ts';
-import type { LabResult, Row } from '../../analysis/schemas/result-schema.ts';
+import type { Row } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
 

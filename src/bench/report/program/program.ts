@@ -6,10 +6,11 @@
  * its quorum could not be set. `visible` escapes control characters in texts that come from the program.
  */
 
+import { type LabResult, labSchema } from '../../../extensions/programs/schema.ts';
 import { capitalised, count, list, shellWord, visible } from '../../../lib/text.ts';
 import { labCurveOf } from '../../analysis/programs/program-curve.ts';
 import { isQuorumRequested, showsNoEffect } from '../../analysis/quorums/requested-quorum.ts';
-import type { BenchResult, LabResult, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import type { Headline } from '../document.ts';
 import { msRange, quorums } from '../format.ts';
 import { explainDifferences } from './program-differences.ts';
@@ -159,8 +160,9 @@ export function programsText(a: readonly RunResult[], b: readonly RunResult[]): 
   });
 }
 
-function describeProgram({ lab, sweeps: [sweep] }: RunResult): string[] {
-  if (lab === undefined || sweep === undefined) return [];
+function describeProgram({ lab: stored, sweeps: [sweep] }: RunResult): string[] {
+  if (stored === undefined || sweep === undefined) return [];
+  const lab = labSchema.parse(stored);
   const curve = labCurveOf(lab, sweep);
   const leader = leaderThatFits(curve);
   const latencies = leader === null ? explainProgramLatency(curve) : [`The latencies fit ${leader}.`];

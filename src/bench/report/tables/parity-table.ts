@@ -50,7 +50,7 @@ export function hasManyFollowers({ loads }: Run): boolean {
 /** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
   // A note that explains why fewer followers than the quorum can be in sync.
-  const remarks = run.database === undefined ? fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value) : [];
+  const remarks = run.facts?.isComparedByPosition ? [] : fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value);
   return tableOfLoads(run, run.loads, { isByFollower, remarks });
 }
 
@@ -90,8 +90,7 @@ function tableOfLoads(run: Run, all: readonly Load[], { isByFollower, remarks: g
   const notRead = `Not compared, because a fault of the leader followed at once: ${list(unread.map(({ name }) => name))}.`;
   const remarks = unread.length === 0 ? given : [...given, notRead];
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
-  // The replicas of an existing database are compared by their replication positions, not by their data.
-  const isByPosition = run.database !== undefined;
+  const isByPosition = run.facts?.isComparedByPosition ?? false;
   const acknowledged = loads.filter(hasAcknowledgedWrite);
   const hasMixedMethods = acknowledged.some(isParityFromTrace) && !acknowledged.every(isParityFromTrace) && !isByPosition;
   const compared = loads.flatMap(({ atLastAck, settled }) => [...atLastAck, ...settled]);
@@ -223,7 +222,7 @@ export function repeatedParityTable(results: readonly RunResult[]): TitledTable 
       value: ([, { runsEndedInSync, comparedRuns }]) => (comparedRuns === 0 ? null : `${runsEndedInSync} of ${comparedRuns}`),
     },
   ];
-  const isByPosition = results.some(({ database }) => database !== undefined);
+  const isByPosition = results.some(({ facts }) => facts?.isComparedByPosition);
   const moment = loads.every(isParityFromTrace) || isByPosition ? 'when the last write was acknowledged' : readDelayText(loads);
   return {
     title: `Parity: followers in sync ${moment}`,

@@ -14,7 +14,6 @@ import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 import { titleWithWorkload } from '../captions.ts';
-import { estimatedQuorums } from '../existing-database.ts';
 import { type Spread, seriesSpread } from '../exports/series-rows.ts';
 import { latencyCell, quorums } from '../format.ts';
 import { type Line, plannedColumns } from '../loads/columns.ts';
@@ -82,7 +81,7 @@ function staleIntervalColumns(entries: readonly SeriesEntry[]): SeriesColumn[] {
 }
 
 export function estimateNotes(results: readonly RunResult[]): string[] {
-  const estimated = results.flatMap(estimatedQuorums);
+  const estimated = results.flatMap(({ facts }) => facts?.estimatedQuorums ?? []);
   return estimated.length === 0 ? [] : [`The latencies at ${quorums(estimated)} are estimates.`];
 }
 

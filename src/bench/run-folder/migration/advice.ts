@@ -6,7 +6,7 @@ import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { survivedFailures } from '../../../lib/majority.ts';
 import { placementOf } from '../../analysis/quorums/add-tradeoffs.ts';
 import { withRecommendation } from '../../analysis/quorums/quorum-tradeoffs.ts';
-import type { BenchResult, DatabaseResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, ObservedServer, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import type { StoredSweep, StoredTradeoffs } from './format-3.ts';
 
 const NOT_ESTIMATED = { ms: null, unknown_because: 'an earlier version of kvctl made this run, and estimated it from medians' };
@@ -18,7 +18,7 @@ const NOT_RECORDED: Topology = {
 };
 
 /** Adds the topology, and the estimates for a server that has one setting for all commits (`present`). */
-export function migrateDatabase(stored: DatabaseResult, sweep: StoredSweep | undefined): DatabaseResult {
+export function migrateDatabase(stored: ObservedServer, sweep: StoredSweep | undefined): ObservedServer {
   if (sweep === undefined || descriptorOf(sweep.cluster.store) === null) return stored;
   const { topology, replicas } = stored;
   if (topology === undefined) return { ...stored, topology: NOT_RECORDED };
@@ -36,7 +36,7 @@ export function migrateDatabase(stored: DatabaseResult, sweep: StoredSweep | und
 }
 
 /** Adds the rules of the store, the latency and the protection of each quorum, the recommendation, and a database's advice. */
-export function migrateTradeoffs(stored: StoredTradeoffs, sweep: BenchResult, database: DatabaseResult | undefined): QuorumTradeoffs {
+export function migrateTradeoffs(stored: StoredTradeoffs, sweep: BenchResult, database: ObservedServer | undefined): QuorumTradeoffs {
   const store = stored.store ?? sweep.cluster.store;
   // `successor` is `any` if the store can promote a follower without a majority.
   const { successor, withoutQuorum, hasKnownRules } = traitsOf(store);

@@ -7,11 +7,12 @@
  * - Pairs of writes share a key, and the followers are read meanwhile. A follower that shows the leader's final value and ends with the
  *   other one has applied them in another order than the leader.
  */
+
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { sleep, until } from '../../../io/wait.ts';
 import { Api, shows } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
-import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import { textOf } from './compare-replicas.ts';
 import { settle } from './settle.ts';
 import { freshPrefix, LabWriter } from './writes.ts';

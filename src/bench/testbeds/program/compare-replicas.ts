@@ -6,10 +6,10 @@
  */
 import type { ParityReason, ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { namedKeys } from '../../../cluster/model/replica-diff.ts';
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { Api, type LabRead } from '../../../labs/api/client.ts';
 import type { Lab } from '../../../labs/lab.ts';
 import type { LabNode } from '../../../labs/servers.ts';
-import type { LabResult } from '../../analysis/schemas/result-schema.ts';
 import type { LabWrite } from './writes.ts';
 
 export interface ComparedReplicas {

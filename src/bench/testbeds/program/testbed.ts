@@ -3,6 +3,7 @@
  * replicas.
  */
 import { parityTotals } from '../../../cluster/model/replica-diff.ts';
+import type { LabResult } from '../../../extensions/programs/schema.ts';
 import { repeatAfterSuspension } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
 import { describeMapping } from '../../../labs/api/recognise-api.ts';
@@ -15,7 +16,7 @@ import { judgedByCurve } from '../../analysis/programs/program-curve.ts';
 import { judgedByEffect } from '../../analysis/quorums/requested-quorum.ts';
 import { reliabilityOf } from '../../analysis/rows/caveats.ts';
 import { summarizeRow } from '../../analysis/rows/summarize-row.ts';
-import type { BenchResult, LabResult, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome, Testbed } from '../../execute/execute-plan.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';

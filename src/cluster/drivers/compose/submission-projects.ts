@@ -1,5 +1,5 @@
 /**
- * Names the Compose projects in which `kvctl check` runs submissions, and removes them.
+ * Names the Compose projects in which `kvctl check` runs submissions, and finds those that are abandoned.
  *
  * The *secret* is a random text in the state directory, which makes the names unpredictable.
  *
@@ -22,13 +22,6 @@ import { listContainers, PROJECT_LABEL } from './list-containers.ts';
 /** kvctl-check-IMAGE-OWNER-PID-START, as `projectNameOf` writes it. The groups are the last three parts. */
 const NAME = /^kvctl-check-[0-9a-f]{8}-([0-9a-f]{8})-(\d+)-([0-9a-f]{8})$/;
 const LIST_MS = 60_000;
-const REMOVE_MS = 5 * 60_000;
-/** How to list and to remove what a project has in Docker. A network or a volume cannot be removed while a container uses it. */
-const KINDS = [
-  { list: ['ps', '--all'], remove: ['rm', '--force', '--volumes'] },
-  { list: ['network', 'ls'], remove: ['network', 'rm'] },
-  { list: ['volume', 'ls'], remove: ['volume', 'rm', '--force'] },
-] as const;
 
 /**
  * Returns the name of the images that are built for this directory. It is the same each time, so that the next check builds only
@@ -58,18 +51,6 @@ export async function abandonedProjects(home = stateHome()): Promise<readonly st
     const hasProcessEnded = startDigest(Number(pid)) !== start;
     return hasProcessEnded;
   });
-}
-
-/** Removes the containers, networks and volumes of a project. Returns true if nothing is left. Throws the errors of `docker`. */
-export async function removeProject(project: string): Promise<boolean> {
-  const filter = ['--quiet', '--filter', `label=${PROJECT_LABEL}=${project}`];
-  const listAll = () => Promise.all(KINDS.map(({ list }) => docker([...list, ...filter], { timeoutMs: LIST_MS })));
-  const found = await listAll();
-  for (const [index, { remove }] of KINDS.entries()) {
-    const ids = found[index]?.split('\n').filter(Boolean) ?? [];
-    if (ids.length > 0) await docker([...remove, ...ids], { timeoutMs: REMOVE_MS });
-  }
-  return (await listAll()).every((ids) => ids === '');
 }
 
 /** Returns the secret of this state directory, and makes it if there is none. */

@@ -16,7 +16,7 @@ import {
 } from '../../../../src/cluster/drivers/compose/docker.ts';
 import { imageName } from '../../../../src/cluster/drivers/compose/image.ts';
 import { listContainers } from '../../../../src/cluster/drivers/compose/list-containers.ts';
-import { imageNameOf, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
+import { removeProject } from '../../../../src/cluster/drivers/compose/remove-project.ts';
 import { freeProject } from '../../../../src/cluster/lifecycle/prepare.ts';
 import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
 import { changeClusterState, writeClusterState } from '../../../cli/cluster-state.ts';
@@ -223,13 +223,6 @@ test('the script that a stopped Docker Desktop leaves in WSL is a stopped engine
   installOnly({ docker: `echo "The command 'docker' could not be found in this WSL 2 distro."; exit 1` });
   await expect(findCompose()).rejects.toThrow('Docker Desktop is stopped');
   await expect(runDocker(['ps'], { timeoutMs: 60_000 })).rejects.toSatisfy(isEngineDown);
-});
-
-test('the name of a submission’s images stays the same, and does not follow from its directory', () => {
-  const [home, another] = [makeHome(), makeHome()];
-  const names = [imageNameOf('/anna', home), imageNameOf('/boris', home), imageNameOf('/anna', another), imageNameOf('/anna', home)];
-  expect(names.map((name) => names.indexOf(name))).toEqual([0, 1, 2, 0]);
-  expect(names[0]).toMatch(/^kvctl-check-[0-9a-f]{8}$/);
 });
 
 test('a command with a grace period ends by itself after an interrupt', async () => {

@@ -9,8 +9,9 @@ import { packageRoot } from '#entry';
 import type { GradeReport } from '../../../../src/grader/report/document.ts';
 import { finished, Home } from '../../../cli/kvctl.ts';
 import { until } from '../../../cluster/sandbox.ts';
+import { leftByCheck } from '../../../extensions/programs/left-by-check.ts';
 import { WHOLE } from '../../../grader/grade.ts';
-import { docker, leftByCheck, whyNoDocker } from '../../../support/docker.ts';
+import { docker, whyNoDocker } from '../../../support/docker.ts';
 import { requireOrSkip } from '../../../support/require.ts';
 
 const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mjs');

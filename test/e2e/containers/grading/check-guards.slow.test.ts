@@ -4,12 +4,14 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { packageRoot } from '#entry';
 import type { DoctorCheck } from '../../../../src/cluster/doctor.ts';
-import { abandonedProjects, removeProject } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
+import { removeProject } from '../../../../src/cluster/drivers/compose/remove-project.ts';
+import { abandonedProjects } from '../../../../src/cluster/drivers/compose/submission-projects.ts';
 import type { GradeReport } from '../../../../src/grader/report/document.ts';
 import { Submission } from '../../../../src/labs/submission/submission.ts';
 import { Home } from '../../../cli/kvctl.ts';
 import { until } from '../../../cluster/sandbox.ts';
-import { docker, leftByCheck, whyNoDocker } from '../../../support/docker.ts';
+import { leftByCheck } from '../../../extensions/programs/left-by-check.ts';
+import { docker, whyNoDocker } from '../../../support/docker.ts';
 import { onDisk, requireNamespaces } from '../../../support/other-machine.ts';
 import { requireOrSkip } from '../../../support/require.ts';
 

@@ -6,9 +6,9 @@ import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import type { GradeReport } from '../../../../src/grader/report/document.ts';
 import { Home } from '../../../cli/kvctl.ts';
+import { leftByCheck } from '../../../extensions/programs/left-by-check.ts';
 import { WHOLE } from '../../../grader/grade.ts';
 import { correct, keepTwoFollowers, SAMPLE, STUDENTS_PAGE } from '../../../grader/sample.ts';
-import { leftByCheck } from '../../../support/docker.ts';
 import { requireDocker } from '../../../support/require.ts';
 
 const [, TUTORIAL = ''] = /^## Try it on the sample\n(.*?)^## /ms.exec(STUDENTS_PAGE) ?? [];

@@ -8,9 +8,10 @@ import { imageNameOf } from '../../../../src/cluster/drivers/compose/submission-
 import type { LabNode } from '../../../../src/labs/servers.ts';
 import { Submission } from '../../../../src/labs/submission/submission.ts';
 import { Home } from '../../../cli/kvctl.ts';
+import { leftByCheck } from '../../../extensions/programs/left-by-check.ts';
 import { WHOLE } from '../../../grader/grade.ts';
 import { correct, keepTwoFollowers, replaceIn, SAMPLE } from '../../../grader/sample.ts';
-import { docker, leftByCheck, whyNoDocker } from '../../../support/docker.ts';
+import { docker, whyNoDocker } from '../../../support/docker.ts';
 import { requireOrSkip } from '../../../support/require.ts';
 
 /** An image for a submission whose test is in Python. It is made of Debian's packages, because the test machine may reach no other registry. */

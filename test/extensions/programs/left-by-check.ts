@@ -1,0 +1,7 @@
+import { imageNameOf } from '../../../src/cluster/drivers/compose/submission-projects.ts';
+import { belongingsOf } from '../../support/docker.ts';
+
+/** Returns what `kvctl check` of this directory, with this state directory, left in Docker. Other tests may be checking other directories. */
+export function leftByCheck(directory: string, home: string): string[] {
+  return belongingsOf(imageNameOf(directory, home));
+}
