@@ -108,10 +108,10 @@ function poolSweeps(results: readonly RunResult[]): BenchResult[] {
 }
 
 /**
- * A pooled row has the mean of the runs' mean latencies with its interval, the sums of their counts, and all their peaks of the lag and
- * caveats. Percentiles cannot be pooled, so they are null. Its other fields are those of the first run.
+ * A pooled row has the rows of its `runs`, from which `readMetric` pools any metric. Its own fields serve the trend and the notes: the mean
+ * of the runs' mean latencies with its interval, the sums of their requests, and all their caveats. The others are those of the first run.
  */
-function poolRows(rows: readonly Row[]): Row {
+function poolRows(rows: readonly Row[]): Row & { readonly runs: readonly Row[] } {
   // `batch_ci95_ms` is dropped, because it is an interval of the first run's mean, and not of the pooled mean.
   const { batch_ci95_ms: _, ...first } = rows[0] as Row;
   const errorCodes = new Set(rows.flatMap(({ errors = {} }) => Object.keys(errors)));
@@ -129,7 +129,7 @@ function poolRows(rows: readonly Row[]): Row {
     errors: Object.fromEntries([...errorCodes].map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),
     unreplicated: totalOf(rows, 'unreplicated'),
     reads: poolReads(rows),
-    lag: rows.flatMap(({ lag = [] }) => lag),
+    runs: rows,
   };
 }
 

@@ -1,18 +1,29 @@
 /** Formats the value of a metric for tables, charts and sentences. Its `unit` decides how. */
 import { percent } from '../../lib/units.ts';
 import { withBound } from '../analysis/metrics/bound.ts';
-import type { Measurement, MetricValue } from '../analysis/metrics/measurement.ts';
+import type { Marks, Measurement, MetricValue } from '../analysis/metrics/measurement.ts';
 import type { ShownMetric } from '../analysis/metrics/metric.ts';
 import { type RowMetric, readMetric } from '../analysis/metrics/row-metric.ts';
 import { latencyText, ms, numberText } from './format.ts';
-import type { ColumnDefinition } from './tables/table.ts';
+import { CAVEAT_MARK, type ColumnDefinition, THIN_MARK } from './tables/table.ts';
 
 /** `percent` would round a smaller fraction to 0, and so hide that 1 of 10,000 reads was stale. */
 const SMALLEST_SHOWN_FRACTION = 0.001;
 
 /** Returns the value with its unit, and with the mark of a bound. */
 export function valueText(metric: ShownMetric, found: MetricValue): string {
-  return withBound(unmarkedText(metric, found), found.bound ?? null);
+  return found.words ?? withBound(unmarkedText(metric, found), found.bound ?? null);
+}
+
+/** Returns what follows a value in a cell or in a chart, like `*?`; empty without marks. */
+export function markSigns({ isThin, isUnreliable }: Marks): string {
+  return (isThin ? THIN_MARK : '') + (isUnreliable ? CAVEAT_MARK : '');
+}
+
+/** Returns a value for a sentence, like `12 ms (?)`. Without the parentheses, the sentence would read as a question. */
+export function withMarks(text: string, marks: Marks): string {
+  const signs = markSigns(marks);
+  return signs === '' ? text : `${text} (${signs})`;
 }
 
 function unmarkedText({ unit, isLatency }: ShownMetric, { value, bound }: MetricValue): string {
@@ -34,12 +45,11 @@ export function shownColumn<Row>(metric: ShownMetric, read: (row: Row) => Metric
     value: (row) => {
       const found = read(row);
       if (found === null || unit === 'per second') return found?.value ?? null;
-      return isLatency ? numberText(Number(found.value)) : unmarkedText(metric, found);
+      return found.words ?? (isLatency ? numberText(Number(found.value)) : unmarkedText(metric, found));
     },
-    bound: (row) => read(row)?.bound,
+    bound: (row) => (read(row)?.words === undefined ? read(row)?.bound : null),
     isThin: (row) => read(row)?.isThin === true,
-    // A note explains an unreliable rate.
-    isUnreliable: (row) => isLatency && read(row)?.isUnreliable === true,
+    isUnreliable: (row) => read(row)?.isUnreliable === true,
     ...(isClientFailure && unit === 'count' && { isBad: (row) => Boolean(read(row)?.value) }),
   };
 }

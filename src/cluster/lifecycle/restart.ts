@@ -55,6 +55,8 @@ export interface RestartOptions extends LaunchOptions {
   readonly force?: boolean;
   /** True if the caller knows that no node can lead. The restart then waits only until the nodes respond. */
   readonly isLeaderless?: boolean;
+  /** Called when the nodes have stopped, before they start again. */
+  readonly onStopped?: () => void;
   /** Called with the node that leads when the nodes are ready. */
   readonly onLeader?: (id: string) => void;
 }
@@ -142,6 +144,7 @@ async function stopAndStart(
     // The purge removes the volumes, and would take earlier copies with them.
     await driver.exportCopies?.(state, paths, wanted);
     await stopNodes(state, wanted, options);
+    options.onStopped?.();
     await purgeNodes(state, wanted, options);
     return startNodes(state, wanted, paths, options);
   }
@@ -158,6 +161,7 @@ async function stopAndStart(
   // A stuck node gets a new volume below, so the earlier copies in its present volume are exported first.
   await driver.exportCopies?.(state, paths, stuck);
   await stopNodes(state, wanted, options);
+  options.onStopped?.();
   if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
   return options.force ? startWithDamagedData(state, wanted, paths, options) : startNodes(state, wanted, paths, options);
 }

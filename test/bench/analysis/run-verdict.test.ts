@@ -178,7 +178,7 @@ test('without thresholds, one more failed read of stale-reads never improves the
     const read = { version: '1.1', afterMs: 0, sentMs: 0 };
     const reads = failures.map((hasFailed, index) => ({ ...read, follower: `n${2 + (index % 2)}`, isStale: hasFailed ? null : false }));
     const points = stalePoints({ step: 'r', afterMs: [0] }, reads, [], false);
-    const findings = staleFindings({ name: 'r', step: 'r', quorum: 1, followers: 2, delay: '0', points }, reads, new Set());
+    const findings = staleFindings({ name: 'r', step: 'r', quorum: 1, followers: 2, delay: '0', points });
     return conclude(NOTHING, COMPLETED, ACCEPTS_PLANNED_FAILURES, findings).verdict;
   };
   const law = fc.property(fc.array(fc.boolean(), { minLength: 4, maxLength: 4 }), fc.nat(3), (failures, index) => {

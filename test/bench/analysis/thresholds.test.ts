@@ -52,7 +52,10 @@ const subjects = (): Readonly<Record<string, readonly [Vocabulary, Lookup]>> => 
   'leader-silent': [WAIT_METRICS, lookupOf(WAIT_METRICS, SILENT)],
 });
 
-const textOf = (value: unknown) => (typeof value === 'number' ? `${Number(value.toPrecision(6))}` : (value ?? 'nothing'));
+function textOf(value: unknown): unknown {
+  if (typeof value === 'object' && value !== null && 'atLeast' in value) return `at least ${textOf(value.atLeast)}`;
+  return typeof value === 'number' ? `${Number(value.toPrecision(6))}` : (value ?? 'nothing');
+}
 
 /** Returns the figures of which a threshold is met that would be met by 0. */
 function zeroes(vocabulary: Vocabulary, find: Lookup): string[] {

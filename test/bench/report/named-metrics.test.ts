@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { STALE_METRICS } from '../../../src/bench/analysis/metrics/step-metrics.ts';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import { INTERRUPTED, type Row, type RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { findingAt, wholeStep } from '../../../src/bench/analysis/verdict/finding.ts';
 import { chartsOf, mainBlocks, type ReportDocument } from '../../../src/bench/report/document.ts';
@@ -61,13 +62,13 @@ test('the parity table needs `parity`, and the details have what the list leaves
   expect(chartsOf(withParity!)[0]!.name).toBe('rate-vs-quorum');
 });
 
-test('lost writes, and failures that change the exit code, are shown whatever the list says', () => {
+test('lost and failed writes are shown whatever the list says, and whatever accepts them', () => {
   const story = { sweeps: [sweep({ failShare: (quorum) => Number(quorum === 3) })] };
   const failure = findingAt(wholeStep('sweep quorum=3'), 'failed_writes', '20 of 20 writes failed');
   const [accepted, open] = [{ ...failure, accepted_by: 'threshold' as const }, failure].map((finding) =>
     reportOf(['rate'], story, losing, { findings: [finding] }),
   );
-  expect(tablesOf(accepted!)[0]!.headings).toEqual(['quorum', 'writes/s', 'lost']);
+  expect(tablesOf(accepted!)[0]!.headings).toEqual(['quorum', 'writes/s', 'failed', 'lost']);
   expect(tablesOf(open!)[0]!.headings).toEqual(['quorum', 'writes/s', 'failed', 'lost']);
   expect(accepted!.headline).toMatchObject({
     text: expect.stringMatching(/^Lost: 20 of 20/),
@@ -191,7 +192,7 @@ test('rows with actions have no increase, and an unreliable increase is not call
     '#~',
     '',
   ]);
-  expect(increasesWith(({ quorum }) => (quorum === 3 ? { verdict: 'inconclusive' } : {}))).toEqual(['', '#~', '#?']);
+  expect(increasesWith(({ quorum }) => (quorum === 3 ? reliabilityOf([{ code: 'machine_busy' }]) : {}))).toEqual(['', '#~', '#?']);
 });
 
 test('a timeline has a ring for each lost write', () => {

@@ -2,7 +2,13 @@
 import { expect, test } from 'vitest';
 import { type Run, withLoads } from '../../../src/bench/analysis/loads.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { mismatchTable, parityStepsTable, parityTable, repeatedParityTable } from '../../../src/bench/report/tables/parity-table.ts';
+import {
+  mismatchTable,
+  notComparedNotes,
+  parityStepsTable,
+  parityTable,
+  repeatedParityTable,
+} from '../../../src/bench/report/tables/parity-table.ts';
 import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import { wholeTableText } from '../../../src/cli/views/parity.ts';
@@ -58,17 +64,17 @@ test.each<[string, RunResult, string]>([
   ['a reading that found lag', runWith([lacks(2)], [IN_SYNC], { parity_method: READ }), '1 | 2 | 0 of 1 | ≤ 300 ms'],
   ['a load without an acknowledged write', runWith([lacks(2)], [IN_SYNC], { successes: 0 }), '1 | - | - | -'],
   [
-    'a dead leader with one follower',
-    runWith(['unreachable'], ['unreachable'], { load: { ...loadFacts('quorum=1'), ended_without_leader: true } }),
-    '1 | unreachable | unknown | unknown',
-  ],
-  [
     'a wait that Ctrl-C ended',
     { ...runWith([lacks(7)], [lacks(3)]), steps: [stepOf('quorum=1', 'measure', 0, 1, { status: 'failed', detail: 'interrupted' })] },
     '1 | 7 | 0 of 1 | unknown',
   ],
 ])('the row of %s', (_, result, row) => {
   expect(parityTable(withLoads(result))?.table.rows.map((cells) => cells.join(' | '))).toEqual([row]);
+});
+
+test('a load that ended without a leader has no table, in which the dead leader would look like a follower', () => {
+  const run = runWith(['unreachable'], ['unreachable'], { load: { ...loadFacts('quorum=1'), ended_without_leader: true } });
+  expect([parityTable(run), notComparedNotes(run)]).toEqual([null, ['Not compared, because the leader did not respond.']]);
 });
 
 test.each<[Partial<Row>, string]>([

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { explainDetails, explainSteps } from '../../../src/bench/report/explain/run.ts';
 import { requestRows, runRecords, runRows } from '../../../src/bench/report/exports/csv.ts';
@@ -135,7 +136,7 @@ test('several sweeps of the quorum, and several steps of stale reads, have chart
 test('the description of a chart of several sweeps names unreliable means, and rows in which every write failed', () => {
   const values = ['1', '2'];
   const sweeps = [
-    quorumSweep({ name: 'a', values, override: ({ quorum }) => ({ verdict: quorum === 1 ? 'inconclusive' : 'ok' }) }),
+    quorumSweep({ name: 'a', values, override: ({ quorum }) => reliabilityOf(quorum === 1 ? [{ code: 'machine_busy' }] : []) }),
     quorumSweep({ name: 'b', values, failShare: (quorum) => quorum - 1 }),
   ];
   const [latency, failed] = chartsOf(documentOf(makeRun({ sweeps }).input));

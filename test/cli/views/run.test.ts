@@ -88,7 +88,7 @@ test('a scenario lists a missed threshold once with its value, and a met one onl
 test('a benchmark fits 80 columns with all columns of both tables, and gives the reason why it is inconclusive once', () => {
   const { result } = makeBenchRun({ delay: '0-10', overheadMs: 4 });
   const text = printed(concluded(result), 'table', 80);
-  expect(text).toMatch(/^ +5 +[\d.]+\?( +[\d.]+){4} +6 +0$/m);
+  expect(text).toMatch(/^ +5 +[\d.]+\?( +[\d.]+\?){4} +6 +0$/m);
   expect(text).toMatch(/^ +5( +✓){5} +5 of 5 /m);
   expect(Math.max(...text.split('\n').map(({ length }) => length))).toBeLessThanOrEqual(80);
   expect(text.match(/the overhead of a write/g)).toHaveLength(1);
@@ -202,5 +202,5 @@ test('the failed writes of a step that counts stale reads are below its table, a
 test('a scenario whose loads all ended without a leader says that no replica was compared', () => {
   const override = ({ load }: Row) => ({ load: { ...load, ended_without_leader: true } });
   const { result } = makeRun({ sweeps: ['a', 'b'].map((name) => singleLoad(name, { ...SMALL, override })) });
-  expect(printed(result, 'table', 80)).toContain('Not compared, because the leader did not respond: a quorum=3 and b quorum=3.');
+  expect(printed(result, 'table', 80).match(/^Parity.*/gm)).toEqual(['Parity: Not compared, because the leader did not respond.']);
 });

@@ -42,7 +42,8 @@ export function addAwayFollowers(result: RunResult): RunResult {
   return { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map((row) => addAwayToRow(row, sweep)) })) };
 }
 
-function separates({ kind, nodes, groups = [] }: Mark, node: string, leader: string): boolean {
+/** Returns true if the mark is a partition between these two nodes. */
+export function separates({ kind, nodes, groups = [] }: Mark, node: string, leader: string): boolean {
   if (kind !== 'partition') return false;
   // A partition with a single group separates its `nodes` from all others.
   if (groups.length < 2) return nodes.includes(node) !== nodes.includes(leader);

@@ -36,7 +36,7 @@ export interface StaleRead {
 
 /**
  * Returns one point for each distinct `afterMs`, in ascending order. There is no prediction without a trace, or if `isBeyondModel`:
- * the model knows neither lost messages nor slow disks.
+ * the model knows neither lost messages, nor slow disks, nor followers that get no messages.
  */
 export function stalePoints(
   step: { readonly step: string; readonly afterMs: readonly Ms[] },

@@ -2,6 +2,7 @@
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
 import { type Load, lostIn } from '../loads.ts';
+import type { Caveat } from '../rows/caveats.ts';
 import { withBatchInterval } from '../rows/method-limits.ts';
 import { requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { LossCount, Phase, Row, RowValues } from '../schemas/result-schema.ts';
@@ -10,10 +11,20 @@ import type { Bound } from './bound.ts';
 type RequestCounts = Pick<Phase, 'writes' | 'failed' | 'reads' | 'reads_failed' | 'reads_stale' | 'reads_unjudged'>;
 type OfPhase = Pick<Phase, 'quorum' | 'unreplicated' | 'mean_ms' | 'ci95_ms' | 'median_ms' | 'p95_ms' | 'p99_ms' | 'lag'>;
 
+/** A caveat of a row, a load that mostly waited for its last responses, or a fault of the leader that came too late (late-crash.ts). */
+export type Doubt = Caveat['code'] | 'ramp_down' | 'late_crash';
+
+export interface Marks {
+  readonly isUnreliable?: boolean | undefined;
+  readonly isThin?: boolean | undefined;
+}
+
 export interface Measurement extends RequestCounts, Partial<OfPhase> {
   /** The mean latency beyond the simulated delays, without waits for row locks; absent if it is not known. */
   readonly overheadMs?: number | undefined;
-  readonly isMeanUnreliable?: boolean;
+  readonly doubts?: readonly Doubt[];
+  /** For a row of a series, the same row in each of its runs. Its values are pooled from these. */
+  readonly runs?: readonly Measurement[] | undefined;
   /** Only a whole load has these three counts. */
   readonly lost?: LossCount | undefined;
   readonly dropped?: number;
@@ -25,21 +36,25 @@ export interface Measurement extends RequestCounts, Partial<OfPhase> {
   readonly load?: Pick<Load, 'atLastAck' | 'settled'>;
 }
 
-/** The value of a metric in one measurement. */
-export interface MetricValue {
+/** What the entry of a metric finds in one measurement. */
+export interface Reading {
   readonly value: number | string;
+  /** Words that are shown in place of a number which would say nothing. */
+  readonly words?: string;
   /** Absent or null if the value is exact. */
   readonly bound?: Pick<Bound, 'side'> | null | undefined;
   /** The requests behind a count or a fraction. */
   readonly counts?: Trials;
-  readonly isUnreliable?: boolean | undefined;
-  /** True for a percentile of so few requests that it is the slowest one. */
-  readonly isThin?: boolean | undefined;
 }
+
+/** The value of a metric with its marks, as every output gets it. */
+export type MetricValue = Reading & Marks;
 
 export const NO_REQUESTS: Measurement = { writes: 0, failed: 0, reads: 0, reads_failed: 0 };
 
-export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
+export function toMeasurement(
+  row: RowValues & { readonly runs?: readonly Row[] },
+): Measurement & Required<Pick<Phase, 'quorum' | 'mean_ms'>> {
   return {
     quorum: row.quorum,
     writes: row.requests,
@@ -53,7 +68,8 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     // interval of its batch means is used.
     ci95_ms: withBatchInterval(row).ci95_ms,
     overheadMs: row.overhead_ms === null ? undefined : row.overhead_ms.mean - (row.row_locks_ms ?? 0),
-    isMeanUnreliable: row.verdict !== 'ok',
+    doubts: doubtsOf(row),
+    runs: row.runs?.map(toMeasurement),
     ...readCounts(row.reads),
     lag: greatestLag(row.lag),
     writesPerS: throughputIn(row),
@@ -62,6 +78,10 @@ export function toMeasurement(row: RowValues): Measurement & Required<Pick<Phase
     dropped: row.dropped,
     wholeRow: row,
   };
+}
+
+export function doubtsOf({ caveats, is_ramp_down: isRampDown }: Pick<RowValues, 'caveats' | 'is_ramp_down'>): Doubt[] {
+  return [...caveats.map(({ code }) => code), ...(isRampDown ? (['ramp_down'] as const) : [])];
 }
 
 export function readCounts(reads: RowValues['reads']): Omit<RequestCounts, 'writes' | 'failed'> & Pick<Measurement, 'readsBackwards'> {

@@ -54,6 +54,12 @@ export interface ShownMetric<Data = never> extends Metric<Data> {
   readonly unit: 'count' | 'share' | 'ms' | 'per second' | 'word';
   /** True if any value above 0 is a failure for the clients, as for lost writes. */
   readonly isClientFailure?: true;
+  /** Present if it is a percentile: its rank, and the successful requests or the followers' confirmations from which it is taken. */
+  readonly percentile?: { readonly rank: number; readonly of: 'writes' | 'reads' | 'confirmations' };
+  /** Set if a series has the extreme of its runs. Otherwise it has the sum of a count, and the mean of a time or a rate. */
+  readonly pooledAs?: 'greatest' | 'least';
+  /** The failures that it counts or times. A scenario whose first metric it is asks for these failures, and so expects them. */
+  readonly asksFor?: 'failed_writes' | 'failed_reads';
 }
 
 /** What a threshold was judged on. */

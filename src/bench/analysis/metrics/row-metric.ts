@@ -5,9 +5,11 @@ import type { Sample } from '../../../store/client/sample.ts';
 import type { Trials } from '../../stats/confidence-intervals.ts';
 import { foundFewValues } from '../followers/staleness.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
-import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
+import { marksOf } from './marks.ts';
+import { type Measurement, type MetricValue, type Reading, toMeasurement } from './measurement.ts';
 import type { ShownMetric } from './metric.ts';
 import type { Observation } from './noise.ts';
+import { poolValues } from './pool-values.ts';
 import type { TermValue } from './threshold.ts';
 
 /** A row, and the raw data that only its thresholds get. */
@@ -29,15 +31,15 @@ export interface RowEvidence {
 /** `compare` needs an interval of each change, which it can compute for a latency of the writes, and for a fraction of the requests. */
 export interface RowMetric extends ShownMetric<RowEvidence> {
   /** Replaces `value` and `bound` in reports, for a value that more than a single row can have. Returns null if it was not measured. */
-  readonly read?: (measurement: Measurement) => MetricValue | null;
+  readonly read?: (measurement: Measurement) => Reading | null;
   /** True if each phase of a load has a value. */
   readonly isOfPhases?: true;
   /** True if a threshold on it gives it a column, as the field `metrics` does. */
   readonly isShownIfJudged?: true;
   /** True if `value` needs the single requests. A row then stores the value only if the field `metrics` names the metric. */
   readonly needsRequests?: true;
-  /** Its name in the field `thin` of a row. */
-  readonly thinAs?: string;
+  /** The plot of a timeline that shows it; by default that of the writes. */
+  readonly overTime?: 'lag' | 'reads' | 'read latency';
   /** Present if the value is known only after the followers had time to catch up. A threshold on it makes a scenario wait for them. */
   readonly needsWait?: true;
   /** Present if the value describes the replicas at the last acknowledgement. Without a trace, kvctl must read them for it. */
@@ -59,15 +61,20 @@ export interface RowMetric extends ShownMetric<RowEvidence> {
   readonly comparedShare?: { readonly noun: string; readonly count: (requests: readonly Sample[], row?: RowValues) => Trials };
 }
 
-/** Returns the value that tables, charts and sentences show; null if it was not measured. */
+/** Returns the value that tables, charts and sentences show, with its marks; null if it was not measured. */
 export function readMetric(metric: RowMetric, measurement: Measurement): MetricValue | null {
-  if (metric.read !== undefined) return metric.read(measurement);
-  const { wholeRow: row, load } = measurement;
+  const ofRuns = measurement.runs?.flatMap((run) => readMetric(metric, run) ?? []);
+  if (ofRuns !== undefined) return poolValues(metric, ofRuns);
+  const reading = metric.read === undefined ? readWholeRow(metric, measurement) : metric.read(measurement);
+  return reading && { ...reading, ...marksOf(metric, measurement) };
+}
+
+function readWholeRow(metric: RowMetric, { wholeRow: row, load }: Measurement): Reading | null {
   if (row === undefined) return null;
   const evidence = storedEvidence(row, load);
   const value = metric.needsRequests ? (row.metrics?.[metric.names[0]] ?? null) : plainValue(metric.value(evidence, 0));
   if (value === null || metric.isMeasured?.(evidence) === false) return null;
-  return { value, bound: metric.bound?.(evidence), isThin: row.thin.includes(metric.thinAs ?? '') };
+  return { value, bound: metric.bound?.(evidence) };
 }
 
 /** A stored row has no single requests. */
@@ -90,15 +97,18 @@ export function ofPhases(read: NonNullable<RowMetric['read']>): Pick<RowMetric, 
 // The groups of fields that entries include with `...`.
 export const FAILURES = { covers: 'failed_writes', isMeasured: hasWrites } as const;
 export const LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'writes', whenSlow: 'higher' } as const;
-export const READ_LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'reads', whenSlow: 'higher' } as const;
+export const READ_LATENCY = { ...LATENCY, omitsFailed: 'reads', overTime: 'read latency' } as const;
 export const READ_FAILURES = {
   covers: 'failed_reads',
+  asksFor: 'failed_reads',
+  overTime: 'reads',
   isClientFailure: true,
   isMeasured: ({ row }) => row.reads !== null || row.requests > 0,
   whyPartial: ({ rows }) => (rows.length > 0 && rows.every(({ reads }) => reads === null) ? 'is met because the load has no reads' : null),
 } satisfies Partial<RowMetric>;
 export const STALE_READS = {
   needs: 'successful reads',
+  overTime: 'reads',
   isClientFailure: true,
   omitsFailed: 'reads',
   whyPartial: ({ rows }) => (rows.some(foundFewValues) ? 'says little, because most reads found no value, and so count as fresh' : null),

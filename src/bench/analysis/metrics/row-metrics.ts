@@ -18,11 +18,10 @@ import { summarise } from '../../stats/statistics.ts';
 import { greatestLag, lagBound } from '../followers/lag.ts';
 import { staleBound } from '../followers/staleness.ts';
 import { allLostOf, reportedSuccesses, totalOf } from '../loads.ts';
-import { isThinPercentile } from '../rows/row-reliability.ts';
-import { followersWith, hasOnlyFailures, requestsPerSecond, throughputIn } from '../rows/row-values.ts';
+import { followersWith, gapOf, hasOnlyFailures, requestsPerSecond, throughputIn } from '../rows/row-values.ts';
 import type { RowValues } from '../schemas/result-schema.ts';
 import type { Bound } from './bound.ts';
-import { type Measurement, type MetricValue, toMeasurement } from './measurement.ts';
+import { type Measurement, type Reading, toMeasurement } from './measurement.ts';
 import type { Scope } from './metric.ts';
 import { isHigherFraction, isHigherLag } from './noise.ts';
 import {
@@ -42,8 +41,18 @@ import { termNamed } from './threshold.ts';
 
 const SIMULATED_LATENCY = { unit: 'ms', isLatency: true, omitsFailed: 'writes', better: 'neither' } as const;
 const NEEDS_TRACE = { needs: "kvctl's own store, and one leader that runs until the end of the load", needsOneLeader: true } as const;
-const REPLICATION_TIME = { ...NEEDS_TRACE, unit: 'ms', needsWait: true, whenSlow: 'higher', whyPartial: missingConfirmations } as const;
+const REPLICATION_TIME = {
+  ...NEEDS_TRACE,
+  unit: 'ms',
+  needsWait: true,
+  whenSlow: 'higher',
+  overTime: 'lag',
+  whyPartial: missingConfirmations,
+} as const;
 const FRACTION = { unit: 'share', isClientFailure: true, isBeyondNoise: isHigherFraction } as const;
+
+/** Stands for the length of an outage that did not end. */
+export const UNENDED_OUTAGE = 'to the end';
 
 const SETTLE_UPPER_BOUND: Bound = { side: 'upper', doubt: 'whether the followers were in sync before kvctl read them' };
 const OUTAGE_LOWER_BOUND: Bound = { side: 'lower', doubt: 'how long the outage lasted after the end of the load' };
@@ -69,6 +78,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     needsOnly: 'write counts',
     column: 'fails',
     share: 'failed_share',
+    asksFor: 'failed_writes',
     isClientFailure: true,
     ...FAILURES,
     ...ofPhases(({ failed, writes }) => countOf(failed, writes)),
@@ -80,6 +90,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     title: 'Failed writes',
     axis: 'writes that failed',
     meaning: 'fraction of the writes that failed',
+    asksFor: 'failed_writes',
     needsOnly: 'write counts',
     ...FAILURES,
     ...FRACTION,
@@ -105,7 +116,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     needsOnly: 'timed requests',
     column: 'avg_latency_ms',
     ...LATENCY,
-    ...ofPhases(({ mean_ms: meanMs, isMeanUnreliable }) => known(meanMs, { isUnreliable: isMeanUnreliable })),
+    ...ofPhases(({ mean_ms: meanMs }) => known(meanMs)),
     ideal: ({ row }) => row.floor_ms,
     // `kvctl compare` lists the mean under the name `mean`, and needs 20 successful writes for its confidence interval.
     comparedLatencies: [{ figure: 'mean', statistic: 'mean', minWrites: 20 }],
@@ -117,6 +128,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'median latency',
     needsOnly: 'timed requests',
     column: 'median_latency_ms',
+    percentile: { rank: 50, of: 'writes' },
     ...LATENCY,
     ...ofPhases(({ median_ms: medianMs }) => known(medianMs)),
     ideal: (data) => percentileOf(floorsOf(data), 50),
@@ -126,6 +138,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     heading: 'min',
     title: 'Lowest latency of a write',
     meaning: 'lowest latency',
+    pooledAs: 'least',
     needsOnly: 'timed requests',
     needsRequests: true,
     ...LATENCY,
@@ -139,6 +152,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'highest latency',
     needsOnly: 'timed requests',
     column: 'max_latency_ms',
+    pooledAs: 'greatest',
     ...LATENCY,
     value: ({ row }) => row.max_latency_ms,
     // Without a trace, the single floors are unknown. Their mean is then used, because the highest latency cannot be below it.
@@ -173,8 +187,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     whenSlow: 'lower',
     isMeasured: hasWrites,
     value: ({ row }) => throughputIn(row),
-    // With `is_ramp_down`, the load mostly waited for its last responses, so its rate is too low.
-    read: ({ writesPerS, wholeRow }) => known(writesPerS, { isUnreliable: wholeRow?.is_ramp_down }),
+    read: ({ writesPerS }) => known(writesPerS),
     ideal: idealRate,
   },
   {
@@ -210,7 +223,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     title: 'p99 overhead of a write',
     meaning: "99th percentile of the writes' overheads",
     column: 'overhead_p99_ms',
-    thinAs: 'overhead_ms.p99',
+    percentile: { rank: 99, of: 'writes' },
     ...LATENCY,
     value: ({ row }) => row.overhead_ms?.p99 ?? null,
   },
@@ -230,7 +243,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     title: 'p95 replication time',
     meaning: '95th percentile of the replication times',
     column: 'replication_p95_ms',
-    thinAs: 'replication_ms.p95',
+    percentile: { rank: 95, of: 'confirmations' },
     ...REPLICATION_TIME,
     value: ({ row }) => row.replication_ms?.p95 ?? null,
     ideal: ({ trace = [] }) => percentileOf(trace.flatMap(drawnDelays), 95),
@@ -253,6 +266,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     unit: 'ms',
     meaning: 'time from the end of the load until all followers were in sync',
     column: 'settle_ms',
+    overTime: 'lag',
     needsWait: true,
     whenSlow: 'higher',
     value: ({ row }) => row.settle_ms,
@@ -298,6 +312,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     title: 'Longest time until a write failed',
     unit: 'ms',
     meaning: 'longest time until a failed write got its response; 0 if none failed',
+    pooledAs: 'greatest',
     needsRequests: true,
     ...FAILURES,
     whenSlow: 'higher',
@@ -312,8 +327,13 @@ export const ROW_METRICS: readonly RowMetric[] = [
     needsOnly: 'timed requests',
     column: 'gap_ms',
     whenSlow: 'higher',
-    value: ({ row: { gap } }) => (gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null)),
-    bound: ({ row }) => (row.gap?.is_over === false ? OUTAGE_LOWER_BOUND : null),
+    asksFor: 'failed_writes',
+    pooledAs: 'greatest',
+    value: ({ row }) => {
+      const gap = gapOf(row);
+      return gap?.is_over === false ? { atLeast: gap.ms } : (gap?.ms ?? null);
+    },
+    bound: ({ row }) => (gapOf(row)?.is_over === false ? OUTAGE_LOWER_BOUND : null),
     read: longestGap,
   },
   {
@@ -324,6 +344,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     unit: 'count',
     meaning: 'number of followers that were in sync at the last acknowledgement',
     column: 'replicas_match_at_last_ack',
+    pooledAs: 'least',
     better: 'more',
     isMeasured: ({ atLastAck }) => atLastAck.length > 0,
     value: ({ row, endedWithoutLeader = false }) => followersWith('match', row.parity_at_last_ack, endedWithoutLeader),
@@ -336,6 +357,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: 'number of reads',
     needsOnly: 'timed requests',
     column: 'reads_requests',
+    overTime: 'reads',
     better: 'more',
     ...ofPhases(({ reads }) => ({ value: reads })),
   },
@@ -374,9 +396,6 @@ export const ROW_METRICS: readonly RowMetric[] = [
     column: 'reads_avg_latency_ms',
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.avg_latency_ms ?? null,
-    // A measurement has one flag for an unreliable mean. It applies to the reads only if the measurement has no writes.
-    read: ({ wholeRow, writes, isMeanUnreliable }) =>
-      known(wholeRow?.reads?.avg_latency_ms, { isUnreliable: writes === 0 && isMeanUnreliable }),
   },
   {
     names: ['reads_p95'],
@@ -385,6 +404,7 @@ export const ROW_METRICS: readonly RowMetric[] = [
     meaning: '95th percentile of the latency of reads',
     needsOnly: 'timed requests',
     column: 'reads_p95_latency_ms',
+    percentile: { rank: 95, of: 'reads' },
     ...READ_LATENCY,
     value: ({ row }) => row.reads?.p95_latency_ms ?? null,
   },
@@ -487,6 +507,8 @@ export const ROW_METRICS: readonly RowMetric[] = [
     unit: 'ms',
     meaning: 'greatest replication lag of any follower, even of one that was down; it can be a [lower bound](#how-the-lag-is-measured)',
     column: 'lag_max_ms',
+    pooledAs: 'greatest',
+    overTime: 'lag',
     needs: 'followers, and a leader that reports their lag during the whole load',
     whenSlow: 'higher',
     observedAs: 'lag_max',
@@ -510,14 +532,15 @@ export const REQUEST_RATE: RowMetric = {
   unit: 'per second',
   meaning: 'successful writes and reads per second',
   value: ({ row }) => requestsPerSecond(row),
-  read: ({ requestsPerS, wholeRow }) => known(requestsPerS, { isUnreliable: wholeRow?.is_ramp_down }),
+  whenSlow: 'lower',
+  read: ({ requestsPerS }) => known(requestsPerS),
 };
 
 /** The percentiles that each row stores. Any other one needs the single requests. */
 const STORED_PERCENTILES: Readonly<Record<number, Partial<RowMetric>>> = {
-  95: { column: 'p95_latency_ms', ...ofPhases(thinAt(95, 'p95_ms')) },
-  99: { column: 'p99_latency_ms', ...ofPhases(thinAt(99, 'p99_ms')) },
-  99.9: { column: 'p999_latency_ms', thinAs: 'p999_latency_ms', value: ({ row }) => row.p999_latency_ms ?? null },
+  95: { column: 'p95_latency_ms', ...ofPhases(({ p95_ms: latencyMs }) => known(latencyMs)) },
+  99: { column: 'p99_latency_ms', ...ofPhases(({ p99_ms: latencyMs }) => known(latencyMs)) },
+  99.9: { column: 'p999_latency_ms', value: ({ row }) => row.p999_latency_ms ?? null },
 };
 
 /** Returns the entry with this name, or undefined. `p(95)` and `p95` give an entry for that percentile, with the name `p95`. */
@@ -528,7 +551,14 @@ export function findRowMetric(name: string): RowMetric | undefined {
   if (!metric?.hasArgument) return metric;
   if (!isPercentile) return undefined;
   const fields = STORED_PERCENTILES[rank] ?? { needsRequests: true, value: (evidence: RowEvidence) => metric.value(evidence, rank) };
-  return { ...metric, names: [`p${rank}`], heading: `p${rank}`, title: `p${rank} ${metric.title}`, ...fields };
+  return {
+    ...metric,
+    names: [`p${rank}`],
+    heading: `p${rank}`,
+    title: `p${rank} ${metric.title}`,
+    percentile: { rank, of: 'writes' },
+    ...fields,
+  };
 }
 
 /** Returns the metrics of loads that the field `metrics` names, in its order, and each only once. */
@@ -541,6 +571,11 @@ export function coveringMetric(kind: RowMetric['covers']): RowMetric | undefined
   return ROW_METRICS.find(({ covers }) => covers === kind);
 }
 
+/** Returns true if the list has this metric, or has the same quantity as a fraction. */
+export function isAmong(metric: Pick<RowMetric, 'names' | 'share'>, list: readonly Pick<RowMetric, 'names'>[]): boolean {
+  return list.some(({ names: [name] }) => name === metric.names[0] || name === metric.share);
+}
+
 /** For names in the code. Throws for an unknown one. */
 export function rowMetric(name: string): RowMetric {
   const metric = findRowMetric(name);
@@ -548,19 +583,19 @@ export function rowMetric(name: string): RowMetric {
   return metric;
 }
 
-function known(value: MetricValue['value'] | null | undefined, more: Partial<MetricValue> = {}): MetricValue | null {
+function known(value: Reading['value'] | null | undefined, more: Partial<Reading> = {}): Reading | null {
   return value == null ? null : { value, ...more };
 }
 
-function countOf(hits: number, trials: number): MetricValue {
+function countOf(hits: number, trials: number): Reading {
   return { value: hits, counts: { hits, trials } };
 }
 
-function fractionOf(hits: number, trials: number): MetricValue | null {
+function fractionOf(hits: number, trials: number): Reading | null {
   return trials === 0 ? null : { value: hits / trials, counts: { hits, trials } };
 }
 
-function statusOf(rows: readonly ParityRow[] = []): MetricValue | null {
+function statusOf(rows: readonly ParityRow[] = []): Reading | null {
   return known(plainValue(worstStatus(rows)));
 }
 
@@ -574,22 +609,21 @@ function staleReads(toValue: typeof fractionOf): NonNullable<RowMetric['read']> 
 
 /** Of the successful reads of a whole load. */
 function backwardReads(toValue: typeof fractionOf): Pick<RowMetric, 'read' | 'value'> & Partial<Omit<RowMetric, 'unit'>> {
-  const read = ({ reads, reads_failed: failed, readsBackwards }: Measurement): MetricValue | null =>
+  const read = ({ reads, reads_failed: failed, readsBackwards }: Measurement): Reading | null =>
     readsBackwards === undefined ? null : toValue(readsBackwards, reads - failed);
   return { ...STALE_READS, isShownIfJudged: true, read, value: ({ row }) => read(toMeasurement(row))?.value ?? null };
 }
 
-/** The table of loads that only read has the percentiles of their reads in these fields. */
-function thinAt(rank: number, field: 'p95_ms' | 'p99_ms'): NonNullable<RowMetric['read']> {
-  return ({ [field]: latencyMs, writes, failed, reads, reads_failed: failedReads }) =>
-    known(latencyMs, { isThin: isThinPercentile(rank, writes > 0 ? writes - failed : reads - failedReads) });
-}
-
-/** The stored length of an outage that did not end includes the wait for the last timeouts. A report shows only its part of the load. */
-function longestGap({ wholeRow: row }: Measurement): MetricValue | null {
-  if (row?.gap?.is_over !== false) return known(row?.gap?.ms);
+/**
+ * The stored length of an outage that did not end includes the wait for the last timeouts. A report shows only its part of the load. If no
+ * write succeeded, that part is only as long as the load happened to be.
+ */
+function longestGap({ wholeRow: row }: Measurement): Reading | null {
+  const gap = row && gapOf(row);
+  if (row === undefined || gap?.is_over !== false) return known(gap?.ms);
   const loadEndMs = row.began_ms + 1000 * Number(row.conditions?.duration_s ?? Infinity);
-  return { value: Math.min(row.gap.ms, Math.max(0, loadEndMs - row.gap.at_ms)), bound: OUTAGE_LOWER_BOUND };
+  const value = Math.min(gap.ms, Math.max(0, loadEndMs - gap.at_ms));
+  return { value, bound: OUTAGE_LOWER_BOUND, ...(hasOnlyFailures(row) && { words: UNENDED_OUTAGE }) };
 }
 
 /** By Little's law, the rate of a closed loop grows as its latency shrinks. */

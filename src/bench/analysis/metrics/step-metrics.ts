@@ -17,7 +17,7 @@ import type { Bound } from './bound.ts';
 import type { Metric, Scope, ShownMetric } from './metric.ts';
 import type { TermValue } from './threshold.ts';
 
-const MODEL_NEEDS = 'successful reads, and neither simulated loss nor a slow disk';
+const MODEL_NEEDS = 'successful reads at followers that the leader reaches, and neither simulated loss nor a slow disk';
 
 export type StaleMetric = ShownMetric<StalePoint & Pick<StaleReads, 'writes' | 'failed'>>;
 
@@ -63,7 +63,7 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     names: ['model'],
     heading: 'model',
     title: 'Predicted stale reads',
-    meaning: 'the fraction that the delays predict',
+    meaning: 'the fraction that the delays predict; unknown if a follower that is read is cut off, paused or down',
     unit: 'share',
     needs: MODEL_NEEDS,
     better: 'neither',
@@ -89,6 +89,7 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     meaning: 'number of failed writes of the step',
     share: 'failed_share',
     covers: 'failed_writes',
+    asksFor: 'failed_writes',
     value: ({ failed = 0 }) => failed,
   },
   {
@@ -99,6 +100,7 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     meaning: 'fraction of the writes of the step that failed',
     unit: 'share',
     covers: 'failed_writes',
+    asksFor: 'failed_writes',
     value: ({ failed = 0, writes }) => (writes ? failed / writes : null),
   },
   {
@@ -110,6 +112,7 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     meaning: 'number of failed reads',
     share: 'reads_failed_share',
     covers: 'failed_reads',
+    asksFor: 'failed_reads',
     value: (point) => point.reads_failed ?? null,
   },
   {
@@ -120,6 +123,7 @@ export const STALE_METRICS: readonly StaleMetric[] = [
     meaning: 'fraction of the reads that failed',
     unit: 'share',
     covers: 'failed_reads',
+    asksFor: 'failed_reads',
     value: ({ reads, reads_failed: failed }) => (failed === undefined || reads + failed === 0 ? null : failed / (reads + failed)),
   },
 ];

@@ -53,8 +53,12 @@ export function reliabilityOf(caveats: readonly Caveat[]): Reliability {
 
 /** Removes the caveat `failed_writes` from a row, and updates its verdict and reasons. */
 export function withoutFailureCaveat<Row extends Reliability>(row: Row): Row {
-  const others = row.caveats.filter(({ code }) => code !== 'failed_writes');
-  return others.length === row.caveats.length ? row : { ...row, ...reliabilityOf(others) };
+  return withCaveatsWhere(row, ({ code }) => code !== 'failed_writes');
+}
+
+export function withCaveatsWhere<Row extends Reliability>(row: Row, isKept: (caveat: Caveat) => boolean): Row {
+  const kept = row.caveats.filter(isKept);
+  return kept.length === row.caveats.length ? row : { ...row, ...reliabilityOf(kept) };
 }
 
 /** Returns the stored sentences of the caveats that `isWanted` accepts. */

@@ -27,6 +27,11 @@ export function hasOnlyFailures({ requests, successes }: RowValues): boolean {
   return requests > 0 && successes === 0;
 }
 
+/** Returns the longest time without a successful write. If none succeeded, that is the whole row, for which a result stores no `gap`. */
+export function gapOf(row: RowValues): RowValues['gap'] {
+  return hasOnlyFailures(row) ? { ms: row.ended_ms - row.began_ms, at_ms: row.began_ms, is_over: false } : row.gap;
+}
+
 /** Returns the writes per second; null if they are not known. `writes_per_s` itself is 0 then. */
 export function throughputIn(row: RowValues): number | null {
   return isUntimed(row) ? null : row.writes_per_s;

@@ -127,6 +127,8 @@ export const runSchema = z.object({
       quorum: number.optional(),
       /** When the action was due; absent for a failover, and if it is unknown. */
       began_ms: number.optional(),
+      /** For a restart, when its nodes had stopped; absent if that is unknown. */
+      stopped_ms: number.optional(),
       /** When it had taken effect. */
       at_ms: number,
       /** When it was undone (a kill by a restart, for example), or the end of the run; null for what has no duration. */

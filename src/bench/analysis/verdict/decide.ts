@@ -27,6 +27,8 @@ export interface Policy {
   readonly thresholds: readonly JudgedThreshold[];
   /** The loads that had actions, or a new leader. */
   readonly disturbedSteps: readonly string[];
+  /** The findings of failed requests that the first metric of the scenario asks for. */
+  readonly askedFor?: readonly Pick<Finding, 'kind' | 'row'>[];
 }
 
 export interface Decision {
@@ -46,7 +48,7 @@ interface Consequence {
 const FAILED_REQUESTS: Consequence = {
   verdict: 'failed',
   inScenario: 'inconclusive',
-  acceptedBy: ['threshold', 'expected_failures', 'during', 'tolerance'],
+  acceptedBy: ['threshold', 'first_metric', 'expected_failures', 'during', 'tolerance'],
 };
 
 /** A test compares docs/exit-codes.md with this table. */
@@ -71,6 +73,7 @@ const RULES: Readonly<Record<Acceptance, (finding: Finding, policy: Policy, all:
   threshold: isCovered,
   // All lost writes had quorum 0, or came before a forced promotion.
   unprotected: ({ count, unprotected }) => unprotected === count,
+  first_metric: isAskedFor,
   expected_failures: accompaniesExpectedFailures,
   // The exit code of a scenario judges what its author has asked for.
   no_latency_threshold: (finding, policy) => policy.isScenario && !metricsAt(finding, policy).some(isWriteLatency),
@@ -155,6 +158,11 @@ function isCovered(finding: Finding, { thresholds }: Policy): boolean {
   return met.some(({ metrics }) => metrics.some(({ covers }) => covers === finding.kind));
 }
 
+function isAskedFor(finding: Finding, policy: Policy): boolean {
+  const isListed = policy.askedFor?.some(({ kind, row }) => kind === finding.kind && row === finding.row) ?? false;
+  return isListed && !flattersLatency(finding, policy);
+}
+
 /** Returns the failed and the lost writes that a threshold covers, in the rows in which they began. */
 function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
   const originals = all.filter(({ continues }) => continues === undefined);
@@ -164,18 +172,19 @@ function expectedFailures(policy: Policy, all: readonly Finding[]): Finding[] {
 
 /** The fault that makes a row's writes fail, or loses them, also makes its other requests fail. */
 function accompaniesExpectedFailures(finding: Finding, policy: Policy, all: readonly Finding[]): boolean {
-  return expectedFailures(policy, all).some((each) => overlaps(each, finding));
+  const asked = all.filter((each) => each.kind === 'failed_writes' && isAskedFor(each, policy) && !flattersLatency(finding, policy));
+  return [...expectedFailures(policy, all), ...asked].some((each) => overlaps(each, finding));
 }
 
-/**
- * A load with planned faults is expected to have failed requests, so they are accepted if the row has any threshold. The exception is a
- * threshold on latency: a latency leaves out the failed requests, and so would look too good.
- */
+/** A load with planned faults is expected to have failed requests, so they are accepted if the row has any threshold. */
 function isExpectedUnderFaults(finding: Finding, policy: Policy): boolean {
   if (!policy.isScenario || !policy.disturbedSteps.includes(finding.step)) return false;
-  if (limitsLatency(finding.step, 'writes', policy)) return false;
-  if (finding.kind === 'failed_reads' && limitsLatency(finding.step, 'reads', policy)) return false;
-  return policy.thresholds.some((threshold) => overlaps(threshold, finding));
+  return !flattersLatency(finding, policy) && policy.thresholds.some((threshold) => overlaps(threshold, finding));
+}
+
+/** Returns true if a threshold limits a latency that leaves out these failed requests, and so would look too good. */
+function flattersLatency({ kind, step }: Finding, policy: Policy): boolean {
+  return limitsLatency(step, 'writes', policy) || (kind === 'failed_reads' && limitsLatency(step, 'reads', policy));
 }
 
 function limitsLatency(step: string, requests: Metric['omitsFailed'], { thresholds }: Policy): boolean {
@@ -188,7 +197,9 @@ function limitsLatency(step: string, requests: Metric['omitsFailed'], { threshol
  * out. For example, `reads_stale==0` counts only the reads that succeeded.
  */
 export function omittedFailures({ findings }: Decision, { thresholds }: Policy): Finding[] {
-  const acceptedWithoutThreshold = findings.filter(({ accepted_by: rule }) => rule === 'during' || rule === 'expected_failures');
+  const acceptedWithoutThreshold = findings.filter(
+    ({ accepted_by: rule }) => rule === 'during' || rule === 'first_metric' || rule === 'expected_failures',
+  );
   return acceptedWithoutThreshold.flatMap(({ kind, step, row, text }) => {
     const met = thresholds.filter((threshold) => threshold.isMet && overlaps(threshold, { step, row }));
     // `omitsFailed` is `writes` or `reads`, and the finding is of the kind `failed_writes` or `failed_reads`.

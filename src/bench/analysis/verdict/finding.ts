@@ -48,7 +48,8 @@ export const findingSchema = z.object({
    * The rule by which the finding does not fail the run; absent if there is none.
    * - `threshold`: a met threshold allows it, as `failed<5` allows 3 failed writes
    * - `unprotected`: all lost writes had quorum 0, or came before a forced promotion
-   * - `expected_failures`: a threshold allows failed or lost writes of the same row, whose cause also makes other requests fail
+   * - `first_metric`: the first metric of the scenario counts such failures, or the outage
+   * - `expected_failures`: the scenario expects failed or lost writes of the same row, whose cause also makes other requests fail
    * - `no_latency_threshold`: the mean of a scenario's row is unreliable, but no threshold limits the latency of its writes
    * - `during`: the requests failed in a load with actions or a new leader, which has thresholds, but none on the latency of writes
    *   or, if reads failed, on the latency of reads
@@ -57,7 +58,17 @@ export const findingSchema = z.object({
    * - `limit`: `bench` has thresholds, which decide instead of the unreliable mean, unless `changed` rules that out
    */
   accepted_by: z
-    .enum(['threshold', 'unprotected', 'expected_failures', 'no_latency_threshold', 'during', 'tolerance', 'accept_inconclusive', 'limit'])
+    .enum([
+      'threshold',
+      'unprotected',
+      'first_metric',
+      'expected_failures',
+      'no_latency_threshold',
+      'during',
+      'tolerance',
+      'accept_inconclusive',
+      'limit',
+    ])
     .optional(),
 });
 

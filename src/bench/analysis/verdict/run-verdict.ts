@@ -4,14 +4,15 @@ import { count, list } from '../../../lib/text.ts';
 import { isDisturbed, type Run, withLoads } from '../loads.ts';
 import { withBound } from '../metrics/bound.ts';
 import type { Scope } from '../metrics/metric.ts';
-import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import { findRowMetric, ROW_METRICS } from '../metrics/row-metrics.ts';
 import { LOSS_TOTAL_METRICS, PARITY_METRICS, STALE_METRICS, uncomparedAt } from '../metrics/step-metrics.ts';
-import { termsIn } from '../metrics/threshold.ts';
+import { termNamed, termsIn } from '../metrics/threshold.ts';
 import type { ExpectationResult, RunResult } from '../schemas/result-schema.ts';
 import { keepsSync } from '../step-kinds.ts';
 import { chaosFindings, describeChaosLosses } from './chaos-findings.ts';
 import { decide, decidingFindings, type JudgedThreshold, omittedFailures, type Policy, worstFirst } from './decide.ts';
 import { describeFinding, type Finding, type FindingPlace, findingAt, runFinding, WHOLE_RUN, wholeStep } from './finding.ts';
+import { lateCrashFindings } from './late-crash-findings.ts';
 import { loadFindings } from './load-findings.ts';
 import { checkingStepOf, describeMet, statedExpectations } from './step-checks.ts';
 
@@ -50,6 +51,7 @@ export function conclude(result: Unconcluded, ending: Ending, accepted: Accepted
     ...programFindings(run),
     ...ofLoads,
     ...ofThresholds,
+    ...lateCrashFindings(run),
     ...uncomparedFindings(run, ofThresholds),
     ...recorded.filter((finding) => !isDuplicateRemark(finding)),
   ];
@@ -80,7 +82,19 @@ function policyOf(run: UnconcludedRun, accepted: Accepted): Policy {
     // counts as met here, so that decide.ts accepts these failed writes. `thresholdFindings` still makes the run inconclusive.
     thresholds: run.expectations.map((each) => resolveThreshold(each.was_suspended ? { ...each, is_met: true } : each, run)),
     disturbedSteps: run.loads.filter(isDisturbed).map(({ name }) => name),
+    askedFor: failuresAskedFor(run),
   };
+}
+
+/** Requests that timed out during a suspension of kvctl are not those that the scenario asks for. */
+function failuresAskedFor({ metrics: [first = ''] = [], loads, stale_reads: steps }: UnconcludedRun): Pick<Finding, 'kind' | 'row'>[] {
+  const [ofLoads, ofSteps] = [findRowMetric(first)?.asksFor, termNamed(STALE_METRICS, first)?.asksFor];
+  const rows = loads.flatMap((load) => load.rows).filter((row) => !(ofLoads === 'failed_reads' ? row.reads : row)?.suspended_fails);
+  const rowsOfSteps = steps.flatMap(({ name, points }) => [name, ...points.map(({ row }) => row)]);
+  return [
+    ...(ofLoads === undefined ? [] : rows.map(({ row }) => ({ kind: ofLoads, row }))),
+    ...(ofSteps === undefined ? [] : rowsOfSteps.map((row) => ({ kind: ofSteps, row }))),
+  ];
 }
 
 /** Finds the place and the metrics of an expectation. Its subject is the run, a point of stale reads, a parity step, a load or a row. */

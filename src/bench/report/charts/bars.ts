@@ -24,7 +24,7 @@ const MAX_BAR_WIDTH = 70;
 const SLANTED_HEIGHT = 0.7;
 
 /** Draws a group of bars for each row, with a bar for each series. The names of the series stand at the right, in the order of the bars. */
-export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, marksFailures, formatValue = numberText }: Plot): Panel['draw'] {
+export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, failures, formatValue = numberText }: Plot): Panel['draw'] {
   const others = series.filter(({ style, points }) => style !== 'strong' && style !== 'faint' && points.length > 0);
   const drawn = [...series.filter(({ style }) => style === 'strong'), ...others.reverse()];
   const heights = [...drawn.flatMap(({ points }) => points.map((point) => point.y)), ...intervals.flat().map(({ high }) => high)];
@@ -45,7 +45,7 @@ export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, marks
     const texts = drawn.flatMap(({ points, color, style }, index) =>
       places.flatMap((x) => {
         const point = points.find((each) => each.x === x);
-        const cross = marksFailures && index === 0 && facts.rows.some((row) => row.x === x && row.fails > 0) ? '×' : '';
+        const cross = failures[index]?.some((row) => row.x === x) ? '×' : '';
         const text = point === undefined ? cross || '-' : `${pointText(point, formatValue)} ${cross}`.trim();
         const high = intervals[index]?.find((each) => each.x === x)?.high ?? point?.y ?? 0;
         return point === undefined && style !== 'strong' ? [] : { x, y: high, text, color, dx: offsetOf(index) };

@@ -14,8 +14,17 @@ export interface ChartPoint {
   readonly y: number;
   /** Present if `y` is only a bound of the true value. */
   readonly bound?: Pick<Bound, 'side'>;
-  /** A sign that follows the value in its label, like `?` for an unreliable mean. */
+  /** The signs that follow the value in its label, like `?` for an unreliable one. */
   readonly mark?: string;
+  /** Its label has these in place of the value. */
+  readonly words?: string;
+}
+
+/** A row in which requests failed that the plotted value leaves out. */
+export interface FailedRow {
+  readonly x: ChartPoint['x'];
+  readonly failed: number;
+  readonly requests: number;
 }
 
 /** An interval from `y` to `high`. */
@@ -43,7 +52,8 @@ export interface Plot {
   readonly series: readonly ChartCurve[];
   /** The 95 % intervals of each strong line. */
   readonly intervals: readonly (readonly IntervalPoint[])[];
-  readonly marksFailures: boolean;
+  /** The rows of each strong line that get a cross. */
+  readonly failures: readonly (readonly FailedRow[])[];
   /** Formats the value of a point; by default as a number with three digits. */
   readonly formatValue?: (value: number) => string;
 }
@@ -107,7 +117,7 @@ export function errorBars(values: readonly IntervalPoint[], color: string): Char
 }
 
 export function pointText(point: ChartPoint, format: (value: number) => string): string {
-  return `${withBound(format(point.y), point.bound ?? null)}${point.mark ?? ''}`;
+  return `${point.words ?? withBound(format(point.y), point.bound ?? null)}${point.mark ?? ''}`;
 }
 
 export interface PlotArea {

@@ -6,23 +6,31 @@
  */
 
 import { isDisturbed } from '../../analysis/loads.ts';
+import { marksOf } from '../../analysis/metrics/marks.ts';
+import { toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { halfInterval } from '../../analysis/rows/row-values.ts';
 import { actionLines, sweepCaption } from '../captions.ts';
 import { describeTrend } from '../explain/latency.ts';
 import { latencyText, ms } from '../format.ts';
+import { withMarks } from '../metric-text.ts';
 import { PARAMETERS } from '../sweep.ts';
 import type { MeasuredRow, SweepFacts } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../tables/table.ts';
 import { COLORS, type Panel } from './chart.ts';
 import type { ChartCurve, ChartPoint, IntervalPoint } from './curves.ts';
-import { failureLegend, intervalLegend, sweptPlot } from './line-plot.ts';
+import { intervalLegend, sweptPlot } from './line-plot.ts';
+import { failedRows, failureLegend, markLegend, metricPoint } from './metric-points.ts';
 
-export function latencyPanel(facts: SweepFacts): Panel {
+const MEAN = rowMetric('mean');
+
+/** `place` ends the title, like ` in "crash"`. */
+export function latencyPanel(facts: SweepFacts, place = ''): Panel {
+  const percentiles = percentileCurves(facts.measured);
   return {
-    title: latencyTitle(facts),
-    subtitle: [latencyCaption(facts), ...actionLines(facts.rows)],
+    title: latencyTitle(facts, place),
+    subtitle: [latencyCaption(facts, percentiles), ...actionLines(facts.rows)],
     alt: latencyAlt(facts),
-    draw: drawLatency(facts, percentileCurves(facts.measured)),
+    draw: drawLatency(facts, percentiles),
   };
 }
 
@@ -40,9 +48,9 @@ export function meanVsModel(facts: SweepFacts): Panel | null {
 }
 
 /** Returns the conditions of the sweep, and a legend of the marks that `drawLatency` makes. */
-function latencyCaption(facts: SweepFacts): string {
-  const caveats = facts.measured.some(({ verdict }) => verdict !== 'ok') ? [`${CAVEAT_MARK} or a hollow point: not reliable`] : [];
-  return [sweepCaption(facts.result), ...caveats, ...failureLegend(facts)].join(' · ');
+function latencyCaption(facts: SweepFacts, background: readonly ChartCurve[] = []): string {
+  const marks = markLegend([...meanPoints(facts.measured), ...background.flatMap(({ points }) => points)]);
+  return [sweepCaption(facts.result), ...marks, ...failureLegend([failedRows(facts.rows, MEAN)], MEAN)].join(' · ');
 }
 
 /** Draws the mean over the model and the `background`. */
@@ -51,7 +59,7 @@ function drawLatency(facts: SweepFacts, background: readonly ChartCurve[]): Pane
   const series = [...background, ...modelCurves(facts.measured), mean];
   const intervals = meanIntervals(facts.measured);
   const axis = intervals.length === 0 ? 'latency of a write, ms' : `latency of a write, ms (${intervalLegend(facts)})`;
-  return sweptPlot(facts, { axis, series, intervals: [intervals], marksFailures: true });
+  return sweptPlot(facts, { axis, series, intervals: [intervals], failures: [failedRows(facts.rows, MEAN)] });
 }
 
 /** Returns the 95 % interval of each mean that has one. With few writes it can reach below 0, and is cut off there. */
@@ -64,7 +72,7 @@ export function meanIntervals(measured: readonly MeasuredRow[]): IntervalPoint[]
 }
 
 export function meanPoints(measured: readonly MeasuredRow[]): ChartPoint[] {
-  return measured.map(({ x, avg_latency_ms: y, verdict }) => (verdict === 'ok' ? { x, y } : { x, y, mark: CAVEAT_MARK }));
+  return measured.flatMap((row) => metricPoint(row, MEAN) ?? []);
 }
 
 /** Returns a point for each row that has this latency. */
@@ -76,10 +84,11 @@ export function latencyPoints(rows: readonly MeasuredRow[], latencyOf: (row: Mea
 }
 
 function percentileCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
+  const pointsOf = (name: string): ChartPoint[] => rows.flatMap((row) => metricPoint(row, rowMetric(name)) ?? []);
   return [
-    { label: 'p99', color: COLORS.quiet, style: 'plain', points: latencyPoints(rows, (row) => row.p99_latency_ms) },
-    { label: 'p95', color: COLORS.tail, style: 'plain', points: latencyPoints(rows, (row) => row.p95_latency_ms) },
-    { label: 'median', color: COLORS.kept, style: 'plain', points: latencyPoints(rows, (row) => row.median_latency_ms) },
+    { label: 'p99', color: COLORS.quiet, style: 'plain', points: pointsOf('p99') },
+    { label: 'p95', color: COLORS.tail, style: 'plain', points: pointsOf('p95') },
+    { label: 'median', color: COLORS.kept, style: 'plain', points: pointsOf('median') },
   ];
 }
 
@@ -96,16 +105,16 @@ function latencyAlt(facts: SweepFacts): string {
   const points = facts.measured.map((row) => {
     const half = halfInterval(row);
     const model = row.model_ms === null ? '' : `, model ${ms(row.model_ms)}`;
-    return `${facts.name([row])}: ${ms(row.avg_latency_ms)}${half === null ? '' : ` ± ${ms(half)}`}${model}`;
+    return `${facts.name([row])}: ${withMarks(ms(row.avg_latency_ms), marksOf(MEAN, toMeasurement(row)))}${half === null ? '' : ` ± ${ms(half)}`}${model}`;
   });
   const noun = PARAMETERS[facts.result.sweep.parameter].noun;
   return `Mean write latency against the ${noun}. ${points.length === 0 ? 'No write succeeded.' : `${points.join('; ')}.`}`;
 }
 
 /** The title states the trend only for a steady sweep of the quorum, and only if the trend does not rest on an unreliable mean. */
-function latencyTitle(facts: SweepFacts): string {
-  const title = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}`;
+function latencyTitle(facts: SweepFacts, place: string): string {
+  const title = `Latency by ${PARAMETERS[facts.result.sweep.parameter].noun}${place}`;
   const hasDisturbedLoad = facts.rows.some(({ load }) => isDisturbed(load));
   if (hasDisturbedLoad) return `${title}, over all phases of a row`;
-  return facts.isQuorumSweep && !facts.isUnreliable ? describeTrend(facts) : title;
+  return facts.isQuorumSweep && !facts.isUnreliable ? describeTrend(facts) + place : title;
 }

@@ -12,13 +12,12 @@ import type { Interval } from '../../stats/confidence-intervals.ts';
 import { latencyText, slug } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import type { MeasuredRow } from '../sweep-analysis.ts';
-import { CAVEAT_MARK } from '../tables/table.ts';
 import { barPlot } from './bars.ts';
 import { type Chart, chart, lineColor, type Panel } from './chart.ts';
 import { type ChartCurve, type IntervalPoint, pointText } from './curves.ts';
 import { meanIntervals, modelCurves } from './latency.ts';
-import { failureLegend, intervalLegend, sweptPlot } from './line-plot.ts';
-import { axisTitle, metricPoint, type PlottedRow, valueFormatter } from './metric-points.ts';
+import { intervalLegend, sweptPlot } from './line-plot.ts';
+import { axisTitle, failedRows, failureLegend, markLegend, metricPoint, type PlottedRow, valueFormatter } from './metric-points.ts';
 import { shortLabels } from './short-labels.ts';
 
 type AxisName = keyof typeof PARAMETERS;
@@ -26,6 +25,8 @@ type AxisName = keyof typeof PARAMETERS;
 export interface PlottedLines {
   readonly parameter: AxisName;
   readonly lines: readonly { readonly label: string; readonly rows: readonly PlottedRow[] }[];
+  /** Ends the title, like ` in "crash"`, if the run has loads of other steps, too. */
+  readonly place?: string;
   /** The conditions, and then a line for the faults of each step. */
   readonly caption: readonly string[];
   /** The sweeps of the single runs, if the lines are pooled. Each has the label of its line as its name. */
@@ -82,24 +83,23 @@ export function metricPanel(plotted: PlottedLines, metric: RowMetric, hasBars = 
   const faint = runs.map((run) => curveOf(onAxis(rowsInAxisOrder(run)), names.indexOf(run.name), 'faint'));
   const models = isMean && parameter !== 'load' && haveOneModel(rows) ? modelCurves(withMean(lines[0] ?? [])) : [];
   const intervals = lines.map((line) => intervalPoints(line, metric, plotted));
-  // The mark of failed writes names no sweep, so it would be ambiguous with several sweeps.
-  const marksFailures = isMean && lines.length === 1;
+  const failures = lines.map((line) => failedRows(line, metric));
   const points = strong.flatMap((curve) => curve.points);
   const legend = [
     ...(runs.length > 0 ? ['faint lines: the single runs'] : []),
     ...(intervals.flat().length > 0 ? [intervalLegend({ rows })] : []),
-    ...(points.some(({ mark }) => mark) ? [`${CAVEAT_MARK} or a hollow point: not reliable`] : []),
+    ...markLegend([...points, ...thin.flatMap((curve) => curve.points)]),
     ...(points.some(({ bound }) => bound) ? ['≥, ≤ or a triangle: only a bound of the true value'] : []),
-    ...(marksFailures ? failureLegend({ rows }) : []),
+    ...failureLegend(failures, metric),
   ];
   const formatValue = valueFormatter(metric);
   const described = strong.map(({ label, points: ofCurve }) => {
     const values = ofCurve.map((point) => `${pointText(point, metric.isLatency ? latencyText : formatValue)} at ${point.x}`);
     return `${label} ${values.length === 0 ? 'not measured' : list(values)}`.trim();
   });
-  const plot = { axis: axisTitle(metric), series: [...faint, ...thin, ...models, ...strong], intervals, marksFailures, formatValue };
+  const plot = { axis: axisTitle(metric), series: [...faint, ...thin, ...models, ...strong], intervals, failures, formatValue };
   return {
-    title: `${metric.title} by ${PARAMETERS[parameter].noun}`,
+    title: `${metric.title} by ${PARAMETERS[parameter].noun}${plotted.place ?? ''}`,
     subtitle: legend.length === 0 ? caption : [...caption, legend.join(' · ')],
     alt: `${metric.title}: ${described.join('; ')}.`,
     draw: (hasBars ? barPlot : sweptPlot)({ rows, result: { sweep: { parameter } } }, plot),

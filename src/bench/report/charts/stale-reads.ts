@@ -53,6 +53,8 @@ interface LabelledReads {
 interface StaleChartFrame {
   readonly metric: StaleMetric;
   readonly cluster: string;
+  /** Ends the title, like ` in "reads"`, if the run also has loads. */
+  readonly place?: string;
 }
 
 interface StaleChartOptions extends StaleChartFrame {
@@ -112,9 +114,10 @@ function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
 function curvesChart(
   name: string,
   points: readonly PlacedPoint[],
-  { metric, title, cluster, axis, names }: StaleChartOptions,
+  { metric, title: subject, place = '', cluster, axis, names }: StaleChartOptions,
 ): Chart | null {
   if (points.length === 0) return null;
+  const title = subject + place;
   const byLabel = [...Map.groupBy(points, ({ label }) => label || 'measured')];
   const labels = shortLabels(
     byLabel.map(([label]) => label),

@@ -8,7 +8,7 @@
 import type { Bound } from '../../analysis/metrics/bound.ts';
 import { plainValue, type RowEvidence, type RowMetric, storedEvidence } from '../../analysis/metrics/row-metric.ts';
 import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
-import { followersWith } from '../../analysis/rows/row-values.ts';
+import { followersWith, gapOf } from '../../analysis/rows/row-values.ts';
 import type { LossCount, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { notBelowZero } from '../../stats/statistics.ts';
 
@@ -39,7 +39,7 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   ...metrics('gap'),
   { column: 'leaders', value: ({ row }) => row.leaders?.join(' ') ?? null },
   ...metrics('lost'),
-  { column: 'gap_is_over', value: ({ row }) => (row.gap == null ? null : Number(row.gap.is_over)) },
+  { column: 'gap_is_over', value: ({ row }) => (gapOf(row) == null ? null : Number(gapOf(row)?.is_over)) },
   { column: 'may_be_away', value: ({ row }) => row.may_be_away },
 ];
 

@@ -51,7 +51,10 @@ export function runRecords(result: RunResult): readonly FlatRow[] {
     return bound ? { ...record, bound } : record;
   });
   // The fields that are named here and not used are left out of the records.
-  const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, ...mark }) => ({ ...mark, nodes: mark.nodes.join(' ') }));
+  const marks = result.marks.map(({ groups, by, is_forced, quorum, began_ms, stopped_ms, ...mark }) => ({
+    ...mark,
+    nodes: mark.nodes.join(' '),
+  }));
   // The total is left out if the run `is_undisturbed`: no leader was killed, restarted or replaced after a write.
   const hasLossTotal = result.lost_writes !== undefined && !result.lost_writes.is_undisturbed;
   return [

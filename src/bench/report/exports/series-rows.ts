@@ -4,75 +4,51 @@
  * The `spread` of a `PooledRow` also lists the mean latency of each run. The parity counts the followers that were in sync with the leader.
  */
 
-import { greatestLag, lagBound } from '../../analysis/followers/lag.ts';
-import { staleBound } from '../../analysis/followers/staleness.ts';
 import { withLoads } from '../../analysis/loads.ts';
+import { type MetricValue, toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { canBePooled } from '../../analysis/metrics/pool-values.ts';
+import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
+import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
-import type { Interval } from '../../stats/confidence-intervals.ts';
 import { parityOfRuns, type RepeatedParity } from '../tables/parity-table.ts';
 
-/** A value that is unknown or does not apply is null. docs/run-files.md describes the fields. */
-export type SeriesRow = {
-  readonly row: string;
-  readonly mean_ms: number | null;
-  readonly ci95_ms: Interval | null;
-  readonly lowest_ms: number | null;
-  readonly highest_ms: number | null;
-  readonly inconclusive: number;
-  readonly runs: number;
-  readonly runs_left_out: number;
-  readonly ci95_low_ms: number | null;
-  readonly ci95_high_ms: number | null;
-  readonly model_ms: number | null;
-  readonly row_locks_ms: number | null;
-  readonly requests: number;
-  readonly successes: number;
-  readonly fails: number;
-  readonly unreplicated: number | null;
-  /** The failed writes by the code of their error. */
-  readonly errors: Readonly<Record<string, number>> | null;
-  readonly reads_requests: number;
-  readonly reads_successes: number;
-  readonly reads_fails: number;
-  readonly reads_avg_latency_ms: number | null;
-  readonly reads_stale: number | null;
-  readonly stale_share: number | null;
-  readonly stale_share_ci95_low: number | null;
-  readonly stale_share_ci95_high: number | null;
-  readonly lag_max_ms: number | null;
-  readonly lower_bounds: string;
-  readonly followers: number | null;
-  readonly fewest_in_sync: number | null;
-  readonly most_in_sync: number | null;
-  readonly runs_compared: number | null;
-  readonly runs_ended_in_sync: number | null;
-  readonly reasons: string;
-};
+/** An item of `spread` in JSON. A value that is unknown or does not apply is null. docs/run-files.md describes the fields. */
+export type Spread = ReturnType<typeof placedFields> & { readonly means_ms: readonly number[] };
 
-/** An item of `spread` in JSON. */
-export interface Spread extends SeriesRow {
-  readonly means_ms: readonly number[];
-}
+/** The metrics whose column has another name than in the files of a single run, or that have none there. */
+const RENAMED: ReadonlyMap<RowMetric, string> = new Map([
+  [rowMetric('mean'), 'mean_ms'],
+  [rowMetric('reads_stale_share'), 'stale_share'],
+  [rowMetric('level'), 'fewest_in_sync'],
+]);
+
+/** Each metric that has a column in the files of a run, and can be pooled, has one here. */
+const COLUMNS: readonly (readonly [column: string, metric: RowMetric])[] = ROW_METRICS.filter(canBePooled).flatMap((metric) => {
+  const column = RENAMED.get(metric) ?? metric.column;
+  return column === undefined ? [] : [[column, metric] as const];
+});
 
 export function seriesSpread({ rows, results }: PooledRuns): Spread[] {
   const parity = parityOfRuns(results.flatMap((result) => withLoads(result).loads));
-  return rows.map((row) => ({ ...seriesRow(row, parity.get(row.name)), means_ms: row.meansMs }));
+  return rows.map((pooled) => {
+    // `row` has the values of a sweep. It is undefined for a level of PostgreSQL's `synchronous_commit`, which belongs to no sweep.
+    const measurement = pooled.row && toMeasurement(pooled.row);
+    const values = new Map(COLUMNS.map(([column, metric]) => [column, measurement ? readMetric(metric, measurement) : null]));
+    const placed = placedFields(pooled, values, parity.get(pooled.name));
+    const others = [...values].filter(([column]) => !(column in placed)).map(([column, found]) => [column, found?.value ?? null] as const);
+    return { ...placed, means_ms: pooled.meansMs, ...Object.fromEntries(others) };
+  });
 }
 
-export function seriesRows(pooled: PooledRuns): SeriesRow[] {
+export function seriesRows(pooled: PooledRuns): Omit<Spread, 'means_ms'>[] {
   return seriesSpread(pooled).map(({ means_ms: _, ...row }) => row);
 }
 
-function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): SeriesRow {
-  // `row` has the values of a sweep. It is undefined for a level of PostgreSQL's `synchronous_commit`, which belongs to no sweep.
+/** Returns the fields whose positions never change. The columns of all other metrics follow them. */
+function placedFields(pooled: PooledRow, values: ReadonlyMap<string, MetricValue | null>, parity: RepeatedParity | undefined) {
   const { name, meansMs, writes, row, staleInterval } = pooled;
   const hasMeans = meansMs.length > 0;
-  const reads = row?.reads;
-  const lag = greatestLag(row?.lag);
-  // The names of the fields that are only lower bounds. An `unjudged` read missed a write that may have been lost, so it may be stale too.
-  const bounded: (keyof SeriesRow)[] = [];
-  if (staleBound(reads?.unjudged) !== null) bounded.push('reads_stale', 'stale_share');
-  if (lagBound(lag) !== null) bounded.push('lag_max_ms');
+  const numberIn = (column: string): number | null => (values.get(column)?.value as number | undefined) ?? null;
   return {
     row: name,
     mean_ms: writes.avg_latency_ms,
@@ -89,27 +65,21 @@ function seriesRow(pooled: PooledRow, parity: RepeatedParity | undefined): Serie
     requests: writes.requests,
     successes: writes.successes,
     fails: writes.fails,
-    unreplicated: row?.unreplicated ?? null,
+    unreplicated: numberIn('unreplicated'),
     errors: row?.errors ?? null,
-    ...readFields(reads),
+    reads_requests: numberIn('reads_requests') ?? 0,
+    reads_successes: row?.reads?.successes ?? 0,
+    reads_fails: numberIn('reads_fails') ?? 0,
+    reads_avg_latency_ms: numberIn('reads_avg_latency_ms'),
+    reads_stale: numberIn('reads_stale'),
+    stale_share: numberIn('stale_share'),
     stale_share_ci95_low: staleInterval?.[0] ?? null,
     stale_share_ci95_high: staleInterval?.[1] ?? null,
-    lag_max_ms: lag?.max_ms ?? null,
-    lower_bounds: bounded.join(' '),
+    lag_max_ms: numberIn('lag_max_ms'),
+    lower_bounds: [...values].flatMap(([column, found]) => (found?.bound?.side === 'lower' ? column : [])).join(' '),
     ...parityFields(parity),
     reasons: [...new Set(row?.reasons)].join('; '),
   };
-}
-
-function readFields(reads: NonNullable<PooledRow['row']>['reads'] | undefined) {
-  return {
-    reads_requests: reads?.requests ?? 0,
-    reads_successes: reads?.successes ?? 0,
-    reads_fails: reads?.fails ?? 0,
-    reads_avg_latency_ms: reads?.avg_latency_ms ?? null,
-    reads_stale: reads?.stale ?? null,
-    stale_share: reads?.stale === undefined ? null : reads.stale / reads.successes,
-  } satisfies Partial<SeriesRow>;
 }
 
 function parityFields(parity: RepeatedParity | undefined) {
@@ -119,5 +89,5 @@ function parityFields(parity: RepeatedParity | undefined) {
     most_in_sync: parity?.mostInSync ?? null,
     runs_compared: parity?.comparedRuns ?? null,
     runs_ended_in_sync: parity?.runsEndedInSync ?? null,
-  } satisfies Partial<SeriesRow>;
+  };
 }

@@ -10,9 +10,8 @@ import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import type { ShownMetric } from '../../analysis/metrics/metric.ts';
 import type { Parameter } from '../../analysis/schemas/result-schema.ts';
 import { type LabelledLoad, whereClause } from '../loads/labels.ts';
-import { valueText } from '../metric-text.ts';
+import { valueText, withMarks } from '../metric-text.ts';
 import { nameValues } from '../sweep.ts';
-import { CAVEAT_MARK } from '../tables/table.ts';
 
 /** Each text begins with a space, unless it is empty. */
 export interface Place {
@@ -50,16 +49,24 @@ export function placeOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): 
 
 /** Returns one sentence; nothing without rows. */
 export function explainMetric(metric: ShownMetric, rows: readonly PlacedValue[]): string[] {
-  const texts = rows.map(({ place, found }) => ({ place, text: textOf(metric, found), rank: Number(found?.value) }));
+  const texts = rows.map(({ place, found }) => ({ place, text: textOf(metric, found), rank: rankOf(found) }));
   return rows.length === 0 ? [] : [`${metric.title}${describeRows(texts, MAX_LINES)}.`];
 }
 
+/** An outage in words has not ended, and so is longer than any other. */
+function rankOf(found: MetricValue | null): number {
+  return found?.words === undefined ? Number(found?.value) : Number.MAX_VALUE;
+}
+
 function textOf(metric: ShownMetric, found: MetricValue | null): string {
-  if (found === null) return 'not measured';
-  const { value, bound, counts, isUnreliable } = found;
+  return found === null ? 'not measured' : withMarks(unmarkedText(metric, found), found);
+}
+
+function unmarkedText(metric: ShownMetric, found: MetricValue): string {
+  const { value, bound, counts } = found;
   if (metric.isClientFailure && value === 0 && !bound) return 'none';
   if (metric.unit === 'count' && counts !== undefined) return `${withBound(`${value}`, bound ?? null)} of ${counts.trials}`;
-  return valueText(metric, found) + (isUnreliable ? ` (${CAVEAT_MARK})` : '');
+  return valueText(metric, found);
 }
 
 /** Returns what follows the subject of the sentence, like `: 3 at quorum 1, none at quorum 2` or ` in "a": …; in "b": …`. */

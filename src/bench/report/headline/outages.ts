@@ -5,8 +5,10 @@
  */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { ms, msRange } from '../format.ts';
+import { msRange } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
+import { marksInLoad } from '../loads/load-measurements.ts';
+import { withMarks } from '../metric-text.ts';
 
 /** A sentence gives the range of more outages than this. The table has each of them. */
 const MAX_OUTAGES = 5;
@@ -54,19 +56,25 @@ function describeUnended(outages: readonly ShownOutage[], loadCount: number): st
 function describeEnded(outages: readonly ShownOutage[], loadCount: number): string {
   if (outages.length > MAX_OUTAGES) return summariseEnded(outages, loadCount);
   const time = commonTime(outages);
-  const lengths = outages.map((outage) => joinWords([ms(outage.ms), describeRow(outage), time === '' ? outage.when : '']));
+  const lengths = outages.map((outage) => joinWords([lengthText([outage]), describeRow(outage), time === '' ? outage.when : '']));
   const subject = outages.length === 1 ? 'an outage of writes' : 'outages of writes';
   return joinWords([subject, time, 'lasted', list(lengths)]);
 }
 
 /** Returns a clause like `each of the 4 loads had an outage of 2.8 to 3.2 s`. */
 function summariseEnded(outages: readonly ShownOutage[], loadCount: number): string {
-  const range = msRange(outages.map((outage) => outage.ms));
+  const range = lengthText(outages);
   if (loadCount === 1) return `writes had ${count(outages.length, 'outage')} of ${range}`;
   const affected = new Set(outages.map(({ load }) => load)).size;
   const subject = affected === loadCount ? `each of the ${loadCount} loads` : `${affected} of ${loadCount} loads`;
   const object = affected === outages.length ? 'an outage' : 'outages';
   return joinWords([subject, 'had', object, `of ${range}`, commonTime(outages)]);
+}
+
+/** Returns the length of one outage, or the range of several, with its mark. */
+function lengthText(outages: readonly ShownOutage[]): string {
+  const isUnreliable = outages.some(({ load }) => marksInLoad('gap', load).isUnreliable);
+  return withMarks(msRange(outages.map(({ ms }) => ms)), { isUnreliable });
 }
 
 /** Returns words like `after "kill n1"` if all these outages follow the same event; otherwise an empty string. */

@@ -13,7 +13,7 @@ import { explainReordering, explainWrongValues, reorderingTable, totalReordering
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { detailsTable } from '../tables/details-table.ts';
-import { parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { notComparedNotes, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { readsTable } from '../tables/reads-table.ts';
 import type { TitledTable } from '../tables/table.ts';
 
@@ -46,7 +46,9 @@ export function parityBlocks(result: Run, tableOfLoads: TitledTable | null = par
   // of `tableOfLoads`, and in the list of responses that a scenario without measurements gets.
   const isOutcomeShownElsewhere = tableOfLoads !== null || result.loads.length + result.stale_reads.length === 0;
   const tableOfSteps = areAllStepsInSync && isOutcomeShownElsewhere ? null : parityStepsTable(result);
-  return titledBlocks(tableOfLoads, tableOfSteps).map((block) => ({ ...block, isWhole: true }));
+  // A table of the loads has these sentences as its notes.
+  const notCompared = tableOfLoads === null ? textBlocks(...notComparedNotes(result).map((note) => `Parity: ${note}`)) : [];
+  return [...notCompared, ...titledBlocks(tableOfLoads, tableOfSteps).map((block) => ({ ...block, isWhole: true }))];
 }
 
 /**

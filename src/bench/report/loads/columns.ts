@@ -5,10 +5,12 @@
  * A narrow terminal leaves out the planned columns with the lowest `priority`, from the right: the median, p99, the increase and the
  * throughput go first. A phone shows only the brief columns.
  */
+import { marksOf } from '../../analysis/metrics/marks.ts';
 import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
-import { coveringMetric, REQUEST_RATE, ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { coveringMetric, isAmong, REQUEST_RATE, ROW_METRICS, rowMetric, UNENDED_OUTAGE } from '../../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../../analysis/metrics/threshold.ts';
+import { hasOnlyFailures } from '../../analysis/rows/row-values.ts';
 import type { LossCount, Outage, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import type { Finding } from '../../analysis/verdict/finding.ts';
@@ -58,8 +60,7 @@ const MAY_BE_DOWN = {
   value: ({ wholeRow }: Line) => wholeRow?.may_be_away?.toString() ?? null,
 } as const;
 
-/** The stored length of such an outage includes the wait for the last timeouts, and so can exceed the duration of its load. */
-const UNENDED_OUTAGE = 'to the end';
+const GAP = rowMetric('gap');
 const NOISE_MARK = '~';
 const NOISE_NOTE = `${NOISE_MARK} the mean differs from that of the line above by no more than noise`;
 
@@ -74,7 +75,15 @@ const PLANNED: readonly LoadColumn[] = [
   planned('unreplicated', { isShown: ({ lines }) => lines.some(({ unreplicated }) => unreplicated) }),
   planned('lost', { isShown: ({ exposure }) => exposure.lost }),
   { ...LOST_LATER, isShown: ({ lines }) => lines.some(hasLostLater) },
-  { heading: rowMetric('gap').heading, ...NUMBER, isBrief: true, isShown: ({ exposure }) => exposure.outage, value: outageCell },
+  {
+    heading: GAP.heading,
+    metric: GAP,
+    ...NUMBER,
+    isBrief: true,
+    isShown: ({ exposure }) => exposure.outage,
+    isUnreliable: (line) => marksOf(GAP, line).isUnreliable === true,
+    value: outageCell,
+  },
   planned('mean', { value: ({ mean_ms: meanMs, isEstimate }) => (isEstimate ? ESTIMATE_MARK + latencyCell(meanMs) : latencyCell(meanMs)) }),
   planned('median', { priority: 'lowest' }),
   planned('p95'),
@@ -132,12 +141,15 @@ function planned(name: string, layout: Partial<LoadColumn> = {}): LoadColumn {
   return { ...columnOf(rowMetric(name)), unit: '', ...layout };
 }
 
-/** Adds to the named columns those of the lost writes that occurred, and of the failures that change the exit code. */
+/** Adds to the named columns those of the failed requests and lost writes that occurred, and of what changes the exit code. */
 export function namedColumns(lines: readonly Line[], named: readonly RowMetric[], findings: readonly Finding[]): LoadColumn[] {
   const open = new Set(unacceptedFindings(findings).map(({ kind }) => kind));
+  if (lines.some(({ failed }) => failed > 0)) open.add('failed_writes');
+  if (lines.some(({ reads_failed: failed }) => failed > 0)) open.add('failed_reads');
   if (lines.some(({ lost }) => lost?.lost)) open.add('lost_writes');
   const ofFindings = [...open].flatMap((kind) => (kind === 'unreliable_mean' ? rowMetric('mean') : (coveringMetric(kind) ?? [])));
-  const columns = [...new Set([...named, ...ofFindings])].map((metric) => columnOf(metric));
+  const added = ofFindings.filter((metric) => !isAmong(metric, named));
+  const columns = [...named, ...added].map((metric) => columnOf(metric));
   return lines.some(hasLostLater) ? [...columns, LOST_LATER] : columns;
 }
 
@@ -175,6 +187,7 @@ function hasLostLater(line: Line): boolean {
 
 /** An outage has its length in the line in which it began. A later phase shows `continues` if the outage lasted through all of it. */
 function outageCell({ load: { timeline, hasFault }, phase, wholeRow }: Line): string | null {
+  if (wholeRow !== undefined && hasOnlyFailures(wholeRow)) return UNENDED_OUTAGE;
   // A benchmark has no timeline. If a fault hit one of its loads, the longest time without an acknowledged write stands for its outages.
   if (timeline === undefined) {
     if (!hasFault || wholeRow?.gap == null) return null;
@@ -194,8 +207,8 @@ function increaseCell(line: Line): string | null {
   return signed(line.mean_ms - line.above.mean_ms) + (isIncreaseNoise(line) ? NOISE_MARK : '');
 }
 
-function isIncreaseUnreliable({ above, isMeanUnreliable }: Line): boolean {
-  return Boolean(isMeanUnreliable || above?.isMeanUnreliable);
+function isIncreaseUnreliable(line: Line): boolean {
+  return [line, line.above].some((each) => each !== undefined && marksOf(rowMetric('mean'), each).isUnreliable);
 }
 
 /** If a mean is unreliable, or has no interval, it is unknown whether the difference is noise. */

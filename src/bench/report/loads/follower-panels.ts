@@ -20,6 +20,8 @@ export interface TimelinePlot {
 
 interface FollowerPlotOptions extends TimeScale {
   readonly colorOf: (node: string) => string;
+  /** In px, for the main plot of a timeline. */
+  readonly height?: number | undefined;
 }
 
 /** Sizes in px. */
@@ -31,7 +33,11 @@ const MAX_MARKS_PER_LANE = 300;
 export const GAP_LEGEND = 'A line of lag has a gap where the lag is unknown. In a grey area, no leader reported any.';
 
 /** Draws a line for each follower, and names them from the greatest lag down. `topMs` is the upper end of the axis. */
-export function lagPlot(samples: readonly LagSample[], topMs: number, { width, endMs, colorOf }: FollowerPlotOptions): TimelinePlot {
+export function lagPlot(
+  samples: readonly LagSample[],
+  topMs: number,
+  { width, endMs, colorOf, height = LAG_HEIGHT }: FollowerPlotOptions,
+): TimelinePlot {
   const y = onAxis('ms', [0, topMs], { title: null, values: [0, topMs / 2, topMs], format: ',.6~f' });
   const pieces = [...Map.groupBy(samples, ({ node }) => node).values()].flatMap(splitAtGaps);
   // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
@@ -62,7 +68,7 @@ export function lagPlot(samples: readonly LagSample[], topMs: number, { width, e
       encoding: { x: { value: width }, y: { value: 0 }, color: COLOR, ...TEXT },
     },
   ];
-  return { height: LAG_HEIGHT, layer };
+  return { height, layer };
 }
 
 /** Splits the samples of one follower at its gaps. */
@@ -104,7 +110,7 @@ const READ_MARKS = {
 } as const;
 
 /** Draws a lane for each node, with a mark for each read. */
-export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf }: FollowerPlotOptions): TimelinePlot {
+export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf, height = 0 }: FollowerPlotOptions): TimelinePlot {
   const byNode = [...Map.groupBy(reads, ({ node }) => node ?? '')].sort(([a], [b]) => compareNodeIds(a, b));
   const y = onAxis('lane', [byNode.length - 0.5, -0.5], null);
   const marks = Object.entries(READ_MARKS).map(([outcome, mark]) => {
@@ -127,7 +133,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf 
     mark: { type: 'text', align: 'left', baseline: 'middle', fontWeight: 'bold', dx: 8 },
     encoding: { x: { value: width }, y, color: COLOR, ...TEXT },
   };
-  return { height: byNode.length * LINE_HEIGHT, layer: [...marks, labels] };
+  return { height: Math.max(height, byNode.length * LINE_HEIGHT), layer: [...marks, labels] };
 }
 
 function readOutcome({ ok, isStale }: RawRequest): keyof typeof READ_MARKS {

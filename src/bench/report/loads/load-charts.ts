@@ -5,7 +5,7 @@
 
 import { CONDITIONS } from '../../analysis/conditions.ts';
 import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
-import { namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { isAmong, namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
 import { actionLines, sweepsCaptionParts } from '../captions.ts';
 import { type Chart, chart } from '../charts/chart.ts';
@@ -16,7 +16,7 @@ import type { RunInput } from '../input.ts';
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
-import { chartNote, distinctSweeps, interruptionLines, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
+import { chartNote, distinctSweeps, inStep, interruptionLines, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
 import { wholeMeasurement } from './load-measurements.ts';
 import { comparableLosses } from './losses.ts';
 import { timelineChart } from './timeline-chart.ts';
@@ -44,9 +44,9 @@ export function loadCharts({ result, requests, lag }: RunInput): { readonly main
   const overTime = loads.filter(({ sweep, after }) => isLone || after.length > 0 || withEvents.includes(sweep));
   const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSteady(load)));
   const ofLoads = single.length > 1 ? [compareLoads(single)] : [];
-  const timeline = [timelineChart(overTime, requests, lag)].filter((each) => each !== null);
+  const timeline = [timelineChart(overTime, requests, lag, named[0])].filter((each) => each !== null);
   const percentiles = named.filter((metric) => metric.hasArgument || metric === rowMetric('median'));
-  const isNamed = (metric: RowMetric): boolean => named.some((each) => each === metric || each.share === metric.names[0]);
+  const isNamed = (metric: RowMetric): boolean => named.some((each) => isAmong(each, [metric]));
   const plannedCharts = (all: readonly Comparison[]): Chart[] =>
     all.flatMap((each) => plannedMetrics(each).flatMap((metric) => (isNamed(metric) ? [] : figure({ ...each, percentiles }, metric))));
   if (named.length === 0) return { main: [...plannedCharts(ofSweeps), ...timeline, ...plannedCharts(ofLoads)], others: [] };
@@ -66,7 +66,10 @@ function figure(comparison: Comparison, metric: RowMetric): Chart {
   if (metric !== MEAN) return chart(name, metricPanel(comparison, metric));
   if (!loads.some(hasWrites)) return chart(name, metricPanel(comparison, rowMetric('reads_mean')));
   const isOneSweep = lines.length === 1 && parameter !== 'load';
-  return chart(name, isOneSweep ? latencyPanel(analyseSweep(loads[0]?.sweep as BenchResult)) : metricPanel(comparison, MEAN));
+  return chart(
+    name,
+    isOneSweep ? latencyPanel(analyseSweep(loads[0]?.sweep as BenchResult), comparison.place) : metricPanel(comparison, MEAN),
+  );
 }
 
 function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngines: boolean): Comparison {
@@ -79,7 +82,7 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
     return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
   });
   const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
-  return { parameter, loads, lines, caption: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
+  return { parameter, loads, lines, place: inStep(loads), caption: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
 }
 
 function compareLoads(loads: LabelledLoads): Comparison {

@@ -7,7 +7,9 @@
 
 import { partAt } from '../../analysis/boundary.ts';
 import { lostIn, totalOf } from '../../analysis/loads.ts';
-import { type Measurement, readCounts, toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { marksOf } from '../../analysis/metrics/marks.ts';
+import { type Doubt, doubtsOf, type Marks, type Measurement, readCounts, toMeasurement } from '../../analysis/metrics/measurement.ts';
+import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { poolReads } from '../../analysis/pool-runs.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
@@ -30,17 +32,32 @@ export function phaseMeasurements(load: LabelledLoad): LoadMeasurement[] {
     phase: { ...phase, index },
     overheadMs: load.timeline?.overhead_ms,
     down: downCondition(phase.down),
-    // A phase is stored as unreliable if too much of its mean is kvctl's own overhead.
-    isMeanUnreliable: phase.is_unreliable === true || omitsTimeouts(phase) || !isRowReliable(load, phase.from_ms),
+    doubts: phaseDoubts(load, phase),
   }));
+}
+
+function phaseDoubts(load: LabelledLoad, phase: Phase): Doubt[] {
+  const doubts = doubtsAt(load, phase.from_ms);
+  // A phase is stored as unreliable if too much of its mean is kvctl's own overhead.
+  if (phase.is_unreliable) doubts.push('short_delays');
+  if (omitsTimeouts(phase)) doubts.push('failed_writes');
+  return doubts;
+}
+
+/** Returns the marks that any value of this metric has in the load, such as each of its outages. */
+export function marksInLoad(name: string, load: LabelledLoad): Marks {
+  return marksOf(rowMetric(name), wholeMeasurement(load));
 }
 
 /** A split load has no latencies of its own, because each of its rows ran under other settings. */
 export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
   const { rows, lastRow, timeline, conditions } = load;
-  if (rows.length === 1) return { ...toMeasurement(lastRow), load, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
+  const doubts: Doubt[] = [...rows.flatMap(doubtsOf), ...(load.hasLateCrash ? (['late_crash'] as const) : [])];
+  if (rows.length === 1)
+    return { ...toMeasurement(lastRow), load, doubts, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
   return {
     load,
+    doubts,
     writes: totalOf(rows, 'requests'),
     failed: totalOf(rows, 'fails'),
     unreplicated: totalOf(rows, 'unreplicated'),
@@ -69,11 +86,11 @@ export function omitsTimeouts({ timed_out: timedOut = 0, writes }: Pick<Phase, '
 }
 
 /**
- * Returns true if the row that was running at this time of the load has a reliable mean. Its failed writes are ignored: if they failed
+ * Returns the doubts about the row that was running at this time of the load. Its failed writes are ignored: if they failed
  * after a `kill`, they say nothing against the phase before it.
  */
-export function isRowReliable({ row: first, rows }: LabelledLoad, atMs: number): boolean {
+export function doubtsAt({ row: first, rows }: LabelledLoad, atMs: number): Doubt[] {
   const startsMs = rows.map((row) => row.began_ms - first.began_ms);
   const row = rows[partAt(startsMs, atMs)];
-  return row !== undefined && withoutFailureCaveat(row).verdict === 'ok';
+  return row === undefined ? [] : doubtsOf(withoutFailureCaveat(row));
 }

@@ -17,8 +17,9 @@ import {
   sharedConditions,
 } from '../../analysis/conditions.ts';
 import { isDisturbed, type Run } from '../../analysis/loads.ts';
+import { canChange } from '../../analysis/metrics/marks.ts';
 import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
-import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
+import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { BenchResult, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import { actionLines, conditionColumn, titleWithConditions } from '../captions.ts';
@@ -41,7 +42,7 @@ import {
   labelledLoads,
   startNote,
 } from './labels.ts';
-import { isRowReliable, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
+import { doubtsAt, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
 
 interface Contents {
   readonly values: readonly LoadColumn[];
@@ -80,10 +81,18 @@ export function namedTable(run: Run, legend: readonly string[]): TitledTable | n
   const { findings = [] } = run;
   const lines = linesOf(run);
   const columns = namedColumns(lines, named, findings);
-  const hasMean = columns.some(({ metric }) => metric === rowMetric('mean') || metric === rowMetric('reads_mean'));
   const failures = unacceptedFindings(findings).some(({ kind }) => kind === 'failed_writes');
-  const notes = [...legend, ...sweepNotes(sweepsOf(lines), { failures, means: hasMean }), ...(hasMean ? meanNotes(lines) : [])];
-  return titledTable(run, named[0].title, lines, { values: columns, notes });
+  return titledTable(run, named[0].title, lines, { values: columns, notes: [...legend, ...notesOn(columns, lines, failures)] });
+}
+
+/** Explains the marks that these columns have, and no others. With `failures`, it also says why writes failed. */
+function notesOn(columns: readonly LoadColumn[], lines: readonly Line[], failures: boolean): string[] {
+  const metrics = columns.flatMap(({ metric }) => metric ?? []);
+  const hasMean = metrics.includes(rowMetric('mean'));
+  const withShownCaveats = (row: Row): Row => withCaveatsWhere(row, ({ code }) => metrics.some((metric) => canChange(code, metric)));
+  const sweeps = sweepsOf(lines).map((sweep) => ({ ...sweep, results: sweep.results.map(withShownCaveats) }));
+  const hasLatency = metrics.some((metric) => canChange('failed_writes', metric));
+  return [...sweepNotes(sweeps, { failures, rowLocks: hasMean }), ...(hasLatency ? meanNotes(lines) : [])];
 }
 
 /** Returns null if no load has phases. */
@@ -91,7 +100,9 @@ export function phasesTable(run: Run): TitledTable | null {
   const loads = labelledLoads(run).filter(({ timeline }) => timeline !== undefined);
   if (loads.length === 0) return null;
   const lines = loads.flatMap((load) => [wholeMeasurement(load), ...phaseMeasurements(load)]);
-  const values = plannedColumns(lines, ['reads', 'phases']).filter(({ metric }) => metric === undefined || metric.isOfPhases);
+  const values = plannedColumns(lines, ['reads', 'phases']).filter(
+    ({ metric }) => metric === undefined || metric.isOfPhases || metric === rowMetric('gap'),
+  );
   const labels = [nameColumn(Number.POSITIVE_INFINITY), ...conditionColumns(labelledConditions(loads), lines)];
   return {
     title: 'Phases, with the latency in ms',
@@ -213,11 +224,11 @@ function stepLines(loads: readonly LabelledLoad[], inColumns: readonly Condition
   );
 }
 
-/** Explains failed writes, and for the means, row locks and why they are unreliable. */
-export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, means = true } = {}): string[] {
+/** Explains row locks, failed writes, and why values are unreliable. */
+export function sweepNotes(sweeps: readonly BenchResult[], { failures = true, rowLocks = true } = {}): string[] {
   const all = sweeps.map(analyseSweep);
   const causes = failures ? explainFailures({ rows: all.flatMap(({ rows }) => rows) }) : null;
-  const notes = means ? [...new Set(all.map(explainRowLocks)), causes, ...explainCaveats(all)] : [causes];
+  const notes = [...new Set(rowLocks ? all.map(explainRowLocks) : []), causes, ...explainCaveats(all)];
   return notes.filter((note) => note !== null);
 }
 
@@ -231,7 +242,7 @@ function sweepsOf(lines: readonly Line[]): BenchResult[] {
 
 /** A phase has `is_unreliable` if too much of its mean is overhead. If its whole row is unreliable, `sweepNotes` explains the mark instead. */
 function meanNotes(lines: readonly Line[]): string[] {
-  const hasOverhead = lines.some(({ load, phase }) => phase?.is_unreliable && isRowReliable(load, phase.from_ms));
+  const hasOverhead = lines.some(({ load, phase }) => phase?.is_unreliable && doubtsAt(load, phase.from_ms).length === 0);
   return [...(hasOverhead ? [OVERHEAD_NOTE] : []), ...(lines.some(omitsTimeouts) ? [LONG_FAILURES_NOTE] : [])];
 }
 

@@ -5,22 +5,26 @@
  * `later` steps lost, and the writes `of_earlier_rows` that it destroyed. A count that is not exact is a lower bound.
  */
 import { capitalised, count, list } from '../../../lib/text.ts';
-import { hasLost, lostIn, reportedSuccesses } from '../../analysis/loads.ts';
+import { hasLost, lostIn, reportedSuccesses, withLoads } from '../../analysis/loads.ts';
 import type { LossCount, RowValues, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { describeUnreplicated } from '../../analysis/writes/loss-total.ts';
 import { lostText } from '../format.ts';
 import { describeRows, placeOf } from '../headline/by-row.ts';
-import { isOneOfRows, type LabelledLoad, whereClause } from './labels.ts';
+import { withMarks } from '../metric-text.ts';
+import { isOneOfRows, type LabelledLoad, labelledLoads, whereClause } from './labels.ts';
+import { marksInLoad } from './load-measurements.ts';
 
 /** A sentence lists at most this many faults or loads. The tables have all of them. */
 const MAX_LISTED = 5;
 
 /** Returns a clause like `40 of 40 acknowledged writes were lost, after "kill n1"`; null unless a write is known to be lost. */
-export function describeLosses({ lost_writes: losses }: RunResult): string | null {
+export function describeLosses(result: RunResult): string | null {
+  const { lost_writes: losses } = result;
   if (losses === undefined || losses.lost === 0) return null;
   const { acknowledged, lost, is_exact: isExact, after } = losses;
   // If all acknowledged writes are lost, no more can be, so even a lower bound is exact.
-  const number = lostText({ lost, is_exact: isExact || lost === acknowledged });
+  const isUnreliable = labelledLoads(withLoads(result)).some((load) => marksInLoad('lost', load).isUnreliable);
+  const number = withMarks(lostText({ lost, is_exact: isExact || lost === acknowledged }), { isUnreliable });
   const loss = `${number} of ${count(acknowledged, 'acknowledged write')} ${lost === 1 ? 'was' : 'were'} lost`;
   const faults = after.map((fault) => `"${fault}"`);
   return faults.length === 0 ? loss : `${loss}, after ${shortList(faults, 'more fault')}`;
@@ -72,9 +76,13 @@ function describeByLoad({ lost_writes: total }: RunResult, named: readonly Label
   const rows = named.map((load) => {
     const place = placeOf(load);
     const losses = comparableLosses(load);
-    if (!losses?.lost) return { place, text: losses?.is_exact ? 'none' : 'an unknown number' };
+    const marks = marksInLoad('lost', load);
+    if (!losses?.lost) return { place, text: withMarks(losses?.is_exact ? 'none' : 'an unknown number', marks) };
     // The lost writes can include those of the load's `warmup`, which its rows do not count.
-    return { place, text: `${lostText(losses)} of ${count(Math.max(losses.lost, reportedSuccesses(load.rows)), 'write')}` };
+    return {
+      place,
+      text: withMarks(`${lostText(losses)} of ${count(Math.max(losses.lost, reportedSuccesses(load.rows)), 'write')}`, marks),
+    };
   });
   // The other writes are those of steps such as `put`. Writes that a later row destroyed have their own sentence.
   const counted = all.flatMap(({ lastRow }) => [lostInAllSteps(lastRow), lastRow.lost_writes?.of_earlier_rows]);

@@ -6,6 +6,7 @@ import type { Outage } from '../../analysis/schemas/result-schema.ts';
 import { secondsText } from '../format.ts';
 import { type ColumnDefinition, type TitledTable, tableOf } from '../tables/table.ts';
 import { inStep, type LabelledLoad, labelColumns } from './labels.ts';
+import { marksInLoad } from './load-measurements.ts';
 
 const EVENTS_NOTE = 'An outage lists the events since the last acknowledged write was due.';
 const LONGEST_NOTE = 'Of several outages between the same two events, only the longest is shown.';
@@ -41,13 +42,18 @@ export function outageTable(loads: readonly LabelledLoad[]): TitledTable | null 
       ...loadColumn('lost', ({ lastRow }) => lostIn(lastRow)?.lost.toString() ?? null),
       bound: ({ load }) => lostBound(lostIn(load.lastRow)),
       isBrief: true,
+      isUnreliable: isMarked('lost'),
       isBad: ({ load, isFirst }) => isFirst && hasLost(load),
     },
-    { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, value: outageTimes },
+    { heading: 'no write acknowledged', wrapAt: 12, isBrief: true, isUnreliable: isMarked('gap'), value: outageTimes },
     ...(entries.some(alreadyDown) ? [down] : []),
     { heading: 'events', isWrapped: true, value: outageEvents },
   ];
   return { title: `Outages of writes${inStep(loads)}`, table: tableOf(columns, entries, [EVENTS_NOTE, LONGEST_NOTE]) };
+}
+
+function isMarked(metric: string): (entry: OutageEntry) => boolean {
+  return ({ load }) => marksInLoad(metric, load).isUnreliable === true;
 }
 
 /** Returns the nodes that were down both in the first phase of the outage and before it. */

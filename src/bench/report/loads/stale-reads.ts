@@ -11,7 +11,7 @@ import { type ConditionName, type Conditions, describeConditions, differingCondi
 import { readQuorumOf } from '../../analysis/followers/stale-reads.ts';
 import type { MetricValue } from '../../analysis/metrics/measurement.ts';
 import { plainValue } from '../../analysis/metrics/row-metric.ts';
-import { findRowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { findRowMetric, isAmong } from '../../analysis/metrics/row-metrics.ts';
 import { STALE_METRICS, STALE_SHARE, type StaleMetric } from '../../analysis/metrics/step-metrics.ts';
 import { termNamed } from '../../analysis/metrics/threshold.ts';
 import { injectedFaults, networkConditions } from '../../analysis/rows/row-conditions.ts';
@@ -106,14 +106,16 @@ export function staleBlocks(result: RunResult): Block[] {
   const charts = staleMetrics([...named.map(({ names }) => names[0]), 'share']).map((metric) => {
     // The loads of the run may have a chart of a metric with the same name.
     const prefix = result.sweeps.length > 0 && findRowMetric(metric.names[0]) ? 'stale-reads-' : '';
-    return comparisonChart(rows, metric, prefix + metric.names[0]);
+    const [step, ...others] = new Set(rows.map(({ measured }) => measured.step));
+    const place = result.sweeps.length > 0 && others.length === 0 ? ` in "${step}"` : '';
+    return comparisonChart(rows, metric, prefix + metric.names[0], place);
   });
   const table = isShownInFull(result) ? fullTable(first) : comparisonTable(rows, named);
   const title = named[0] === undefined ? TITLE : `${named[0].title} at followers`;
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
   const blocks = titledBlocks({
     title,
-    table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(rows)}.`, ...staleFailures(result)] },
+    table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(rows)}.`, ...(isShownInFull(result) ? staleFailures(result) : [])] },
   });
   return [...chartBlocks(...charts), ...blocks.map((block) => ({ ...block, isWhole: !isShownInFull(result) }))];
 }
@@ -130,9 +132,9 @@ function fullTable({ measured }: StaleRow): Table {
  * With several times of reading, each row is a curve over these times. With one time, each step and read quorum is a curve over its quorums,
  * unless only the read quorum varies.
  */
-function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: string): Chart | null {
+function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: string, place: string): Chart | null {
   const hasFailures = rows.some(({ measured }) => measured.failed || measured.points.some((point) => point.reads_failed));
-  const frame = { metric, cluster: chartNote(rows) + (hasFailures ? '; some writes or reads failed, as the table says' : '') };
+  const frame = { metric, place, cluster: chartNote(rows) + (hasFailures ? '; some writes or reads failed, as the table says' : '') };
   if (timesOf(rows).length > 1) {
     const curvePerRow = rows.map((row) => ({ reads: row.measured, label: rows.length > 1 ? loadLabel(row) : '' }));
     return staleCurvesChart(`${name}-vs-after`, curvePerRow, frame);
@@ -183,6 +185,17 @@ function readNodesText({ nodes }: StaleReads): string {
   return nodes === undefined ? 'followers' : list(nodes);
 }
 
+/** Returns the counts of the failed requests that occurred, and that the `shown` metrics lack. */
+function failureMetrics(rows: readonly StaleRow[], shown: readonly StaleMetric[]): StaleMetric[] {
+  const hasOccurred = (metric: StaleMetric): boolean => rows.some((row) => readPoint(metric, row, totalOf(row))?.value);
+  return staleMetrics(['failed', 'reads_failed']).filter((metric) => hasOccurred(metric) && !isAmong(metric, shown));
+}
+
+/** Returns the first point of a row, with the failed reads of all its points. */
+function totalOf({ measured: { points } }: StaleRow): StalePoint | undefined {
+  return points[0] && { ...points[0], reads_failed: points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0) };
+}
+
 /** Has a line for each row, and a column for each metric and time of reading. */
 function comparisonTable(rows: readonly StaleRow[], named: readonly StaleMetric[]): Table {
   const times = timesOf(rows);
@@ -199,7 +212,10 @@ function comparisonTable(rows: readonly StaleRow[], named: readonly StaleMetric[
       return times.length === 1 ? column : { ...column, heading: `${metrics.length > 1 ? `${metric.heading} ` : ''}${afterMs} ms` };
     }),
   );
+  const failures = failureMetrics(rows, metrics).map((metric) =>
+    shownColumn(metric, (row: StaleRow) => readPoint(metric, row, totalOf(row))),
+  );
   const note =
     times.length > 1 ? 'The times count from the acknowledgement.' : `Each read was due ${times[0] ?? 0} ms after the acknowledgement.`;
-  return tableOf([...labelColumns(rows), ...values], rows, [note]);
+  return tableOf([...labelColumns(rows), ...values, ...failures], rows, [note]);
 }

@@ -4,23 +4,33 @@ import { lagBound } from '../../analysis/followers/lag.ts';
 import type { Measurement } from '../../analysis/metrics/measurement.ts';
 import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
 import type { RowValues as Row } from '../../analysis/schemas/result-schema.ts';
+import { CAVEAT_MARK } from './table.ts';
 
+const LATE_CRASH = `${CAVEAT_MARK} The leader's fault in \`after\` took effect later than the longest delay, so it may have lost fewer writes: use longer delays.`;
 const UNSEEN_LAG = 'A lag of ≥0 ms means that no poll saw a lag. A follower may have lagged between two polls.';
 const MAX_LISTED = 3;
 
 /** Returns the notes on the column of a metric. */
-export function metricNotes({ names: [name] }: RowMetric, lines: readonly Measurement[]): string[] {
+export function metricNotes({ names: [name], heading, unit }: RowMetric, lines: readonly Measurement[]): string[] {
+  if (name === 'lost') return lines.some(({ doubts }) => doubts?.includes('late_crash')) ? [LATE_CRASH] : [];
   if (name === 'lag_max') return lines.some(({ lag }) => lag?.max_ms === 0 && lagBound(lag)) ? [UNSEEN_LAG] : [];
-  return name === 'rate' ? rampDownNotes(lines.flatMap(({ wholeRow }) => wholeRow ?? [])) : [];
+  return unit === 'per second'
+    ? rampDownNotes(
+        heading,
+        lines.flatMap(({ wholeRow }) => wholeRow ?? []),
+      )
+    : [];
 }
 
 /**
  * At the end of a load, fewer and fewer clients still wait for a response. If this *ramp-down* was most of the load, the rate is too low.
  */
-function rampDownNotes(rows: readonly Row[]): string[] {
+function rampDownNotes(heading: string, rows: readonly Row[]): string[] {
   const marked = rows.filter((row) => row.is_ramp_down);
   if (marked.length === 0) return [];
-  return [`writes/s is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`];
+  return [
+    `${CAVEAT_MARK} ${heading} is too low${rowsClause(marked, rows)}: the load mostly waited for its last responses, so make more writes.`,
+  ];
 }
 
 /** The analysis stores `batch_ci95_ms` in place of the usual interval if slow writes followed each other. */

@@ -47,7 +47,7 @@ export function hasManyFollowers({ loads }: Run): boolean {
   return loads.some(({ lastRow }) => followersOf(lastRow) > MAX_FOLLOWER_COLUMNS);
 }
 
-/** Returns null if the run has no load, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
+/** Returns null if the run has no load that was compared, or no follower. Unless `isByFollower`, a few columns sum up the followers. */
 export function parityTable(run: Run, isByFollower: boolean = !hasManyFollowers(run)): TitledTable | null {
   // A note that explains why fewer followers than the quorum can be in sync.
   const remarks = run.facts?.isComparedByPosition ? [] : fewerThanQuorumNotes(run.loads, labelColumn(run.loads).value);
@@ -63,10 +63,7 @@ export function briefParityTable(run: Run): TitledTable | null {
   const chosen = compared.length > MAX_BRIEF_LINES ? worstOfEachSweep(compared) : compared;
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
-  const leaderless = run.loads.filter((load) => load.ended_without_leader);
-  if (leaderless.length > 0) remarks.push(`Not compared, because the leader did not respond: ${list(leaderless.map(({ name }) => name))}.`);
-  // A table without loads would be null, and lose the remark. So it lists the loads without a leader if it has no others.
-  return tableOfLoads(run, shown.length > 0 ? shown : leaderless, { isByFollower: !hasManyFollowers(run), remarks });
+  return tableOfLoads(run, shown, { isByFollower: !hasManyFollowers(run), remarks });
 }
 
 /** Returns, of each sweep, the load with the fewest followers in sync at its last acknowledgement. */
@@ -85,10 +82,24 @@ function wasNotRead({ lastRow: { parity_method: method } }: Load): boolean {
   return method?.source === 'read' && method.read_after_ms === null && method.waited_ms === undefined;
 }
 
+/** Returns undefined if the followers were compared with the leader. Any other load has no line in the table. */
+function whyNotCompared(load: Load): string | undefined {
+  if (stayedDifferent(load)) return undefined;
+  if (load.ended_without_leader) return 'the leader did not respond';
+  return wasNotRead(load) ? 'a fault of the leader followed at once' : undefined;
+}
+
+/** Returns a sentence for each reason why loads were not compared. */
+export function notComparedNotes({ loads }: Run): string[] {
+  return [...Map.groupBy(loads, whyNotCompared)].flatMap(([reason, same]) => {
+    const names = same.length === loads.length ? '' : `: ${list(same.map(({ name }) => name))}`;
+    return reason === undefined ? [] : `Not compared, because ${reason}${names}.`;
+  });
+}
+
 function tableOfLoads(run: Run, all: readonly Load[], { isByFollower, remarks: given }: ParityLayout): TitledTable | null {
-  const { unread = [], loads = [] } = Object.groupBy(all, (load) => (wasNotRead(load) && !load.ended_without_leader ? 'unread' : 'loads'));
-  const notRead = `Not compared, because a fault of the leader followed at once: ${list(unread.map(({ name }) => name))}.`;
-  const remarks = unread.length === 0 ? given : [...given, notRead];
+  const loads = all.filter((load) => whyNotCompared(load) === undefined);
+  const remarks = [...given, ...notComparedNotes(run)];
   if (loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
   const isByPosition = run.facts?.isComparedByPosition ?? false;
   const acknowledged = loads.filter(hasAcknowledgedWrite);

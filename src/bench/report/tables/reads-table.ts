@@ -1,10 +1,10 @@
 /** The reads of all loads of a run: a line for each row and node. */
 
 import type { PeakLag } from '../../analysis/followers/lag.ts';
-import { type Measurement, NO_REQUESTS, readCounts } from '../../analysis/metrics/measurement.ts';
+import { marksOf } from '../../analysis/metrics/marks.ts';
+import { doubtsOf, type Measurement, NO_REQUESTS, readCounts } from '../../analysis/metrics/measurement.ts';
 import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isThinPercentile, LATENCY_PERCENTILES } from '../../analysis/rows/row-reliability.ts';
-import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, ReadResult, Row, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import { latencyCell } from '../format.ts';
@@ -28,15 +28,15 @@ const MACHINE_NOTE = 'All nodes share one machine, so reads per second do not sh
 const COLUMNS: readonly ReadsColumn[] = [
   { heading: 'node', isBrief: true, value: ({ node }) => node },
   { heading: 'reads', isNumber: true, value: ({ requests }) => `${requests}` },
-  { heading: 'failed', isNumber: true, isBrief: true, isBad: ({ fails }) => fails > 0, value: ({ fails }) => `${fails}` },
+  { ...metricColumn(rowMetric('reads_failed'), measurementOf), heading: 'failed', isBrief: true },
   {
     heading: 'mean',
     isNumber: true,
     isBrief: true,
     value: (entry) => latencyCell(entry.avg_latency_ms),
-    isUnreliable: ({ row }) => hasOnlyReads(row) && row.verdict !== 'ok',
+    isUnreliable: isLatencyUnreliable,
   },
-  { heading: 'median', isNumber: true, priority: 'lowest', value: (entry) => latencyCell(entry.median_latency_ms) },
+  { ...percentileColumn('median_latency_ms'), heading: 'median', priority: 'lowest' },
   { ...percentileColumn('p95_latency_ms'), priority: 'medium' },
   { ...percentileColumn('p99_latency_ms'), priority: 'lowest' },
   { ...percentileColumn('p999_latency_ms'), priority: 'lowest' },
@@ -62,7 +62,11 @@ export function readsTable(result: RunResult): TitledTable | null {
 }
 
 function measurementOf(entry: NodeReads): Measurement {
-  return { ...NO_REQUESTS, ...readCounts(entry), lag: entry.lag };
+  return { ...NO_REQUESTS, ...readCounts(entry), lag: entry.lag, doubts: doubtsOf(entry.row) };
+}
+
+function isLatencyUnreliable(entry: NodeReads): boolean {
+  return marksOf(rowMetric('reads_mean'), measurementOf(entry)).isUnreliable === true;
 }
 
 function readsByNode(row: Row): NodeReads[] {
@@ -80,7 +84,7 @@ function labelColumn(sweeps: readonly BenchResult[]): ReadsColumn {
 function percentileColumn(field: keyof typeof LATENCY_PERCENTILES): ReadsColumn {
   const rank = LATENCY_PERCENTILES[field];
   const isThin = ({ successes }: NodeReads): boolean => isThinPercentile(rank, successes);
-  return { heading: `p${rank}`, isNumber: true, isThin, value: (entry) => latencyCell(entry[field]) };
+  return { heading: `p${rank}`, isNumber: true, isThin, isUnreliable: isLatencyUnreliable, value: (entry) => latencyCell(entry[field]) };
 }
 
 function spreadsReadsOnOneMachine({ results, cluster }: BenchResult): boolean {

@@ -129,10 +129,17 @@ export function marksBlocks({ marks }: RunResult): Block[] {
 
 export function staleTable({ points }: StaleReads): Table {
   const percentage = (value: number | null | undefined) => (value === null || value === undefined ? null : numberText(value * 100));
+  const failed: ColumnDefinition<StalePoint> = {
+    heading: 'failed reads',
+    isNumber: true,
+    wrapAt: 6,
+    value: (row) => `${row.reads_failed}`,
+  };
   const columns: readonly ColumnDefinition<StalePoint>[] = [
     { heading: 'after the ack', unit: 'ms', isNumber: true, value: (row) => `${Number(row.after_ms.toPrecision(6))}` },
     { heading: 'sent', unit: 'ms', isNumber: true, priority: 'low', value: (row) => row.sent_ms },
     { heading: 'reads', isNumber: true, priority: 'high', value: (row) => `${row.reads}` },
+    ...(points.some((point) => point.reads_failed) ? [failed] : []),
     { heading: 'stale', isNumber: true, value: (row) => `${row.stale}` },
     { heading: 'share', unit: '%', isNumber: true, value: (row) => percentage(row.share) },
     { heading: '95 % from', unit: '%', isNumber: true, priority: 'medium', value: (row) => percentage(row.ci95?.[0]) },

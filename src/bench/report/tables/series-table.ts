@@ -8,8 +8,8 @@ import { list } from '../../../lib/text.ts';
 import { percent } from '../../../lib/units.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import { toMeasurement } from '../../analysis/metrics/measurement.ts';
-import { readMetric } from '../../analysis/metrics/row-metric.ts';
-import { rowMetric } from '../../analysis/metrics/row-metrics.ts';
+import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
+import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import type { PooledRow, PooledRuns } from '../../analysis/pool-runs.ts';
 import { halfInterval, hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -33,9 +33,6 @@ interface SeriesEntry {
 
 type SeriesColumn = ColumnDefinition<SeriesEntry>;
 
-/** The table takes only these metrics from the columns of a single run. */
-const POOLED = ['failed', 'lag_max', 'reads', 'reads_mean', 'reads_failed', 'reads_stale_share'].map(rowMetric);
-
 const LEGEND = 'Mean, lowest and highest are those of the mean latencies of the runs.';
 
 export function seriesTable(pooled: PooledRuns): TitledTable {
@@ -52,21 +49,23 @@ export function seriesTable(pooled: PooledRuns): TitledTable {
     ? { heading: 'quorum', isNumber: true, value: ({ line }) => `${line?.quorum}` }
     : { heading: 'row', value: ({ spread }) => spread.row };
   const hasWrites = !rows.every(hasOnlyReads);
-  const countColumns = plannedColumns(lines, ['reads']).flatMap(({ metric, priority = 'essential', isBrief = false }): SeriesColumn[] => {
-    if (metric === undefined || !POOLED.includes(metric)) return [];
-    const column = shownColumn(metric, ({ line }: SeriesEntry) => (line === undefined ? null : readMetric(metric, line)));
-    const intervals = metric === rowMetric('reads_stale_share') ? staleIntervalColumns(entries) : [];
-    return [{ ...column, unit: '', priority, isBrief, notes: metricNotes(metric, lines) }, ...intervals];
-  });
-  const readMean: SeriesColumn = {
-    heading: 'read mean',
-    isNumber: true,
-    value: ({ line }) => latencyCell(line?.wholeRow?.reads?.avg_latency_ms),
-  };
+  const countColumns = plannedColumns(lines, ['reads']).flatMap(
+    ({ metric, group, priority = 'essential', isBrief = false }): SeriesColumn[] => {
+      // Of the columns of a single run, a series has those of the failures and of the reads.
+      if (metric === undefined || !ROW_METRICS.includes(metric) || !(metric.isClientFailure || group === 'reads')) return [];
+      const intervals = metric === rowMetric('reads_stale_share') ? staleIntervalColumns(entries) : [];
+      return [{ ...pooledColumn(metric), unit: '', priority, isBrief, notes: metricNotes(metric, lines) }, ...intervals];
+    },
+  );
+  const readMean = { ...pooledColumn(rowMetric('reads_mean')), unit: '' };
   const columns = hasWrites ? [label, ...latencyColumns(entries), ...countColumns] : [label, readMean, ...countColumns];
-  const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...sweepNotes(sweeps)] : [];
+  const writeNotes = hasWrites ? [LEGEND, ...estimateNotes(results), ...sweepNotes(sweeps)] : sweepNotes(sweeps);
   const notes = [...leftOutNotes(pooled.rows), ...writeNotes, ...new Set(results.flatMap(readNotes))];
   return { title: titleWithWorkload('Latency in ms', sweeps), table: tableOf(columns, entries, notes) };
+}
+
+function pooledColumn(metric: RowMetric): SeriesColumn {
+  return shownColumn(metric, ({ line }: SeriesEntry) => (line === undefined ? null : readMetric(metric, line)));
 }
 
 function leftOutNotes(rows: readonly PooledRow[]): string[] {
@@ -89,9 +88,10 @@ function latencyColumns(entries: readonly SeriesEntry[]): SeriesColumn[] {
   const latency = (heading: string, msIn: (entry: SeriesEntry) => number | null | undefined): SeriesColumn => {
     return { heading, isNumber: true, isBrief: true, value: (entry) => latencyCell(msIn(entry)) };
   };
+  const { isUnreliable = () => false } = pooledColumn(rowMetric('mean'));
   const columns: SeriesColumn[] = [
     { heading: 'runs', isNumber: true, value: ({ spread }) => `${spread.runs}` },
-    { ...latency('mean', ({ spread }) => spread.mean_ms), isUnreliable: ({ spread }) => spread.inconclusive > 0 },
+    { ...latency('mean', ({ spread }) => spread.mean_ms), isUnreliable },
     latency('±95 %', ({ spread }) => halfInterval({ ci95_ms: spread.ci95_ms, avg_latency_ms: spread.mean_ms })),
     { ...latency('lowest', ({ spread }) => spread.lowest_ms), priority: 'medium', isBrief: false },
     { ...latency('highest', ({ spread }) => spread.highest_ms), priority: 'medium', isBrief: false },

@@ -53,8 +53,9 @@ export interface TableColumn {
 }
 
 export const THIN_MARK = '*';
-const THIN_NOTE = `${THIN_MARK} too few requests for this percentile, so it is the slowest one`;
-/** Marks a mean that cannot be trusted, in tables without a column for the verdict. */
+export const THIN_MEANING = 'too few requests for this percentile, so it is the slowest one';
+export const THIN_NOTE = `${THIN_MARK} ${THIN_MEANING}`;
+/** Marks a value that cannot be trusted. */
 export const CAVEAT_MARK = '?';
 const BOUND_NOTES = {
   lower: `${BOUND_MARKS.lower} marks what the run can prove; the true value may be greater.`,

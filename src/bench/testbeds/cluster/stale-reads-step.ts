@@ -73,9 +73,11 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     : (await cluster.client.trace(cluster.leader.url, statusBefore.head).catch(() => [])).map(toWriteTrace);
   await context.keep({ row: step.step, trace, staleReads: reads });
   if (signal.aborted) return null;
-  const points = stalePoints(step, reads, trace, isBeyondModel(context, settingsBefore));
-  const { facts } = settingsBefore;
+  const { facts, up, cut } = settingsBefore;
   const nodes = readNodes(cluster, step).map(({ id }) => id);
+  // The trace has a delay even for a message that never arrived.
+  const readsAwayFollower = nodes.some((id) => !up.has(id) || cut.includes(id));
+  const points = stalePoints(step, reads, trace, readsAwayFollower || isBeyondModel(context, settingsBefore));
   const measured = {
     name: step.step,
     step: step.scenarioStep,
@@ -89,7 +91,7 @@ export async function runStaleStep(context: StepContext, step: StaleStep): Promi
     points,
   };
   context.recorder.recordStaleReads(measured);
-  context.recorder.recordFindings(staleFindings(measured, reads, control.faults.unableToFollow));
+  context.recorder.recordFindings(staleFindings(measured));
   const [firstPoint] = points;
   // `share` is the fraction of the reads of a point that were stale.
   if (firstPoint?.share != null) return `${firstPoint.stale} of ${firstPoint.reads} reads after ${firstPoint.after_ms} ms were stale`;

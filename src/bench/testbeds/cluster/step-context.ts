@@ -85,11 +85,12 @@ async function attempt(context: StepContext, planned: Action, retryMs: Ms, began
   };
   const performed = await pollFor(() => control.perform(action), isFinal, { withinMs: retryMs, everyMs: POLL_MS });
   if (!isFinal(performed)) return { refusal: await explainRefusal(context, performed) };
-  const { detail, nodes, pairs, stoppedPrimary } = performed;
+  const { detail, nodes, pairs, stoppedPrimary, sinceStopMs } = performed;
   // The detail of a change of the quorum also names the previous quorum, as in `quorum 1 → 3`.
   const text = action.kind === 'quorum' ? detail : describeAction(action);
   const doneMs = nowMs();
-  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs }, doneMs);
+  const stoppedMs = sinceStopMs === undefined ? undefined : doneMs - sinceStopMs;
+  recorder.marks.add({ kind: action.kind, text, nodes, pairs, action, beganMs, stoppedMs }, doneMs);
   if (stoppedPrimary !== undefined) {
     // A promotion can stop the old primary of a database. That node is then down until a restart, so it is recorded like a kill.
     recorder.marks.add({ kind: 'kill', text: `${stoppedPrimary} stopped`, nodes: [stoppedPrimary], beganMs }, doneMs);

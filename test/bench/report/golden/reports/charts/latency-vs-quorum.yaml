@@ -2,7 +2,8 @@ alt: "Mean write latency against the write quorum. quorum 1: 84.7 ms ± 18.5 ms,
 title:
   text: The mean latency rises from 84.7 ms at quorum 1 to 217 ms at quorum 3
   subtitle:
-    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite
+    - 40 writes per quorum · 10 at a time · on 10 keys · 5 followers · delay 0-400 ms · sqlite ·
+    - "* or a square: too few requests for this percentile, so it is the slowest one"
 width: 600
 height: 320
 encoding:
@@ -42,8 +43,10 @@ layer:
       values:
         - x: 1
           y: 187.589
+          mark: "*"
         - x: 3
           y: 348.032
+          mark: "*"
     mark:
       type: line
       color: "#666666"
@@ -137,6 +140,25 @@ layer:
   - data:
       values:
         - x: 1
+          y: 187.589
+          mark: "*"
+          color: "#666666"
+        - x: 3
+          y: 348.032
+          mark: "*"
+          color: "#666666"
+    mark:
+      type: square
+      opacity: 1
+      size: 36
+    encoding:
+      color:
+        field: color
+        type: nominal
+        scale: null
+  - data:
+      values:
+        - x: 1
           y: 84.7323
           text: "84.7"
           dx: -35
@@ -175,7 +197,7 @@ layer:
           y: 348.032
     mark:
       type: text
-      text: p99 348
+      text: p99 348*
       align: left
       baseline: middle
       dx: 12
@@ -229,17 +251,3 @@ layer:
       dx: 12
       color: "#0072B2"
       fontWeight: bold
-  - data:
-      values: []
-    mark:
-      type: text
-      color: "#CC3311"
-      baseline: bottom
-      dx:
-        expr: datum.dx
-      dy: -5
-      fontWeight: bold
-    encoding:
-      text:
-        field: text
-        type: nominal

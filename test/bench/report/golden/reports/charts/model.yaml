@@ -188,17 +188,3 @@ layer:
       dx: 12
       color: "#0072B2"
       fontWeight: bold
-  - data:
-      values: []
-    mark:
-      type: text
-      color: "#CC3311"
-      baseline: bottom
-      dx:
-        expr: datum.dx
-      dy: -5
-      fontWeight: bold
-    encoding:
-      text:
-        field: text
-        type: nominal

@@ -58,8 +58,10 @@ concat:
           values:
             - x: 1
               y: 187.589
+              mark: "*"
             - x: 3
               y: 348.032
+              mark: "*"
         mark:
           type: line
           color: "#666666"
@@ -153,6 +155,25 @@ concat:
       - data:
           values:
             - x: 1
+              y: 187.589
+              mark: "*"
+              color: "#666666"
+            - x: 3
+              y: 348.032
+              mark: "*"
+              color: "#666666"
+        mark:
+          type: square
+          opacity: 1
+          size: 36
+        encoding:
+          color:
+            field: color
+            type: nominal
+            scale: null
+      - data:
+          values:
+            - x: 1
               y: 84.7323
               text: "84.7"
               dx: -35
@@ -191,7 +212,7 @@ concat:
               y: 348.399
         mark:
           type: text
-          text: p99 348
+          text: p99 348*
           align: left
           baseline: middle
           dx: 12
@@ -245,20 +266,6 @@ concat:
           dx: 12
           color: "#0072B2"
           fontWeight: bold
-      - data:
-          values: []
-        mark:
-          type: text
-          color: "#CC3311"
-          baseline: bottom
-          dx:
-            expr: datum.dx
-          dy: -5
-          fontWeight: bold
-        encoding:
-          text:
-            field: text
-            type: nominal
   - title:
       text: Distribution of the write latency
       fontSize: 13

@@ -1,8 +1,9 @@
-alt: "79 % of the reads at a follower miss the write right after its ack, and still 33 % after 200 ms. measured: 79 % at 0 ms, 33 % at 200 ms."
+alt: '79 % of the reads at a follower miss the write right after its ack, and still 33 % after 200 ms in "stale-1". measured: 79 % at 0 ms,
+  33 % at 200 ms.'
 title:
   text:
     - 79 % of the reads at a follower miss the write right after its ack, and still 33
-    - "% after 200 ms"
+    - '% after 200 ms in "stale-1"'
   subtitle:
     - quorum 1, 5 followers, delay 0-400 ms
     - "shaded: 95 % interval (Wilson) · model: from the delays that were drawn for these very writes"

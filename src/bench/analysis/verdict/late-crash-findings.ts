@@ -1,0 +1,43 @@
+/** An upper limit on lost writes proves nothing if the crash came too late to lose any (late-crash.ts). */
+import { formatMs } from '../../../lib/units.ts';
+import { lateCrashOf } from '../late-crash.ts';
+import type { Load, Run } from '../loads.ts';
+import { lookupOf } from '../metrics/metric.ts';
+import { storedEvidence } from '../metrics/row-metric.ts';
+import { ROW_METRICS } from '../metrics/row-metrics.ts';
+import { LOSS_TOTAL_METRICS } from '../metrics/step-metrics.ts';
+import { judge, type Lookup, parseThreshold, termNamed } from '../metrics/threshold.ts';
+import type { RunResult } from '../schemas/result-schema.ts';
+import { type Finding, findingAt, WHOLE_RUN, wholeStep } from './finding.ts';
+
+const METRICS = [...ROW_METRICS, ...LOSS_TOTAL_METRICS];
+
+export function lateCrashFindings(run: Run<Pick<RunResult, 'marks' | 'expectations' | 'lost_writes'>>): Finding[] {
+  return run.loads.flatMap((load) => {
+    const crash = lateCrashOf(load, run);
+    if (crash === undefined) return [];
+    const limit = run.expectations.find(({ step, threshold, is_met: isMet }) => {
+      const lookup = isMet ? lookupAt(step, load, run.lost_writes) : null;
+      return lookup !== null && limitsLosses(threshold, lookup);
+    });
+    if (limit === undefined) return [];
+    const cause = `"${crash.action}" took effect ${formatMs(crash.lateMs)} after the last response, later than the longest delay`;
+    return [findingAt(wholeStep(load.name), 'missed_fault', `${cause}, so ${limit.threshold} proves nothing: use longer delays`)];
+  });
+}
+
+/** Returns the values of a threshold's subject; null if that subject does not include the load. */
+function lookupAt(subject: string, load: Load, total: RunResult['lost_writes']): Lookup | null {
+  if (subject === WHOLE_RUN) return total === undefined ? null : lookupOf(LOSS_TOTAL_METRICS, total);
+  return subject === load.name || subject === load.lastRow.row ? lookupOf(ROW_METRICS, storedEvidence(load.lastRow, load)) : null;
+}
+
+/** Returns true if a greater count of lost writes could miss the threshold. */
+function limitsLosses(text: string, measured: Lookup): boolean {
+  const threshold = parseThreshold(text, METRICS);
+  const orMore: Lookup = (name, argument) => {
+    const value = measured(name, argument);
+    return termNamed(METRICS, name)?.covers === 'lost_writes' && typeof value === 'number' ? { atLeast: value } : value;
+  };
+  return threshold.ok && judge(threshold.value, measured).isMet && !judge(threshold.value, orMore).isMet;
+}
