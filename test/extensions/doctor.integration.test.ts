@@ -1,5 +1,5 @@
 import { onTestFinished } from 'vitest';
-import { imageNameOf, projectNameOf } from '../../src/cluster/drivers/compose/submission-projects.ts';
+import { imageNameOf, projectNameOf } from '../../src/extensions/programs/labs/compose/submission-projects.ts';
 import { cliFixture } from '../cli/fixture.ts';
 import { command } from '../support/datadriven/command.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';

@@ -19,7 +19,7 @@ import { type RowEvidence, withoutSuspension } from '../analysis/metrics/row-met
 import { namedRowMetrics, ROW_METRICS } from '../analysis/metrics/row-metrics.ts';
 import { PARITY_METRICS, STALE_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { judge, termsIn } from '../analysis/metrics/threshold.ts';
-import { counterfactual } from '../analysis/programs/counterfactual.ts';
+import { counterfactual } from '../analysis/quorums/counterfactual.ts';
 import { MIN_TIMEOUT_SHARE, QUORUM_TIMEOUT_SETTING, sufficientTimeoutMs } from '../analysis/quorums/quorum-timeout.ts';
 import { reliabilityOf } from '../analysis/rows/caveats.ts';
 import {

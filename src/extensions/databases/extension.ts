@@ -29,7 +29,7 @@ export const databases: Extension = {
       load: () => import('../../cli/commands/env.ts'),
     },
   },
-  benchMode: async () => (await import('../../cli/bench/database.ts')).DATABASE_MODE,
+  benchMode: async () => (await import('./existing/bench.ts')).DATABASE_MODE,
   runKind: async () => (await import('./existing/run-kind.ts')).DATABASE_RUN,
   doctorChecks: async () => (await import('./engines/doctor.ts')).checkEngines(),
 };

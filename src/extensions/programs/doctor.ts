@@ -1,6 +1,6 @@
 /** The check of `kvctl doctor` for submissions whose `kvctl check` was killed. Without Docker there are none. */
 import type { DoctorCheck } from '../../cluster/doctor.ts';
-import { abandonedProjects } from '../../cluster/drivers/compose/submission-projects.ts';
+import { abandonedProjects } from './labs/compose/submission-projects.ts';
 
 export async function checkSubmissions(home: string): Promise<DoctorCheck[]> {
   const projects = await abandonedProjects(home).catch(() => []);

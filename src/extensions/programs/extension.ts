@@ -12,14 +12,14 @@ export const programs: Extension = {
       feature: 'programs',
       cleansUp: true,
       hasNoCluster: true,
-      load: () => import('../../grader/command/check.ts'),
+      load: () => import('./grader/command/check.ts'),
     },
   },
   wrappers: {
     parity: () => import('./commands/parity.ts'),
     compare: () => import('./commands/compare.ts'),
   },
-  benchMode: async () => (await import('../../cli/bench/program.ts')).PROGRAM_MODE,
+  benchMode: async () => (await import('./commands/bench.ts')).PROGRAM_MODE,
   runKind: async () => (await import('./run-kind.ts')).PROGRAM_RUN,
   doctorChecks: async (home) => (await import('./doctor.ts')).checkSubmissions(home),
 };

@@ -1,7 +1,7 @@
 /** How the core checks and reports a run on a user's program. */
 import { z } from 'zod';
-import { programReport } from '../../bench/report/kinds/program.ts';
 import type { RunKind } from '../../bench/report/kinds/run-kind.ts';
+import { programReport } from './report/program-report.ts';
 import { labSchema } from './schema.ts';
 
 export const PROGRAM_RUN: RunKind = {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
 import { csvCells, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
-import { withoutTimes } from '../../../src/bench/testbeds/database/estimate.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
+import { withoutTimes } from '../../../src/extensions/databases/existing/testbed/estimate.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 

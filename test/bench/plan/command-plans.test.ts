@@ -12,13 +12,13 @@ import {
 } from '../../../src/bench/plan/command-plans.ts';
 import { executorOf, LAB_LOAD, type LoadOptions } from '../../../src/bench/plan/load.ts';
 import { type ClusterView, type DurabilityStep, rowsOf } from '../../../src/bench/plan/plan.ts';
-import { describeDatabase } from '../../../src/bench/testbeds/database/describe-plan.ts';
-import { planDatabase } from '../../../src/bench/testbeds/database/plan.ts';
-import { spaceProblem } from '../../../src/bench/testbeds/database/space.ts';
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { FaultKind } from '../../../src/cluster/model/action.ts';
 import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../../src/cluster/spec/spec.ts';
 import type { FoundDatabase } from '../../../src/databases/existing.ts';
+import { describeDatabase } from '../../../src/extensions/databases/existing/testbed/describe-plan.ts';
+import { planDatabase } from '../../../src/extensions/databases/existing/testbed/plan.ts';
+import { spaceProblem } from '../../../src/extensions/databases/existing/testbed/space.ts';
 import { parseDelays } from '../../../src/lib/delay-plan.ts';
 import { ok } from '../../../src/lib/result.ts';
 import { type Command, command } from '../../support/datadriven/command.ts';

@@ -2,8 +2,8 @@
 // summarises them as it does for real runs. `override` changes single figures for cases that are hard to simulate.
 
 import type { Conditions } from '../../../src/bench/analysis/conditions.ts';
-import { counterfactual } from '../../../src/bench/analysis/programs/counterfactual.ts';
 import { addSweepTradeoffs } from '../../../src/bench/analysis/quorums/add-tradeoffs.ts';
+import { counterfactual } from '../../../src/bench/analysis/quorums/counterfactual.ts';
 import { clusterConditions, downCondition, workloadConditions } from '../../../src/bench/analysis/rows/row-conditions.ts';
 import { overlappingQuorums } from '../../../src/bench/analysis/rows/row-reliability.ts';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { counterfactual } from '../../../src/bench/analysis/programs/counterfactual.ts';
+import { counterfactual } from '../../../src/bench/analysis/quorums/counterfactual.ts';
 import { replicationTimes, responseTime, type WriteTrace } from '../../../src/cluster/model/write-trace.ts';
 
 function write(storedMs: number | null, ...ackedMs: (number | null)[]): WriteTrace {

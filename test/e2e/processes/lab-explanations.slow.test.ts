@@ -35,7 +35,7 @@ async function runOn(home: Home, program: Program, words: readonly string[]): Pr
   ];
   const root = join(home.path, 'labs/mine');
   mkdirSync(root, { recursive: true });
-  copyFileSync(join(packageRoot, 'test/labs/testdata/server.mjs'), join(root, 'server.mjs'));
+  copyFileSync(join(packageRoot, 'test/extensions/programs/labs/testdata/server.mjs'), join(root, 'server.mjs'));
   writeFileSync(join(root, 'compose.yaml'), `services:\n${services.map((line) => `  ${line}\n`).join('')}`);
   await using docker = await DockerStandIn.start();
   return await finished(home.start(words, { env: { PATH: docker.path } }));

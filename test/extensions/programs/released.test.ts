@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { readMapping } from '../../../src/labs/api/mapping-file.ts';
+import { readMapping } from '../../../src/extensions/programs/labs/api/mapping-file.ts';
 
 const testdata = fileURLToPath(new URL('../../released/testdata', import.meta.url));
 

@@ -1,11 +1,11 @@
 /** How the core checks, pools and reports a run on an existing database. */
 import { z } from 'zod';
 import type { RunFacts, RunResult } from '../../../bench/analysis/schemas/result-schema.ts';
-import { estimatedQuorums } from '../../../bench/report/existing-database.ts';
-import { databaseReport } from '../../../bench/report/kinds/database.ts';
 import type { RunKind } from '../../../bench/report/kinds/run-kind.ts';
 import { violationFirst } from '../../../bench/report/report.ts';
 import { levelNameOf } from '../../../databases/traits.ts';
+import { databaseReport } from './report/database-report.ts';
+import { estimatedQuorums } from './report/existing-database.ts';
 import { databaseSchema } from './schema.ts';
 
 export const DATABASE_RUN: RunKind = {

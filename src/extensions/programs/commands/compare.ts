@@ -1,8 +1,9 @@
 /** `kvctl compare` for programs: measures the sides that are programs first, and explains the latencies and differences of each. */
-import { programsText } from '../../../bench/report/program/program.ts';
+
 import { type CompareOptions, compareSides, describe as describeCompare } from '../../../cli/commands/compare.ts';
 import type { Context } from '../../../cli/context.ts';
-import { runsOf } from '../../../cli/experiment/compare-programs.ts';
+import { programsText } from '../report/program.ts';
+import { runsOf } from './compare-programs.ts';
 
 export const describe = describeCompare;
 

@@ -2,13 +2,13 @@
 import type { Command } from 'commander';
 import { describe as describeParity, exitCodeOf, type ParityOptions, run as runForCluster } from '../../../cli/commands/parity.ts';
 import type { Context } from '../../../cli/context.ts';
-import { collectPeers } from '../../../cli/options/external-servers.ts';
 import { path, usage } from '../../../cli/options/parsers.ts';
-import { type Program, type ProgramOptions, programOf } from '../../../cli/options/program.ts';
 import { renderParity } from '../../../cli/views/replicas.ts';
 import { DEFAULT_SEED } from '../../../cluster/spec/spec.ts';
 import { requireFeature } from '../../../io/host/features.ts';
 import { EXIT } from '../../../lib/errors.ts';
+import { collectPeers } from '../options/external-servers.ts';
+import { type Program, type ProgramOptions, programOf } from '../options/program.ts';
 
 type Options = ParityOptions & Pick<ProgramOptions, 'follower' | 'mapping' | 'trust'>;
 
@@ -31,7 +31,7 @@ async function runForProgram(context: Context, { wait, full, ...options }: Optio
   if (wait !== undefined || full !== undefined)
     throw usage(`--${wait === undefined ? 'full' : 'wait'}: expected none with a program of your own, which is always compared to the end`);
   // It loads the benchmark, the reports and the sandbox.
-  const { compareProgram } = await import('../../../cli/experiment/parity-program.ts');
+  const { compareProgram } = await import('./parity-program.ts');
   const { rows, whyNotChecked, run: runFields, settings, explanation } = await compareProgram(context, program, options, DEFAULT_SEED);
   const { out } = context;
   // The table of reasons would show versions that kvctl has assigned and the program does not know. `explanation` replaces it.
