@@ -8,7 +8,8 @@
 // A part with a row of its own follows only that row, and may also import from its own module only what the row names.
 //
 // `INTERFACES` limits which files of a module the other modules may import. The README.md of a module gives the order of its directories.
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
+import { posix, sep } from 'node:path';
 
 /** @type {Record<string, string[]>} */
 const TABLE = {
@@ -67,11 +68,8 @@ const TABLE = {
     'io',
     'lib',
   ],
-  labs: ['cluster', 'store', 'io', 'lib'],
-  bench: ['labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
-  cli: ['bench', 'labs', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
-  'grader/inference': ['bench/stats', 'bench/analysis', 'labs:types', 'lib'],
-  grader: ['cli', 'bench', 'labs', 'cluster', 'store', 'io', 'lib'],
+  bench: ['cluster', 'databases', 'store', 'history', 'io', 'lib'],
+  cli: ['bench', 'cluster', 'databases', 'store', 'history', 'io', 'lib'],
   'pages/browser': [
     'databases/traits.ts',
     'bench/stats',
@@ -84,7 +82,16 @@ const TABLE = {
   ],
   pages: ['cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
   'extensions/pages': ['pages', 'cli', 'bench', 'cluster', 'databases/traits.ts', 'store', 'io', 'lib'],
-  'extensions/programs': ['grader', 'cli', 'bench', 'cluster', 'store', 'io', 'lib'],
+  'extensions/programs/labs': ['cluster', 'store', 'io', 'lib'],
+  'extensions/programs/analysis': ['extensions/programs:types', 'bench/stats', 'bench/analysis', 'store/api', 'lib'],
+  'extensions/programs/grader/inference': [
+    'bench/stats',
+    'bench/analysis',
+    'extensions/programs/analysis',
+    'extensions/programs/labs:types',
+    'lib',
+  ],
+  'extensions/programs': ['cli', 'bench', 'cluster', 'store', 'io', 'lib'],
   'extensions/databases': ['cli', 'bench', 'cluster', 'databases', 'store', 'io', 'lib'],
 };
 
@@ -163,7 +170,7 @@ const INTERFACES = {
     'drivers/compose/user-project.ts',
     'drivers/compose/list-containers.ts',
     'drivers/compose/docker.ts',
-    'drivers/compose/submission-projects.ts',
+    'drivers/compose/remove-project.ts',
     'inspect/',
     'parity/check-parity.ts',
     'parity/first-reading.ts',
@@ -189,7 +196,7 @@ const INTERFACES = {
     'faults/node-control.ts',
     'faults/process-faults.ts',
   ],
-  labs: [
+  'extensions/programs/labs': [
     'control.ts',
     'grading-error.ts',
     'lab.ts',
@@ -199,6 +206,7 @@ const INTERFACES = {
     'api/',
     'compose/services.ts',
     'compose/settings.ts',
+    'compose/submission-projects.ts',
     'submission/confirm-settings.ts',
     'submission/discover-api.ts',
     'submission/draft.ts',
@@ -231,12 +239,9 @@ const INTERFACES = {
     'testbeds/cluster/benchmark-keys.ts',
     'testbeds/cluster/open-cluster.ts',
     'testbeds/cluster/testbed.ts',
-    'testbeds/database/describe-plan.ts',
-    'testbeds/database/plan.ts',
-    'testbeds/database/space.ts',
-    'testbeds/database/testbed.ts',
-    'testbeds/database/threshold-subjects.ts',
-    'testbeds/program/',
+    'execute/recorder.ts',
+    'testbeds/cluster/machine-load.ts',
+    'workload/load-generator.ts',
   ],
   cli: [
     'command-list.ts',
@@ -249,11 +254,21 @@ const INTERFACES = {
     'select-cluster.ts',
     'target.ts',
     'output/output.ts',
-    'options/external-servers.ts',
     'options/failover.ts',
     'options/parsers.ts',
+    'bench/mode.ts',
+    'bench/options.ts',
+    'commands/compare.ts',
+    'commands/parity.ts',
+    'experiment/new-run.ts',
+    'experiment/repeat-runs.ts',
+    'experiment/run-and-print.ts',
+    'experiment/run-context.ts',
+    'options/fail-on.ts',
+    'options/zones.ts',
+    'views/plan.ts',
+    'views/replicas.ts',
   ],
-  grader: ['command/check.ts'],
   pages: ['dashboard/command.ts', 'playground-command.ts'],
 };
 
@@ -333,12 +348,13 @@ function interfaceRule(name) {
 }
 
 /**
- * Returns the rules for the order of a module's directories, if its README states one.
- * @param {string} name
+ * Returns the rules for the order of the directories beside a README, if it states one.
+ * @param {string} file
  * @returns {import('dependency-cruiser').IForbiddenRuleType[]}
  */
-function layerRules(name) {
-  const readme = `src/${name}/README.md`;
+function layerRules(file) {
+  const readme = file.replaceAll(sep, '/');
+  const name = posix.relative('src', posix.dirname(readme));
   const text = readFileSync(new URL(readme, import.meta.url), 'utf8');
   if (!text.includes('Each directory imports values only from those above it.')) return [];
   const layers = [...text.matchAll(/^\| `([^`]+\/)`/gm)].map(([, directory]) => `^src/${name}/${directory}`);
@@ -355,8 +371,8 @@ function layerRules(name) {
 export default {
   forbidden: [
     ...Object.keys(TABLE).flatMap(rulesOf),
-    ...coreModules.map(interfaceRule),
-    ...modules.flatMap(layerRules),
+    ...[...new Set([...coreModules, ...Object.keys(INTERFACES)])].map(interfaceRule),
+    ...globSync('src/**/README.md', { cwd: import.meta.dirname }).flatMap(layerRules),
     {
       name: 'a-module-without-a-row',
       comment: 'Every directory of src/ needs a row in the table of .dependency-cruiser.mjs',

@@ -14,7 +14,7 @@ import { requireOrSkip } from '../../../../../support/require.ts';
 import { WHOLE } from '../../../grader/grade.ts';
 import { leftByCheck } from '../../../left-by-check.ts';
 
-const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mjs');
+const SERVER = join(packageRoot, 'test/extensions/programs/labs/testdata/server.mjs');
 /** In the command of a build that fails. */
 const MARK = randomUUID();
 const missing = whyNoDocker();

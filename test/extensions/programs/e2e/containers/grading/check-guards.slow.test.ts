@@ -15,7 +15,7 @@ import { onDisk, requireNamespaces } from '../../../../../support/other-machine.
 import { requireOrSkip } from '../../../../../support/require.ts';
 import { leftByCheck } from '../../../left-by-check.ts';
 
-const SERVER = join(packageRoot, 'test', 'labs', 'testdata', 'server.mjs');
+const SERVER = join(packageRoot, 'test/extensions/programs/labs/testdata/server.mjs');
 const SERVICES = ['leader', 'f1'];
 const missing = whyNoDocker();
 const home = new Home();
