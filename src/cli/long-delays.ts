@@ -8,11 +8,11 @@ import { readSettings } from '../cluster/inspect/read-settings.ts';
 import { clusterStatus } from '../cluster/inspect/status.ts';
 import { reachableFollowers } from '../cluster/model/diagnosis.ts';
 import { delayInForce, type SettingsInForce } from '../cluster/model/settings-in-force.ts';
-import { traitsOf } from '../databases/traits.ts';
 import { parseDistribution } from '../lib/distribution.ts';
 import { KvctlError } from '../lib/errors.ts';
 import type { Ms } from '../lib/units.ts';
 import type { StoreName } from '../store/api/store.ts';
+import { traitsOf } from '../traits/traits.ts';
 import type { Context } from './context.ts';
 
 /** The options of a single write, which replace the cluster's settings. */

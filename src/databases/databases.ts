@@ -1,5 +1,5 @@
 import type { EngineName } from '../store/api/store.ts';
-import type { Address } from './address.ts';
+import type { Address } from '../traits/address.ts';
 import type { ExternalDatabase } from './existing.ts';
 import type { DatabaseModule } from './module.ts';
 import * as modules from './modules.ts';

@@ -5,10 +5,12 @@
  *
  * A write that waits for its replicas keeps its connection busy, so each request has a separate one (connections.ts).
  */
+
 import type { Advice } from '../lib/next-step.ts';
 import { parseJson } from '../lib/text.ts';
 import type { Ms } from '../lib/units.ts';
 import { formatVersion, type Version } from '../store/core/version.ts';
+import type { SettingDrift } from '../traits/setting-drift.ts';
 import type { SnapshotReader } from './snapshot.ts';
 
 /** The server takes no writes because it does not lead, no requests because it starts or ends, or no more connections or requests. */
@@ -229,17 +231,6 @@ export interface ReadOptions {
   readonly isLocal?: boolean;
   /** See `EngineWrite`. */
   readonly isOwnOnly?: boolean;
-}
-
-/** A setting of a server that differs from what kvctl has set. */
-export interface SettingDrift {
-  readonly name: string;
-  readonly value: string;
-  readonly expected: string;
-  /** How many of the copies that a write has waited for may be missing because of it. */
-  readonly missingCopies: number;
-  /** The statements that restore it, separated by semicolons; null if setting the quorum again does. */
-  readonly restore: string | null;
 }
 
 export interface SettingsReading {

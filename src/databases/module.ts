@@ -1,5 +1,5 @@
 /** The code of a database. descriptors.ts has its data. */
-import type { Address } from './address.ts';
+import type { Address } from '../traits/address.ts';
 import type { ApplicationAccess } from './application.ts';
 import type { Engine, EngineOptions } from './engine.ts';
 import type { ExternalDatabase } from './existing.ts';

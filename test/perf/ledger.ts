@@ -5,7 +5,7 @@
 import { type LedgerWrite, StepTally, type Version } from '../../src/bench/analysis/writes/entry.ts';
 import { WriteLedger } from '../../src/bench/analysis/writes/ledger.ts';
 import { earlierWrites, readableWrites } from '../../src/bench/analysis/writes/readable-writes.ts';
-import { traitsOf } from '../../src/databases/traits.ts';
+import { traitsOf } from '../../src/traits/traits.ts';
 import { median } from './cluster.ts';
 
 const KEYS = 500;

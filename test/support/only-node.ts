@@ -9,7 +9,7 @@ import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterAll, afterEach } from 'vitest';
-import { DESCRIPTORS } from '../../src/databases/traits.ts';
+import { DESCRIPTORS } from '../../src/traits/traits.ts';
 import { isWindows } from './windows.ts';
 
 const SERVERS = Object.values(DESCRIPTORS).map(({ program }) => program);

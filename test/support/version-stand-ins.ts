@@ -2,7 +2,7 @@
 import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { DESCRIPTORS } from '../../src/databases/traits.ts';
+import { DESCRIPTORS } from '../../src/traits/traits.ts';
 
 /** Returns a directory for PATH, in which each server has the oldest version that kvctl accepts. */
 export function versionStandIns(): string {

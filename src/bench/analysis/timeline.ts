@@ -9,11 +9,11 @@
  * A timeline uses only what a run folder has, so a run that was killed gets one too. It records what followed what, and no cause.
  */
 import { hasEffect, isFault, type MarkKind, TRAITS } from '../../cluster/model/action.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { listDelays, recordedDelays } from '../../lib/delay-plan.ts';
 import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import { latencyOf, type Sample } from '../../store/client/sample.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import { observedLockWait } from '../stats/row-locks.ts';
 import { mean, meanInterval95, summarise } from '../stats/statistics.ts';

@@ -8,10 +8,10 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
 import type { Ms } from '../../lib/units.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Conditions } from '../analysis/conditions.ts';
 import { type DurabilityTrial, durabilityOf, PROMOTION_MODES } from '../analysis/durability.ts';
 import { doubtsAbout, isMetWhenFaster, lookupOf, type Metric } from '../analysis/metrics/metric.ts';

@@ -16,13 +16,13 @@ import {
   specDelays,
   specFailoverMs,
 } from '../../cluster/spec/spec.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type DelayPlan, delaysOf, formatDelays } from '../../lib/delay-plan.ts';
 import { Prng } from '../../lib/prng.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, listItems, plainTyped } from '../../lib/text.ts';
 import { formatMs, percent } from '../../lib/units.ts';
 import { describeStore, isEngine, type StoreName } from '../../store/api/store.ts';
+import { quorumLimit, traitsOf } from '../../traits/traits.ts';
 import { expectedLoss, PROMOTION_MODES } from '../analysis/durability.ts';
 import { expectedKth } from '../stats/order-statistic.ts';
 import type { ClientLoad } from '../testbeds/cluster/chaos-clients.ts';

@@ -2,8 +2,9 @@
  * Warns if a database that kvctl starts will refuse connections. Each client of a load has its own connection to the database. The gateway
  * needs some too, and with some databases so does each replica.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { MEASURED_STORES, type MeasuredStore } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { connectionsOf } from './load.ts';
 import { type ExperimentPlan, followerCount, type MeasureStep, rowsOf } from './plan.ts';
 

@@ -6,9 +6,9 @@
  * the keys before each row, so that the reads find values of that row's size. rehearsal.ts plans a second part of the warm-up.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { traitsOfStep } from '../analysis/step-kinds.ts';
 import { LAB_LOAD, type LoadOptions } from './load.ts';
 import {

@@ -1,6 +1,7 @@
 /** Explains how the values of a report were measured and computed. Every report has this list below its results. */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { count } from '../../lib/text.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { BenchResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { STALL_MS } from '../analysis/write-outage.ts';
 import type { Terms } from './document.ts';

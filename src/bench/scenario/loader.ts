@@ -7,11 +7,11 @@
 
 import type { z } from 'zod';
 import { explainRefusedSettings } from '../../cluster/spec/spec.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { expectedBy, formatPath, type Path, type YamlSource } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { list, shortened } from '../../lib/text.ts';
 import { ENGINES } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';

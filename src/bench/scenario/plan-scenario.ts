@@ -9,12 +9,12 @@
 
 import type { Action } from '../../cluster/model/action.ts';
 import { type ClusterSpec, DEFAULT_QUORUM } from '../../cluster/spec/spec.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { Path } from '../../io/yaml.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { count, visible } from '../../lib/text.ts';
 import { formatMs, type Ms } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { quorumLimit, traitsOf } from '../../traits/traits.ts';
 import { WAIT_METRICS } from '../analysis/metrics/step-metrics.ts';
 import { parseThresholdWithUnits } from '../analysis/metrics/threshold-units.ts';
 import { AT_LEADER } from '../analysis/schemas/sweep-schema.ts';

@@ -1,7 +1,8 @@
 /** Expands the parameters of a sweep into its tables and their rows. */
-import { traitsOf } from '../../databases/traits.ts';
+
 import type { Path } from '../../io/yaml.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { SweptValues } from '../plan/plan.ts';
 import { defaultQuorumsOf } from '../plan/planner.ts';
 import { MAX_STEPS, type SweepParameter } from './schema.ts';

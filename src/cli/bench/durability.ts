@@ -2,7 +2,7 @@
 import { describeDurability, planDurability } from '../../bench/plan/command-plans.ts';
 import { temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { parseTemporarySpec } from '../../cluster/spec/spec.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { type ExperimentOptions, runAndPrint } from '../experiment/run-and-print.ts';
 import { orUsage, usage } from '../options/parsers.ts';

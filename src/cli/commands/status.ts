@@ -25,7 +25,6 @@ import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
 import { DEFAULT_DELAY } from '../../cluster/spec/spec.ts';
 import { ON_OTHER_ENGINE } from '../../cluster/state/observe.ts';
-import { quorumCaveat } from '../../databases/traits.ts';
 import { thisMachine } from '../../io/process.ts';
 import { sleep } from '../../io/wait.ts';
 import { decodePlans, encodePlans } from '../../lib/next-step.ts';
@@ -33,6 +32,7 @@ import { formatAdvice, formatPlans, listPlans } from '../../lib/next-step-text.t
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
+import { quorumCaveat } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { nodeStatesHelp } from '../node-states.ts';
 import { examples, usage } from '../options/parsers.ts';

@@ -27,13 +27,13 @@ import {
 } from '../../cluster/spec/spec.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, isStateLost, readState } from '../../cluster/state/state-file.ts';
-import { quorumCaveat, quorumLimit, traitsOf } from '../../databases/traits.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { encodePlans } from '../../lib/next-step.ts';
 import { commandsOf } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import { count, list } from '../../lib/text.ts';
 import { formatMs } from '../../lib/units.ts';
+import { quorumCaveat, quorumLimit, traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { longDelayIn, longDelayWarning } from '../long-delays.ts';
 import { addClusterOptions, type ClusterOptions, overriddenSettingWarnings, specInputOf } from '../options/cluster.ts';

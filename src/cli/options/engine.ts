@@ -1,9 +1,9 @@
 /** The option `--engine`, which chooses what keeps a cluster's data: kvctl's own nodes, with `--store` beside it, or a real database. */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import { listItems } from '../../lib/text.ts';
 import { ENGINES, isEngine, type StoreName } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { usage } from './parsers.ts';
 
 export const ENGINE_CHOICES = ['kvctl', ...ENGINES] as const;

@@ -1,7 +1,7 @@
 /** The warnings of `exec` and `env` that an application may not reach the server that its developer expects. None contains a URL. */
 import { accessOf } from '../../cluster/admin/application.ts';
 import type { ClusterState } from '../../cluster/state/cluster-state.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 
 export interface ApplicationRun {
   /** The program of `exec` with its arguments; empty for `env`. */

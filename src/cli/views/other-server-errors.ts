@@ -1,11 +1,11 @@
 /** The messages of `exec` and `env` about another server than the cluster. A value may have a password, so they name only variables. */
 import { PART_VARIABLES } from '../../cluster/admin/application.ts';
 import type { AddressSurvey, IgnoredReason, VariablePlace } from '../../cluster/admin/other-addresses.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 
 type ClusterAssignments = AddressSurvey['assignments'];
 

@@ -4,9 +4,9 @@ import type { ParityReason } from '../../cluster/model/parity-schema.ts';
 import { hasCaughtUp, isUnread } from '../../cluster/model/replica-diff.ts';
 import type { ParityAtVersion } from '../../cluster/parity/check-parity.ts';
 import type { LogParityRow } from '../../cluster/parity/log-parity.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 
 /** Number of keys per node in the table. The JSON document has more. */

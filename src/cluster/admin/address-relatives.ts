@@ -2,8 +2,9 @@
  * Relates the variables of a project to each other, for one database: which of them are about this database, and which port and login go
  * with a host. Only names, ports and drivers show this, so every answer is a guess.
  */
-import { DESCRIPTORS } from '../../databases/traits.ts';
+
 import { ENGINES, type EngineName } from '../../store/api/store.ts';
+import { DESCRIPTORS } from '../../traits/traits.ts';
 import { GENERIC_WORDS, isRoleWord, type Meaning, type VariableName } from './address-names.ts';
 import { accessOf } from './application.ts';
 

@@ -1,6 +1,7 @@
 /** Reads what the value of a variable says about a server: a URL, a driver's connection string, or a host. */
-import { DESCRIPTORS } from '../../databases/traits.ts';
+
 import type { EngineName } from '../../store/api/store.ts';
+import { DESCRIPTORS } from '../../traits/traits.ts';
 import { accessOf } from './application.ts';
 
 export interface HostAndPort {

@@ -11,13 +11,13 @@ import {
   type Endpoint,
 } from '../../databases/application.ts';
 import { DATABASES } from '../../databases/databases.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_LOG_WAIT_MS } from '../../store/api/query.ts';
 import { isEngine, type StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';

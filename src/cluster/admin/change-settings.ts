@@ -7,11 +7,11 @@
  * Both are refused while a benchmark uses the cluster. After it was killed, they replace what its backup would restore (backup-store.ts).
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../lib/errors.ts';
 import type { NetworkRequest, NetworkResponse, NodeStatus, PromoteRequest, PromoteResponse } from '../../store/api/api.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { accessTo, type Cluster, reloadCluster } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { tableOf, withTable } from '../spec/network-table.ts';

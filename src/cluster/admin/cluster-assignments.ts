@@ -2,8 +2,9 @@
  * Chooses the assignments that point a project's variables to the cluster. Their values are text for a POSIX shell, within double quotes.
  * They refer to kvctl's variables, and contain nothing of the project's values except the scheme of a URL.
  */
-import { DESCRIPTORS } from '../../databases/traits.ts';
+
 import type { EngineName } from '../../store/api/store.ts';
+import { DESCRIPTORS } from '../../traits/traits.ts';
 import { isForReplica, LOGIN_PARTS, siblingName } from './address-names.ts';
 import type { Address, Host } from './address-variables.ts';
 import { accessOf, PART_VARIABLES } from './application.ts';

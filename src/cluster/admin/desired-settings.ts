@@ -4,11 +4,12 @@
  * A setting is recorded before it is sent. If the call fails because the node is down, the node gets the setting when it returns. The
  * table of the network is that of the experiment, and no file records it.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { assert } from '../../lib/assert.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Action, NetworkChange } from '../model/action.ts';
 import { rowOf } from '../spec/network-table.ts';
 import {

@@ -8,7 +8,7 @@
  * Invariant: the backup stays until a majority has stored the user's quorum, and lists each quorum of the benchmark that a next leader may
  * still have.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisProcess } from '../../io/process.ts';
 import { until } from '../../io/wait.ts';
@@ -16,6 +16,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { type Cluster, optionOf, storeOf } from '../inspect/cluster-ref.ts';
 import { rethrowWithHint } from '../inspect/liveness.ts';
 import { linkDifferences, type NetworkTable, tableOf, withNetworkInForce } from '../spec/network-table.ts';

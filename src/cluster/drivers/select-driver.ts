@@ -3,8 +3,8 @@
  * should start quickly: for processes, the state file and the system are enough.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { requireFeature } from '../../io/host/features.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { type ObservedNode, observe } from '../state/observe.ts';

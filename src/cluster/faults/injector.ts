@@ -5,7 +5,6 @@
  * The *desired settings* are the quorum, the network and the faults that the experiment has asked for so far (admin/desired-settings.ts).
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { retryUntilSuccess, until } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -16,6 +15,7 @@ import type { Ms } from '../../lib/units.ts';
 import { MAX_PROMOTION_MS, type PromoteRequest } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { ControlledCluster } from '../admin/controlled-cluster.ts';
 import type { DesiredSettings } from '../admin/desired-settings.ts';
 import { type LeaderTracker, PROMOTION_TIMEOUT_MS } from '../admin/leader-tracker.ts';

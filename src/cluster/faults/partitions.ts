@@ -8,10 +8,10 @@
  * To *open* a link is to end its cut.
  */
 
-import { NO_ONE_WAY_CUT, traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { NO_ONE_WAY_CUT, traitsOf } from '../../traits/traits.ts';
 import { ownStateOf } from '../admin/backup-store.ts';
 import { sendRemoteCuts } from '../admin/remote-network.ts';
 import { updateNetwork } from '../admin/update-network.ts';

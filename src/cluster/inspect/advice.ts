@@ -12,8 +12,6 @@
  * In a state file, `born_at` is null until the cluster has been ready once.
  */
 
-import { adviceWhenFull, FULL } from '../../databases/full.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { pollFor } from '../../io/wait.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
@@ -22,6 +20,8 @@ import { formatPlans } from '../../lib/next-step-text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { parseVersion } from '../../store/core/version.ts';
+import { adviceWhenFull, FULL } from '../../traits/full.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { SeenNode } from '../model/diagnosis.ts';
 import {
   type Availability,

@@ -10,7 +10,6 @@
  * 3. the address that the nodes use among themselves.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { type CommandsFor, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
@@ -19,6 +18,7 @@ import { protocolOf } from '../../store/api/protocol.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
 import { DEFAULT_TIMEOUT_MS, KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { UserProject } from '../drivers/compose/user-project.ts';
 import { stateName } from '../model/diagnosis.ts';
 import { nameOption } from '../spec/names.ts';

@@ -8,13 +8,13 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
 import { commandLine, suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { HardStateFile } from '../../store/node/store/hard-state.ts';
 import { DATA_FILE } from '../../store/node/store/sqlite-format.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { plansForLeader } from './advice.ts';
 import { type Cluster, commandsFor, optionOf, responseTimeoutOf, storeOf } from './cluster-ref.ts';
 import { findLeader } from './leader.ts';

@@ -6,7 +6,6 @@
  * causes no delay.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { type PollOptions, pollFor } from '../../io/wait.ts';
 import type { KvctlError } from '../../lib/errors.ts';
 import { majorityOf, promotionOf } from '../../lib/majority.ts';
@@ -15,6 +14,7 @@ import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { compareVersions, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 
 export interface StatusQuery {

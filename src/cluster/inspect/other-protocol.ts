@@ -1,8 +1,9 @@
 /** Tells the user that a running cluster has another protocol than this kvctl, and how to upgrade it. */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { PROTOCOL } from '../../store/api/protocol.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { type Cluster, optionOf, storeOf } from './cluster-ref.ts';
 
 /**

@@ -6,9 +6,9 @@
  */
 
 import { dirname } from 'node:path';
-import { traitsOf } from '../../databases/traits.ts';
 import { isThisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { findDataHolder } from '../state/lock.ts';

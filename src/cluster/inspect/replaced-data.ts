@@ -6,7 +6,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { bytesIn, listCopies } from '../../databases/replaced-data.ts';
-import { traitsOf } from '../../databases/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { clusterPaths } from '../state/paths.ts';
 import type { Cluster } from './cluster-ref.ts';
 

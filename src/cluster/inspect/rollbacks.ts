@@ -4,12 +4,13 @@
  *
  * A rollback is *unseen* until `kvctl list --rolled-back` has shown it.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { pollFor } from '../../io/wait.ts';
 import { commandLine } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './cluster-ref.ts';
 import { askNodes, leaderOf } from './leader-rules.ts';
 import { inspectNodes } from './node-reports.ts';

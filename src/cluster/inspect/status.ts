@@ -5,8 +5,6 @@
  * Nothing here changes a cluster, takes a lock or sends a signal, and every request has a timeout.
  */
 
-import { isDataSetting } from '../../databases/data-settings.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import type { DamageReport } from '../../store/api/damage.ts';
@@ -14,6 +12,8 @@ import { knownLagMs } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { writesBetween } from '../../store/core/progress.ts';
 import { maxVersion, parseVersion, ZERO } from '../../store/core/version.ts';
+import { isDataSetting } from '../../traits/data-settings.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { NodeFailure } from '../drivers/log-files.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { conditionOf, type NodeCondition } from '../model/diagnosis.ts';

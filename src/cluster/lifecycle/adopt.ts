@@ -8,8 +8,8 @@
 
 import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
-import { traitsOf } from '../../databases/traits.ts';
 import { thisMachine } from '../../io/process.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { busyPorts, choosePorts, portTaken } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';

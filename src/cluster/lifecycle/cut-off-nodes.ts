@@ -5,7 +5,7 @@
  * `restart all` must not fail because of one such follower. So a start accepts a cut if it has started the processes at both ends, or
  * completes their start, as `restart` does after a `restart n1` that lacked a majority. The field `starting` of the state file lists them.
  */
-import { traitsOf } from '../../databases/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { type ClusterState, GATEWAY } from '../state/cluster-state.ts';
 
 /** Returns the processes that enforce the cuts of these nodes. */

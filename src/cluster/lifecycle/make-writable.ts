@@ -5,11 +5,11 @@
  * `trouble` is the diagnosis of why writes fail. Its field `next` has alternative plans, each of which is a list of next steps.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { pollFor } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { majorityOf } from '../../lib/majority.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { conditionsOf, diagnoseStatus } from '../inspect/advice.ts';
 import { commandsFor } from '../inspect/cluster-ref.ts';
 import { readSettings } from '../inspect/read-settings.ts';

@@ -8,13 +8,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
-import { traitsOf } from '../../databases/traits.ts';
 import { makePrivateDirectory, removePath } from '../../io/private-files.ts';
 import { thisMachine } from '../../io/process.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { PROTOCOL } from '../../store/api/protocol.ts';
 import { STORES } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { DriverOptions } from '../drivers/driver.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';

@@ -5,7 +5,6 @@
  * A node that tries to lead passes through the phases in `PHASES`.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { isListening } from '../../io/listening.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { sleep, until } from '../../io/wait.ts';
@@ -17,6 +16,7 @@ import { list } from '../../lib/text.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { DriverOptions, LogPosition, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
 import { ephemeralPortHint } from '../drivers/ports.ts';

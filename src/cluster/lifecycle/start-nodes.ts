@@ -1,10 +1,11 @@
 /** The steps that `up` and `restart` share: to start nodes, to wait until they are ready, and to record the result in the state file. */
-import { traitsOf } from '../../databases/traits.ts';
+
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { thisMachine } from '../../io/process.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { tailLog } from '../drivers/log-files.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';

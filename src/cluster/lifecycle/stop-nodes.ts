@@ -1,5 +1,5 @@
 /** Stops nodes with a clean shutdown, for `down` and `restart`. */
-import { traitsOf } from '../../databases/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { observeForChange } from '../inspect/preconditions.ts';

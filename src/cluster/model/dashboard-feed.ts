@@ -9,11 +9,11 @@
  * shown in the same way. There is no clock here: times are passed in, on the clock of this process.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../lib/distribution.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../store/core/version.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from './diagnosis.ts';
 import { epochOf, keptLines, keptWrites } from './kept-history.ts';

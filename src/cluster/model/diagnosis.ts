@@ -17,7 +17,6 @@
  * a majority (`by majority`), or an operator promotes `any` node without votes.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { Advice, NextStep, Plans, Promotion, Recovery } from '../../lib/next-step.ts';
 import { formatPlans } from '../../lib/next-step-text.ts';
@@ -25,6 +24,7 @@ import type { CommandsFor } from '../../lib/suggested-command.ts';
 import { count } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { keepsAllWrites, losslessQuorum } from '../../store/core/durability.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { omitUndefined, trueOrAbsent } from './omit-undefined.ts';
 
 /**

@@ -1,9 +1,10 @@
 /** Writes the warnings about drifts, such as one by ALTER SYSTEM. Each warning has the command that restores the setting. */
-import { isDataSetting, READ_ONLY } from '../../databases/data-settings.ts';
-import { isExternalReplica } from '../../databases/external-replicas.ts';
+
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list, visible } from '../../lib/text.ts';
 import type { Drift } from '../../store/api/api.ts';
+import { isDataSetting, READ_ONLY } from '../../traits/data-settings.ts';
+import { isExternalReplica } from '../../traits/external-replicas.ts';
 
 interface DriftReport {
   readonly drifts?: readonly Drift[] | undefined;

@@ -1,8 +1,9 @@
 /** The limits on changing the write quorum of an existing cluster. */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { majorityOf } from '../../lib/majority.ts';
 import { count } from '../../lib/text.ts';
 import type { StoreName } from '../../store/api/store.ts';
+import { traitsOf } from '../../traits/traits.ts';
 
 /** Explains why an existing cluster refuses a quorum. It names the cluster, because the user may have forgotten that it exists. */
 export function describeTooFewFollowers(name: string, followers: number, quorum: number): string {

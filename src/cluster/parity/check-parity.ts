@@ -11,7 +11,6 @@
  * cannot explain it, however far the follower lags.
  */
 
-import { traitsOf } from '../../databases/traits.ts';
 import { awakeNow } from '../../io/suspension.ts';
 import { pollFor, sleep } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
@@ -19,6 +18,7 @@ import { compareNodeIds } from '../../lib/node-order.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { FollowerLog, NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { findLeaderAmong, type LeaderSearch, waitForOpenLeader } from '../inspect/leader-rules.ts';
 import { isSuspect, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';

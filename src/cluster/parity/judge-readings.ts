@@ -2,8 +2,9 @@
  * The last step of a comparison of replicas (check-parity.ts). It passes the two readings of each differing key to `judgeKey`, and collects
  * the verdicts into one row for each follower. It sends no request.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import type { NodeStatus, ReplicaStatus } from '../../store/api/api.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { type FollowerContext, isNewer, isSameRow, judgeKey, versionOf } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { type JudgedKey, judgedRow, unreadRow } from '../model/replica-diff.ts';

@@ -3,10 +3,11 @@
  *
  * check-parity.ts describes the whole comparison.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { KvctlError } from '../../lib/errors.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import type { KvClient } from '../../store/client/kv-client.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { ComparedRow, KeyReadings } from '../model/key-verdict.ts';
 import type { ParityRow } from '../model/parity-schema.ts';
 import { type ComparedNodes, type FollowerRows, rowForReadFailure } from './first-reading.ts';

@@ -2,8 +2,9 @@
  * Plans what `up` starts: every node with its port, address, files and environment. The plan is a pure function of the spec,
  * so `up --dry-run` prints exactly what would happen.
  */
-import { traitsOf } from '../../databases/traits.ts';
+
 import { formatNetworkVariables, type LossAndCuts } from '../../lib/network-variables.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import type { ClusterPaths } from '../state/paths.ts';
 import { type ClusterSpec, DEFAULT_BASE_PORT, nodeIds } from './spec.ts';

@@ -3,13 +3,13 @@
  * here, so all other code may rely on the ranges below.
  */
 
-import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../databases/traits.ts';
 import { checkDelays, type DelayPlan, formatDelays, parseDelays } from '../../lib/delay-plan.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { list } from '../../lib/text.ts';
 import { expectedOfSetting, NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import { BUILTIN_STORES, isEngine, type StoreName } from '../../store/api/store.ts';
+import { quorumLimit, type StoreTraits, traitsOf, whyQuorumRefused } from '../../traits/traits.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { DEFAULT_NAME, parseName, TARGETS } from './names.ts';
 

@@ -10,6 +10,8 @@ import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { compareKeys, successorOfPrefix } from '../../store/node/store/key-order.ts';
+import { adviceWhenFull, FULL } from '../../traits/full.ts';
+import { whyQuorumRefused } from '../../traits/traits.ts';
 import {
   type AcknowledgedWrite,
   asJson,
@@ -31,8 +33,6 @@ import {
   unknownOutcome,
   type WriteOutcome,
 } from '../engine.ts';
-import { adviceWhenFull, FULL } from '../full.ts';
-import { whyQuorumRefused } from '../traits.ts';
 import { EtcdClient, EtcdError, encode, PROBE } from './client.ts';
 import { type KeyValue, PageReader } from './page-reader.ts';
 import { hasSpaceAlarm, isSpaceError, reclaimSpace } from './space.ts';

@@ -7,7 +7,8 @@
 import { randomBytes } from 'node:crypto';
 import { KvctlError } from '../../lib/errors.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
-import type { Address } from '../address.ts';
+import type { Address } from '../../traits/address.ts';
+import { etcd } from '../../traits/descriptors/etcd.ts';
 import {
   CONNECT_MS,
   ConnectFailure,
@@ -22,7 +23,6 @@ import {
   WRITE_MS,
 } from '../existing.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
-import { etcd } from './descriptor.ts';
 import { Leases } from './leases.ts';
 import { hasSpaceAlarm, isSpaceError } from './space.ts';
 

@@ -11,8 +11,8 @@ import type {
   ReplicaStatus,
 } from '../../store/api/api.ts';
 import { linkChangeOf } from '../../store/node/routes/link-change.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Engine, EngineStatus, Roles } from '../engine.ts';
-import { traitsOf } from '../traits.ts';
 import { admitsClient, admitsReplica } from './admission.ts';
 import { Backoff } from './backoff.ts';
 import type { GatewayConfig, GatewayContext, GatewayHost } from './context.ts';

@@ -12,7 +12,7 @@ import { KvctlError } from '../../lib/errors.ts';
 import { type LossAndCuts, NO_LOSS_AND_CUTS } from '../../lib/network-variables.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { LinkChange } from '../../store/core/network.ts';
-import { NO_ONE_WAY_CUT } from '../traits.ts';
+import { NO_ONE_WAY_CUT } from '../../traits/traits.ts';
 
 export class GatewayNetwork {
   readonly #ids: readonly string[];

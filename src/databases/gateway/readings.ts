@@ -6,8 +6,9 @@
  *
  * Invariant: a reading counts until the next one, or until the server has started again or has another role. A failed poll changes nothing.
  */
-import { isDataSetting, READ_ONLY } from '../data-settings.ts';
-import type { SettingDrift, SettingsReading } from '../engine.ts';
+import { isDataSetting, READ_ONLY } from '../../traits/data-settings.ts';
+import type { SettingDrift } from '../../traits/setting-drift.ts';
+import type { SettingsReading } from '../engine.ts';
 import type { Leadership } from './leadership.ts';
 
 interface ServerSettings extends SettingsReading {

@@ -1,6 +1,6 @@
 /** The reasons for which several kinds of requests are refused before they change anything. */
 import { KvctlError } from '../../lib/errors.ts';
-import { quorumLimit } from '../traits.ts';
+import { quorumLimit } from '../../traits/traits.ts';
 import type { GatewayContext, GatewayNode } from './context.ts';
 import { whyOutdated } from './opening.ts';
 

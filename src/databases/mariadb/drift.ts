@@ -1,7 +1,8 @@
 /** Finds the settings of a MariaDB that kvctl has started, and an administrator has changed. */
-import { isDataSetting } from '../data-settings.ts';
-import type { SettingDrift, SettingsReading } from '../engine.ts';
-import { externalReplicas } from '../external-replicas.ts';
+import { isDataSetting } from '../../traits/data-settings.ts';
+import { externalReplicas } from '../../traits/external-replicas.ts';
+import type { SettingDrift } from '../../traits/setting-drift.ts';
+import type { SettingsReading } from '../engine.ts';
 import type { Connection } from './connection.ts';
 import { applierStateOf } from './roles.ts';
 

@@ -11,6 +11,7 @@ import { tryWithin, within } from '../../io/wait.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { SettingDrift } from '../../traits/setting-drift.ts';
 import { describeBlockedReplay } from '../blocked-replay.ts';
 import {
   asJson,
@@ -35,7 +36,6 @@ import {
   requireManagedServer,
   SCAN_ROWS,
   type ScanResult,
-  type SettingDrift,
   type SettingsReading,
   unknownOutcome,
   type WriteOutcome,

@@ -8,10 +8,10 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { makePrivateDirectory, removePath, replaceFile } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { mariadb } from '../../traits/descriptors/mariadb.ts';
 import { applicationPassword } from '../application.ts';
 import { findProgram } from '../programs.ts';
 import type { Server, ServerNode } from '../server.ts';
-import { mariadb } from './descriptor.ts';
 import { startStatements } from './schema.ts';
 
 const INSTALLER = 'mariadb-install-db';

@@ -18,9 +18,9 @@ import { Client, type ClientConfig, DatabaseError } from 'pg';
 import { decodeLeniently } from '../../lib/decode.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Ms } from '../../lib/units.ts';
-import { type Address, ONE_HOST } from '../address.ts';
+import { type Address, ONE_HOST } from '../../traits/address.ts';
+import { postgres } from '../../traits/descriptors/postgres.ts';
 import { CONNECT_MS } from '../existing.ts';
-import { postgres } from './descriptor.ts';
 import { passwordIn } from './password-file.ts';
 
 /** The name by which the server's administrator recognises the connections. */

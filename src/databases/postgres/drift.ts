@@ -1,6 +1,6 @@
 /** Finds the settings of a PostgreSQL that kvctl has started, and an administrator has changed. */
 import type { Client, QueryResult } from 'pg';
-import type { SettingDrift } from '../engine.ts';
+import type { SettingDrift } from '../../traits/setting-drift.ts';
 import { parseStandbyNames } from './outage.ts';
 
 interface SettingsRow {

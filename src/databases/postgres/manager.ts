@@ -1,5 +1,5 @@
 /** Recognises a program that manages a PostgreSQL, by the names that it gives to its connections, slots, roles and settings. */
-import type { Topology } from '../advice/topology.ts';
+import type { Topology } from '../../traits/advice/topology.ts';
 
 /** How these names begin, in lower case. */
 const PREFIXES: Readonly<Record<string, string>> = {

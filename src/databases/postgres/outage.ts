@@ -3,7 +3,7 @@
  * Source: PostgreSQL's documentation of `synchronous_standby_names`.
  */
 import { count, list } from '../../lib/text.ts';
-import { LOCAL_LEVELS } from '../advice/evaluate.ts';
+import { LOCAL_LEVELS } from '../../traits/advice/evaluate.ts';
 
 /** For how many standbys a commit waits, of which ones; `names` is null if any standby counts. */
 interface Awaited {

@@ -1,5 +1,5 @@
 /** The topology of an existing PostgreSQL, as far as its primary reports it. A cascading standby looks like one that is down. */
-import type { Topology, TopologyReplica } from '../advice/topology.ts';
+import type { Topology, TopologyReplica } from '../../traits/advice/topology.ts';
 import { managedObstacle } from '../existing.ts';
 import { type ManagerColumns, managerOf } from './manager.ts';
 import { parseStandbyNames } from './outage.ts';

@@ -13,7 +13,8 @@ import { tryWithin, within } from '../../io/wait.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
-import { isDataSetting } from '../data-settings.ts';
+import { isDataSetting } from '../../traits/data-settings.ts';
+import type { SettingDrift } from '../../traits/setting-drift.ts';
 import {
   asJson,
   CAUGHT_UP_CHECK_MS,
@@ -35,7 +36,6 @@ import {
   type Roles,
   requireManagedServer,
   type ScanResult,
-  type SettingDrift,
   type SettingsReading,
   UNKNOWN_POSITION,
   unknownOutcome,

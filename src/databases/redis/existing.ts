@@ -8,7 +8,8 @@ import { ErrorReply } from '@redis/client';
 import { KvctlError } from '../../lib/errors.ts';
 import { list } from '../../lib/text.ts';
 import type { LoadClient, LoadResponse } from '../../store/client/load-client.ts';
-import type { Address } from '../address.ts';
+import type { Address } from '../../traits/address.ts';
+import { redis } from '../../traits/descriptors/redis.ts';
 import {
   CONNECT_MS,
   ConnectFailure,
@@ -30,7 +31,6 @@ import {
 import { type Arrival, LagWatch } from '../lag-watch.ts';
 import { ReconnectingClient } from '../reconnecting-client.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';
-import { redis } from './descriptor.ts';
 import { requirePrimary } from './role.ts';
 import { countSentinels, describeOmittedChecks, fetchWriteGuard, outageOf, redisTopology, restartRisk } from './topology.ts';
 

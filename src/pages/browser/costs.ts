@@ -8,10 +8,10 @@ import { mean } from '../../bench/stats/statistics.ts';
 import type { ShownCluster, ShownWrite } from '../../cluster/model/dashboard-protocol.ts';
 import { reachableFollowers } from '../../cluster/model/diagnosis.ts';
 import { responseTime } from '../../cluster/model/write-trace.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { type Distribution, quantileOf } from '../../lib/distribution.ts';
 import { survivedFailures, toleratedOutages } from '../../lib/majority.ts';
 import type { Ms } from '../../lib/units.ts';
+import { quorumLimit, traitsOf } from '../../traits/traits.ts';
 import type { Feed } from './state.ts';
 
 export interface Cost {

@@ -14,12 +14,12 @@ import {
 } from '../../cluster/model/diagnosis.ts';
 import { epochOf } from '../../cluster/model/kept-history.ts';
 import type { NodeRead, StoredValue } from '../../cluster/simulation/timed-cluster.ts';
-import { quorumLimit, traitsOf } from '../../databases/traits.ts';
 import { meanOf } from '../../lib/distribution.ts';
 import { majorityOf } from '../../lib/majority.ts';
 import type { NextStep, Promotion, Recovery } from '../../lib/next-step.ts';
 import { capitalised, count, list } from '../../lib/text.ts';
 import { type Ms, percent } from '../../lib/units.ts';
+import { quorumLimit, traitsOf } from '../../traits/traits.ts';
 import { currentLoss, type Loss } from './changes.ts';
 import { type Cost, predictedMs } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';

@@ -4,9 +4,9 @@ import { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
 import type { NodeReport } from '../../cluster/model/write-evidence.ts';
 import type { PlaygroundSession } from '../../cluster/simulation/session.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import type { Ms } from '../../lib/units.ts';
 import { formatVersion } from '../../store/core/version.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { lookAt, pollNodes, traceOf } from './look.ts';
 import { RowSample, WriteFates } from './write-fates.ts';
 

@@ -14,11 +14,11 @@ import { type ClusterSpecInput, parseTemporarySpec } from '../../cluster/spec/sp
 import type { ClusterState } from '../../cluster/state/cluster-state.ts';
 import { clusterPaths } from '../../cluster/state/paths.ts';
 import { hasState, readState } from '../../cluster/state/state-file.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { nodeEntry } from '../../io/installation.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import type { Lesson } from '../../store/api/lesson.ts';
+import { traitsOf } from '../../traits/traits.ts';
 
 const CONTAINER_POLL_MS = 1_000;
 

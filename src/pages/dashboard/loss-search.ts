@@ -1,8 +1,8 @@
 /** Reads the rows of each new leader in the background, and tells the feed which writes of earlier epochs it has (write-fates.ts). */
 import type { DashboardFeed } from '../../cluster/model/dashboard-feed.ts';
 import type { DashboardLine } from '../../cluster/model/dashboard-protocol.ts';
-import { traitsOf } from '../../databases/traits.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import { RowSample, WriteFates } from '../browser/write-fates.ts';
 import { nowMs, type ObservedLeader } from './observer.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { chartsOf, mainBlocks } from '../../../src/bench/report/document.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
-import { waitsForDriveOn } from '../../../src/databases/traits.ts';
+import { waitsForDriveOn } from '../../../src/traits/traits.ts';
 import { makeRun, quorumSweep, type Story } from './run-fixture.ts';
 
 describe('a comparison of databases', () => {

@@ -7,13 +7,13 @@ import { parseEngines } from '../../../src/cli/options/engine.ts';
 import { parseRowLimit } from '../../../src/cli/options/fail-on.ts';
 import { parseAction } from '../../../src/cluster/model/action-text.ts';
 import { selectNodes } from '../../../src/cluster/spec/selector.ts';
-import { parseAddress } from '../../../src/databases/address.ts';
 import { parsePeers } from '../../../src/extensions/programs/options/external-servers.ts';
 import { parseDelays } from '../../../src/lib/delay-plan.ts';
 import { parseOrigin } from '../../../src/lib/origin.ts';
 import type { Result } from '../../../src/lib/result.ts';
 import { parseDuration } from '../../../src/lib/units.ts';
 import { parseZones } from '../../../src/lib/zones.ts';
+import { parseAddress } from '../../../src/traits/address.ts';
 import { damagedText } from '../../support/damaged-text.ts';
 
 /** Linux allows 128 KiB for one argument. */

@@ -1,8 +1,8 @@
 /** Types the commands of a tutorial on a database with the default delays. After each, it asks for the status at once, and follows its advice. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { traitsOf } from '../../../src/databases/traits.ts';
 import type { EngineName } from '../../../src/store/api/store.ts';
+import { traitsOf } from '../../../src/traits/traits.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';

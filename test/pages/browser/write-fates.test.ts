@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { versionOf } from '../../../src/cluster/model/key-verdict.ts';
-import { traitsOf } from '../../../src/databases/traits.ts';
 import { RowSample, WriteFates } from '../../../src/pages/browser/write-fates.ts';
+import { traitsOf } from '../../../src/traits/traits.ts';
 import { makeWrite } from './lines.ts';
 
 // The leader of epoch 2 is asked for write 1.5, whose key is `a`. A row like `-a@1.6` is a tombstone.

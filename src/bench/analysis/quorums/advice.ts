@@ -2,12 +2,13 @@
  * Advises which setting a database should have, such as `synchronous_standby_names`. The rules of each database are in databases/advice.
  * This file gives them their input from a run or a forecast: the topology, and a function that returns the latency of a setting.
  */
-import { advise, type Costs } from '../../../databases/advice/advise.ts';
-import { hasSameList } from '../../../databases/advice/compare.ts';
-import { awaitedCount, type Latency, measuredLevelOf } from '../../../databases/advice/evaluate.ts';
-import type { Advice, SettingLatency, Topology } from '../../../databases/advice/topology.ts';
-import { descriptorOf, type MeasuredDescriptor } from '../../../databases/traits.ts';
+
 import { delaysOf, recordedDelays } from '../../../lib/delay-plan.ts';
+import { advise, type Costs } from '../../../traits/advice/advise.ts';
+import { hasSameList } from '../../../traits/advice/compare.ts';
+import { awaitedCount, type Latency, measuredLevelOf } from '../../../traits/advice/evaluate.ts';
+import type { Advice, SettingLatency, Topology } from '../../../traits/advice/topology.ts';
+import { descriptorOf, type MeasuredDescriptor } from '../../../traits/traits.ts';
 import { expectedKth } from '../../stats/order-statistic.ts';
 import type { BenchResult, ObservedServer, QuorumTradeoffs } from '../schemas/result-schema.ts';
 import { isAsFastAs } from './recommendation.ts';

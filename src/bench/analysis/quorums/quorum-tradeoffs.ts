@@ -8,12 +8,12 @@
  * were independent, the interval of the difference is wider, but still valid.
  */
 
-import { candidateAt } from '../../../databases/advice/advise.ts';
-import type { Advice } from '../../../databases/advice/topology.ts';
-import { DESCRIPTORS, descriptorOf, traitsOf } from '../../../databases/traits.ts';
 import { majorityOf, promotionOf, survivedFailures, toleratedOutages } from '../../../lib/majority.ts';
 import { leaderZoneOf } from '../../../lib/zones.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
+import { candidateAt } from '../../../traits/advice/advise.ts';
+import type { Advice } from '../../../traits/advice/topology.ts';
+import { DESCRIPTORS, descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import type { Interval } from '../../stats/confidence-intervals.ts';
 import { mean, serialInterval95 } from '../../stats/statistics.ts';
 import { expectedLoss } from '../durability.ts';

@@ -5,8 +5,8 @@
  * `still_ms` is the time for which kvctl was suspended.
  */
 import { z } from 'zod';
-import { latencySchema, topologySchema } from '../../../databases/advice/topology.ts';
 import type { Judgement } from '../../../history/judgement.ts';
+import { latencySchema, topologySchema } from '../../../traits/advice/topology.ts';
 
 const number = z.number();
 const count = z.int().min(0);

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { parityRowSchema, parityTotalsSchema } from '../../../cluster/model/parity-schema.ts';
-import { adviceSchema } from '../../../databases/advice/topology.ts';
 import { MEASURED_STORES } from '../../../store/api/store.ts';
+import { adviceSchema } from '../../../traits/advice/topology.ts';
 import type { Conditions } from '../conditions.ts';
 import { peakLagSchema } from '../followers/lag.ts';
 import { caveatSchema } from '../rows/caveats.ts';

@@ -8,8 +8,8 @@
  * A write is *recent* if it was acknowledged since the ledger (ledger.ts) was last settled.
  */
 import { isNewer } from '../../../cluster/model/key-verdict.ts';
-import type { StoreTraits } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
+import type { StoreTraits } from '../../../traits/traits.ts';
 import type { LedgerWrite, Version } from './entry.ts';
 import type { LeaderHistory } from './leader-history.ts';
 import type { SnapshotChain } from './snapshot-chain.ts';

@@ -5,11 +5,12 @@
  * An `Evaluation` is a setting with its latency (`ms`), the number of `copies` of a write, and how many replicas may be down. The
  * `Topology` describes the primary and its replicas.
  */
-import { isConnected, leavesZone, membersOf } from '../../../databases/advice/evaluate.ts';
-import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../databases/advice/topology.ts';
-import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
+
 import { count, list } from '../../../lib/text.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
+import { isConnected, leavesZone, membersOf } from '../../../traits/advice/evaluate.ts';
+import type { Advice, Evaluation, Topology, TopologyReplica } from '../../../traits/advice/topology.ts';
+import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { ms } from '../format.ts';
 

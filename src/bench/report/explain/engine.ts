@@ -4,7 +4,7 @@
  * `row_locks_ms` is the estimated wait of a write for a locked table row.
  */
 
-import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
+import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import { msRange } from '../format.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 

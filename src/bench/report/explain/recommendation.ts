@@ -5,8 +5,9 @@
  * In an entry of that list, `ms` is the mean latency, `is_doubted` marks it as unreliable, and `more` is its increase over the quorum
  * before. Only a database has `answer.advice`, which evaluates its replication settings.
  */
-import { quorumLimit, traitsOf } from '../../../databases/traits.ts';
+
 import { majorityOf } from '../../../lib/majority.ts';
+import { quorumLimit, traitsOf } from '../../../traits/traits.ts';
 import {
   isSlower,
   minQuorumOutsideZone,

@@ -5,8 +5,8 @@
  * The `answer` of a sweep is the stored list of what each quorum costs and protects.
  */
 
-import { driveCacheCaveat, traitsOf } from '../../../databases/traits.ts';
 import { capitalised, list } from '../../../lib/text.ts';
+import { driveCacheCaveat, traitsOf } from '../../../traits/traits.ts';
 import { describeConditions, sharedConditions } from '../../analysis/conditions.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts';

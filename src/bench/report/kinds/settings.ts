@@ -4,8 +4,9 @@
  * `answer` is the stored list of what each quorum costs and protects. Only a database has `answer.advice`: its `candidates` are the
  * possible settings, and its `lines` are the statements that apply the recommended one.
  */
-import type { Advice } from '../../../databases/advice/topology.ts';
+
 import type { MeasuredStore } from '../../../store/api/store.ts';
+import type { Advice } from '../../../traits/advice/topology.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { type Block, type ReportSection, tableBlock, textBlocks } from '../document.ts';
 import {

@@ -5,12 +5,13 @@
  * (`candidates`), and the recommended one (`chosen`). Its `topology` describes the servers: it is `observed` on an existing database, and
  * otherwise `given` by options.
  */
-import { isSameSetting, type Loss, lossesOf } from '../../../databases/advice/compare.ts';
-import { awaitedCount, leavesZone } from '../../../databases/advice/evaluate.ts';
-import type { Advice, ConfigLine, Evaluation, Topology } from '../../../databases/advice/topology.ts';
-import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
+
 import { count, list } from '../../../lib/text.ts';
 import type { MeasuredStore } from '../../../store/api/store.ts';
+import { isSameSetting, type Loss, lossesOf } from '../../../traits/advice/compare.ts';
+import { awaitedCount, leavesZone } from '../../../traits/advice/evaluate.ts';
+import type { Advice, ConfigLine, Evaluation, Topology } from '../../../traits/advice/topology.ts';
+import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import type { QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { decimalsFor } from '../format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './table.ts';

@@ -5,7 +5,7 @@
  * `more` in it is the increase of the mean over the quorum before.
  */
 
-import { traitsOf } from '../../../databases/traits.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { differingConditions } from '../../analysis/conditions.ts';
 import { greatestLag } from '../../analysis/followers/lag.ts';
 import { isDisturbed } from '../../analysis/loads.ts';

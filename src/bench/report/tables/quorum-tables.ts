@@ -4,8 +4,9 @@
  *
  * `QuorumTradeoffs` has one entry, a *tradeoff*, for each quorum: its latency, and the failures that it survives.
  */
-import { traitsOf } from '../../../databases/traits.ts';
+
 import { percent } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { BenchResult, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';
 import { signed } from '../format.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';

@@ -1,9 +1,10 @@
 /** Completes what a run of format 3 says about the choice of a quorum, and about the settings of an existing database. */
-import { settingsOf } from '../../../databases/advice/advise.ts';
-import { measuredLevelOf } from '../../../databases/advice/evaluate.ts';
-import type { Setting, SettingLatency, Topology } from '../../../databases/advice/topology.ts';
-import { descriptorOf, traitsOf } from '../../../databases/traits.ts';
+
 import { survivedFailures } from '../../../lib/majority.ts';
+import { settingsOf } from '../../../traits/advice/advise.ts';
+import { measuredLevelOf } from '../../../traits/advice/evaluate.ts';
+import type { Setting, SettingLatency, Topology } from '../../../traits/advice/topology.ts';
+import { descriptorOf, traitsOf } from '../../../traits/traits.ts';
 import { placementOf } from '../../analysis/quorums/add-tradeoffs.ts';
 import { withRecommendation } from '../../analysis/quorums/quorum-tradeoffs.ts';
 import type { BenchResult, ObservedServer, QuorumTradeoffs } from '../../analysis/schemas/result-schema.ts';

@@ -6,13 +6,13 @@ import { findBenchmark } from '../../../cluster/admin/backup-store.ts';
 import { type Cluster, optionOf, storeOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { whatLacks } from '../../../cluster/inspect/diagnosed-error.ts';
 import { stateHome } from '../../../cluster/state/paths.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { stableMachineName } from '../../../io/process.ts';
 import { afterAwake } from '../../../io/suspension.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import { count } from '../../../lib/text.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 
 /** Every key of a benchmark begins with this prefix, which no other program is expected to use. */
 const BENCHMARK_PREFIX = 'kvctl_bench_';

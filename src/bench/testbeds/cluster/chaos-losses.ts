@@ -6,9 +6,9 @@
  * takes at each promotion. kvctl's own nodes take no snapshots, so the rows that they have rolled back are the evidence instead.
  */
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { ChaosLosses } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { type LedgerWrite, StepTally } from '../../analysis/writes/entry.ts';

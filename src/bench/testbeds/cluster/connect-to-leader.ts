@@ -7,9 +7,9 @@
 
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
 import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';

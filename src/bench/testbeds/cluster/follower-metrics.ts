@@ -3,9 +3,9 @@
  * the leader, the stale reads and the trace of the writes.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { backwardReads } from '../../analysis/followers/backward-reads.ts';
 import { type LagSample, thinLag } from '../../analysis/followers/lag.ts';
 import { type MissedWrite, provenLag, tracedWrites } from '../../analysis/followers/proven-lag.ts';

@@ -2,12 +2,12 @@
 import type { SettingsLease } from '../../../cluster/admin/settings-lease.ts';
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { LOG_GRACE_MS, waitForLog } from '../../../cluster/parity/log-parity.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import { quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';
 import { type MeasureStep, rowsOf } from '../../plan/plan.ts';

@@ -9,11 +9,11 @@
  * its previous step.
  */
 import { tryCheckParity } from '../../../cluster/parity/check-parity.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { OlderValues } from '../../analysis/schemas/sweep-schema.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { LoadOptions } from '../../plan/load.ts';

@@ -4,9 +4,9 @@
  */
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import { askNodes, leaderOf } from '../../../cluster/inspect/leader-rules.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { Version } from '../../analysis/writes/entry.ts';
 import type { LeaderSnapshot, WriteLedger } from '../../analysis/writes/ledger.ts';
 import type { PlanRun } from '../../execute/execute-plan.ts';

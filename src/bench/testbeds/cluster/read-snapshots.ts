@@ -2,9 +2,10 @@
  * Gets the snapshots of promotions from the gateway of a database, for the ledger. Without a snapshot, the count of lost writes is only a
  * lower bound, so a failure here does not fail the run.
  */
-import { traitsOf } from '../../../databases/traits.ts';
+
 import { KvctlError } from '../../../lib/errors.ts';
 import type { PromotionSnapshot } from '../../../store/api/api.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { type AuditedRun, electsLeader } from './read-leader.ts';
 
 /** Returns false if the cluster takes no snapshots: kvctl's own nodes, etcd, and a gateway that does not respond. */

@@ -8,9 +8,9 @@
  */
 
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { latencyOf, measured, type Sample } from '../../../store/client/sample.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { type LagSample, lagInPart } from '../../analysis/followers/lag.ts';
 import type { RowEvidence } from '../../analysis/metrics/row-metric.ts';
 import { summarizeRow, withFloors } from '../../analysis/rows/summarize-row.ts';

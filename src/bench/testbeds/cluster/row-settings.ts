@@ -3,10 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { lossInForce } from '../../../cluster/model/settings-in-force.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { formatDelayMap, formatDelays } from '../../../lib/delay-plan.ts';
 import type { Distribution } from '../../../lib/distribution.ts';
 import type { NetworkResponse } from '../../../store/api/api.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { downCondition } from '../../analysis/rows/row-conditions.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';

@@ -2,11 +2,11 @@
 
 import { askNodes } from '../../../cluster/inspect/leader-rules.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { KvctlError, NOT_LEADING_ERRORS } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import { TraceCopy } from '../../../store/client/trace-copy.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import { restartsNode } from '../../plan/follower-waits.ts';
 import type { MeasureStep } from '../../plan/plan.ts';

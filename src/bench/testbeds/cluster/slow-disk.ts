@@ -1,12 +1,12 @@
 /** Detects a disk whose syncs slow the writes of a cluster, by the same limit as `kvctl doctor`. */
 
 import { stateHome } from '../../../cluster/state/paths.ts';
-import { traitsOf, waitsForDriveOn } from '../../../databases/traits.ts';
 import { measureFsyncMs, SLOW_FSYNC_MS } from '../../../io/fsync-time.ts';
 import { host } from '../../../io/host/host.ts';
 import { environmentOf } from '../../../io/installation.ts';
 import { commandLine } from '../../../lib/suggested-command.ts';
 import type { NodeStatus } from '../../../store/api/api.ts';
+import { traitsOf, waitsForDriveOn } from '../../../traits/traits.ts';
 import type { Caveat } from '../../analysis/rows/caveats.ts';
 import type { ClusterFacts } from '../../execute/recorder.ts';
 import type { ExperimentCluster } from './open-cluster.ts';

@@ -8,12 +8,12 @@
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import { toWriteTrace, type WriteTrace } from '../../../cluster/model/write-trace.ts';
 import { idsOf } from '../../../cluster/spec/selector.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { sleepUntil } from '../../../io/clock.ts';
 import { formatDelayMap } from '../../../lib/delay-plan.ts';
 import { type Distribution, quantileOf } from '../../../lib/distribution.ts';
 import { Prng } from '../../../lib/prng.ts';
 import { LoadConnection } from '../../../store/client/load-client.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { type StaleRead, stalePoints } from '../../analysis/followers/stale-reads.ts';
 import { ReadJudge } from '../../analysis/followers/staleness.ts';
 import { staleFindings } from '../../analysis/verdict/stale-findings.ts';

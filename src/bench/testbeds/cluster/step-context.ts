@@ -5,7 +5,6 @@
 import type { ClusterControl } from '../../../cluster/faults/control.ts';
 import type { ActionResult } from '../../../cluster/faults/injector.ts';
 import { type Action, describeAction, hasEffect } from '../../../cluster/model/action.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { pollFor } from '../../../io/wait.ts';
 import { quantileOf } from '../../../lib/distribution.ts';
 import { KvctlError } from '../../../lib/errors.ts';
@@ -13,6 +12,7 @@ import { majorityOf } from '../../../lib/majority.ts';
 import type { Advice } from '../../../lib/next-step.ts';
 import { formatAdvice } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { runFinding } from '../../analysis/verdict/finding.ts';
 import type { PlanRun, StepOutcome } from '../../execute/execute-plan.ts';
 import type { ActStep } from '../../plan/plan.ts';

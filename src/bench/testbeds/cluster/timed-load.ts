@@ -6,11 +6,11 @@
  */
 
 import { idsOf } from '../../../cluster/spec/selector.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import type { TraceCopy } from '../../../store/client/trace-copy.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { connectionsOf, durationOf, isOpenLoop, type LoadOptions, REQUEST_OVERHEAD_MS, totalWrites } from '../../plan/load.ts';
 import { changesSettings, type MeasureStep, type TimedAction } from '../../plan/plan.ts';
 import { requestLimitOf } from '../../plan/request-limit.ts';

@@ -17,10 +17,10 @@
  */
 import { hasEffect } from '../../../cluster/model/action.ts';
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { until } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { AcknowledgedWrite } from '../../analysis/followers/staleness.ts';
 import type { Contradiction, Mark } from '../../analysis/schemas/result-schema.ts';
 import { traitsOfStep } from '../../analysis/step-kinds.ts';

@@ -7,10 +7,10 @@
  * Invariant: only a proof of the cluster's token counts, because another cluster may have the ports of one that is gone.
  */
 import getStream from 'get-stream';
-import { traitsOf } from '../../../databases/traits.ts';
 import { sendRequest } from '../../../io/http.ts';
 import { sameProcess } from '../../../io/process.ts';
 import { checkProof, newChallenge, PROOF_PATH } from '../../../store/handshake/proof.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { ClusterState, NodeState } from '../../state/cluster-state.ts';
 
 const RESPONSE_TIMEOUT_MS = 5_000;

@@ -9,7 +9,6 @@
 import { join } from 'node:path';
 import { DATABASES } from '../../../databases/databases.ts';
 import { listCopies } from '../../../databases/replaced-data.ts';
-import { traitsOf } from '../../../databases/traits.ts';
 import { isListening } from '../../../io/listening.ts';
 import { makePrivateDirectory } from '../../../io/private-files.ts';
 import { until } from '../../../io/wait.ts';
@@ -17,6 +16,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import { isAtLeast } from '../../../lib/program-version.ts';
 import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { databasePortOf, type NodePlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import { listClusterVolumes, observeContainers } from '../compose/containers.ts';

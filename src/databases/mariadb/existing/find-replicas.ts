@@ -1,7 +1,7 @@
 /** Finds the replicas of a primary and logs in to them. For each one that cannot be measured, it returns why, and what to do. */
 import { KvctlError } from '../../../lib/errors.ts';
 import { list } from '../../../lib/text.ts';
-import type { TopologyReplica } from '../../advice/topology.ts';
+import type { TopologyReplica } from '../../../traits/advice/topology.ts';
 import type { ExistingReplica } from '../../existing.ts';
 import { type Connection, hasErrno, quotedName } from '../connection.ts';
 import { applyObstacle, type Obstacle } from './applier.ts';

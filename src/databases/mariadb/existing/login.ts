@@ -8,10 +8,10 @@ import { isIP } from 'node:net';
 import { userInfo } from 'node:os';
 import type { SslOptions } from 'mysql2';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { Address } from '../../address.ts';
+import type { Address } from '../../../traits/address.ts';
+import { mariadb } from '../../../traits/descriptors/mariadb.ts';
 import { CONNECT_MS, readNamed } from '../../existing.ts';
 import { Connection, hasErrno, type Target } from '../connection.ts';
-import { mariadb } from '../descriptor.ts';
 import { readOptionFile } from './option-file.ts';
 
 export interface Place {

@@ -1,5 +1,5 @@
 /** Recognises Orchestrator by the user with which it stays connected. Its manual calls that `orchestrator` or `orc_client_user`. */
-import type { Topology } from '../../advice/topology.ts';
+import type { Topology } from '../../../traits/advice/topology.ts';
 import type { Primary } from './find-replicas.ts';
 
 const ORCHESTRATOR = /^(?:orchestrator|orc_)/i;

@@ -1,6 +1,6 @@
 /** The topology of an existing MariaDB or MySQL, from what the primary and each replica report. */
 import { count } from '../../../lib/text.ts';
-import type { Topology, TopologyReplica } from '../../advice/topology.ts';
+import type { Topology, TopologyReplica } from '../../../traits/advice/topology.ts';
 import { managedObstacle } from '../../existing.ts';
 import type { FoundReplicas } from './find-replicas.ts';
 import type { LogFindings } from './log.ts';

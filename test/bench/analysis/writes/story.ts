@@ -8,8 +8,8 @@ import type { LossProof } from '../../../../src/bench/analysis/writes/loss-proof
 import type { Audit } from '../../../../src/bench/analysis/writes/loss-total.ts';
 import { type EarlierWrites, earlierWrites, readableWrites } from '../../../../src/bench/analysis/writes/readable-writes.ts';
 import { versionOf } from '../../../../src/cluster/model/key-verdict.ts';
-import { traitsOf } from '../../../../src/databases/traits.ts';
 import type { StoreName } from '../../../../src/store/api/store.ts';
+import { traitsOf } from '../../../../src/traits/traits.ts';
 
 const WRITES: Readonly<Record<string, Partial<LedgerWrite>>> = {
   put: {},

@@ -6,9 +6,6 @@ import type { RunResult } from '../../../../src/bench/analysis/schemas/result-sc
 import { markdownTable } from '../../../../src/bench/report/formats/markdown.ts';
 import { headlineOf } from '../../../../src/bench/report/report.ts';
 import { candidatesTable, linesText, settingChanges } from '../../../../src/bench/report/tables/advice-tables.ts';
-import { settingsOf } from '../../../../src/databases/advice/advise.ts';
-import type { Topology } from '../../../../src/databases/advice/topology.ts';
-import { traitsOf } from '../../../../src/databases/traits.ts';
 import { explainDatabase } from '../../../../src/extensions/databases/existing/report/existing-database.ts';
 import { DATABASE_RUN } from '../../../../src/extensions/databases/existing/run-kind.ts';
 import type { DatabaseResult } from '../../../../src/extensions/databases/existing/schema.ts';
@@ -16,6 +13,9 @@ import { databaseSchema } from '../../../../src/extensions/databases/existing/sc
 import { estimate } from '../../../../src/extensions/databases/existing/testbed/estimate.ts';
 import { summarizeLevel } from '../../../../src/extensions/databases/existing/testbed/result.ts';
 import type { Sample } from '../../../../src/store/client/sample.ts';
+import { settingsOf } from '../../../../src/traits/advice/advise.ts';
+import type { Topology } from '../../../../src/traits/advice/topology.ts';
+import { traitsOf } from '../../../../src/traits/traits.ts';
 import { benchHeadline, EXPERIMENT, maybe, NO_TEXT, sweepOf } from '../../../bench/report/experiments.ts';
 import { NOTHING } from '../../../bench/report/run-fixture.ts';
 import { command, flag, list, number, text } from '../../../support/datadriven/command.ts';

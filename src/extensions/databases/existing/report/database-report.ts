@@ -24,7 +24,7 @@ import { warmUpTerms } from '../../../../bench/report/method.ts';
 import { analyseSweep } from '../../../../bench/report/sweep-analysis.ts';
 import { ESTIMATE_MARK, estimateNote } from '../../../../bench/report/tables/advice-tables.ts';
 import { loadVerdict } from '../../../../bench/report/verdict.ts';
-import type { Advice } from '../../../../databases/advice/topology.ts';
+import type { Advice } from '../../../../traits/advice/topology.ts';
 import type { DatabaseResult } from '../schema.ts';
 import { databaseHeadline, databaseMethod, databaseTables, databaseTitle, explainDatabase } from './existing-database.ts';
 

@@ -11,12 +11,12 @@ import { type Block, type Headline, headlineFrom, tableBlock } from '../../../..
 import { explainExisting } from '../../../../bench/report/explain/advice.ts';
 import { ms, quorums } from '../../../../bench/report/format.ts';
 import { type ColumnDefinition, tableOf } from '../../../../bench/report/tables/table.ts';
-import { measuredLevelOf } from '../../../../databases/advice/evaluate.ts';
-import type { Advice } from '../../../../databases/advice/topology.ts';
-import { descriptorOf, levelNameOf, traitsOf } from '../../../../databases/traits.ts';
 import { capitalised, count } from '../../../../lib/text.ts';
 import { percent } from '../../../../lib/units.ts';
 import type { MeasuredStore } from '../../../../store/api/store.ts';
+import { measuredLevelOf } from '../../../../traits/advice/evaluate.ts';
+import type { Advice } from '../../../../traits/advice/topology.ts';
+import { descriptorOf, levelNameOf, traitsOf } from '../../../../traits/traits.ts';
 import type { DatabaseResult } from '../schema.ts';
 
 type ReportedReplica = DatabaseResult['replicas'][number];

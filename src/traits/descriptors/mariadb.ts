@@ -1,6 +1,6 @@
 /** What is particular to MariaDB. Source: the manual of MariaDB, "Semisynchronous Replication". */
 import type { DatabaseDescriptor } from '../descriptor.ts';
-import { mariadbLines, mariadbSetting } from './setting.ts';
+import { mariadbLines, mariadbSetting } from './mariadb-setting.ts';
 
 export const mariadb: DatabaseDescriptor = {
   traits: {

@@ -1,5 +1,5 @@
 /** Says which settings of each database are data settings. */
-import type { SettingDrift } from './engine.ts';
+import type { SettingDrift } from './setting-drift.ts';
 
 /** Of Redis. */
 export const READ_ONLY = 'replica-read-only';

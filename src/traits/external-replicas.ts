@@ -1,5 +1,5 @@
 /** Replicas outside the cluster that count for its quorum. They are reported like a setting of the primary. */
-import type { SettingDrift } from './engine.ts';
+import type { SettingDrift } from './setting-drift.ts';
 
 const EXTERNAL_REPLICAS = 'external_replicas';
 

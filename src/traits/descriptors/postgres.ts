@@ -1,6 +1,6 @@
 /** What is particular to PostgreSQL. Source: the manual of PostgreSQL 18, "Connection Strings". */
 import type { DatabaseDescriptor } from '../descriptor.ts';
-import { postgresLines, postgresSetting } from './setting.ts';
+import { postgresLines, postgresSetting } from './postgres-setting.ts';
 
 export const postgres: DatabaseDescriptor = {
   traits: {

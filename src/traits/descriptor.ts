@@ -1,5 +1,5 @@
 /**
- * What is particular to a database that kvctl can start and measure, as data. Each directory here has one such record, which
+ * What is particular to a database that kvctl can start and measure, as data. Each has one such record in descriptors/, which
  * descriptors.ts lists. Commands, plans, reports and pages ask it and compare no names.
  */
 import type { Ms } from '../lib/units.ts';
@@ -10,7 +10,7 @@ import type { ConfigLine, Setting, Topology } from './advice/topology.ts';
 export interface StoreTraits {
   /** As its makers write it. */
   readonly title: string;
-  /** The directory of the database here; null for kvctl's own nodes, and for what kvctl cannot start. */
+  /** The name of the database's directory; null for kvctl's own nodes, and for what kvctl cannot start. */
   readonly engine: EngineName | null;
   /** False for a program of which kvctl does not know what it does without its quorum, and what a failover needs. */
   readonly hasKnownRules: boolean;

@@ -1,11 +1,11 @@
 /**
- * What differs between the stores of a cluster: kvctl's own nodes, and databases. A further database is a directory here, its
- * name in `ENGINES`, and a line each in descriptors.ts and modules.ts.
+ * What differs between the stores of a cluster: kvctl's own nodes, and databases. A further database needs a record in
+ * descriptors/, a line in descriptors.ts, and its name in `ENGINES`.
  */
 import { type DatabaseName, type EngineName, MEASURED_DATABASES, type MeasuredStore } from '../store/api/store.ts';
 import type { DatabaseDescriptor, MeasuredDescriptor, StoreTraits } from './descriptor.ts';
+import { mysql } from './descriptors/mysql.ts';
 import * as records from './descriptors.ts';
-import { mysql } from './mysql/descriptor.ts';
 
 export type { MeasuredDescriptor, StoreTraits } from './descriptor.ts';
 

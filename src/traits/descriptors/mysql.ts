@@ -4,7 +4,7 @@
  */
 
 import type { MeasuredDescriptor } from '../descriptor.ts';
-import { mysqlLines, mysqlSetting } from '../mariadb/setting.ts';
+import { mysqlLines, mysqlSetting } from './mariadb-setting.ts';
 
 export const mysql: MeasuredDescriptor = {
   traits: {

@@ -1,10 +1,10 @@
 /** Compares the figures of `evaluate` and the choice of `advise` with a search through all failures and all sets of replicas that can acknowledge a write. */
 import { expect, test } from 'vitest';
-import { advise } from '../../src/databases/advice/advise.ts';
-import { evaluate } from '../../src/databases/advice/evaluate.ts';
-import type { Setting, Topology, TopologyReplica } from '../../src/databases/advice/topology.ts';
-import { MEASURED_DESCRIPTORS } from '../../src/databases/traits.ts';
 import { Prng } from '../../src/lib/prng.ts';
+import { advise } from '../../src/traits/advice/advise.ts';
+import { evaluate } from '../../src/traits/advice/evaluate.ts';
+import type { Setting, Topology, TopologyReplica } from '../../src/traits/advice/topology.ts';
+import { MEASURED_DESCRIPTORS } from '../../src/traits/traits.ts';
 
 const CONDITIONS = [
   'streaming',
