@@ -53,9 +53,21 @@ const TABLE = {
   ],
   bench: ['cluster', 'databases', 'traits', 'store', 'history', 'io', 'lib'],
   cli: ['bench', 'cluster', 'databases', 'traits', 'store', 'history', 'io', 'lib'],
-  'pages/browser': ['traits', 'bench/stats', 'bench/analysis', 'cluster/simulation', 'cluster/model', 'store/api', 'store/core', 'lib'],
-  pages: ['cli', 'bench', 'cluster', 'traits', 'store', 'io', 'lib'],
-  'extensions/pages': ['pages', 'cli', 'bench', 'cluster', 'traits', 'store', 'io', 'lib'],
+  'extensions/pages/model': ['bench/analysis', 'cluster/model', 'traits', 'store/api', 'store/core', 'lib'],
+  'extensions/pages/simulation': ['extensions/pages/model', 'cluster/simulation', 'cluster/model', 'store/core', 'lib'],
+  'extensions/pages/browser': [
+    'extensions/pages/model',
+    'extensions/pages/simulation',
+    'bench/stats',
+    'bench/analysis',
+    'cluster/simulation',
+    'cluster/model',
+    'traits',
+    'store/api',
+    'store/core',
+    'lib',
+  ],
+  'extensions/pages': ['cli', 'bench', 'cluster', 'traits', 'store', 'io', 'lib'],
   'extensions/programs/labs': ['cluster', 'store', 'io', 'lib'],
   'extensions/programs/analysis': ['extensions/programs:types', 'bench/stats', 'bench/analysis', 'store/api', 'lib'],
   'extensions/programs/grader/inference': [
@@ -247,7 +259,6 @@ const INTERFACES = {
     'views/plan.ts',
     'views/replicas.ts',
   ],
-  pages: ['dashboard/command.ts', 'playground-command.ts'],
 };
 
 /** Pure parts that need no package either: mathematics has no dependencies. */

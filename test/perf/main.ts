@@ -12,7 +12,7 @@ const NAMES = [
 
 const [name = '', ...options] = process.argv.slice(2);
 if (NAMES.includes(name)) {
-  const file = join(import.meta.dirname, OF_PAGES.includes(name) ? '../pages/perf' : '.', `${name}.ts`);
+  const file = join(import.meta.dirname, OF_PAGES.includes(name) ? '../extensions/pages/perf' : '.', `${name}.ts`);
   process.exitCode = (await execaNode(file, options, { stdio: 'inherit', ipc: false, reject: false })).exitCode ?? 1;
 } else {
   console.error(`expected the name of a benchmark (${NAMES.toSorted().join(', ')}), got "${name}"`);

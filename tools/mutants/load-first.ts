@@ -5,7 +5,7 @@ import { packageRoot } from '../../bin/entry.mjs';
 import { PROGRAMS } from '../../bin/programs.mjs';
 
 /** Programs would start, and the modules of the page need a document. */
-const NOT_LOADED = [...Object.values(PROGRAMS), 'pages/browser/'];
+const NOT_LOADED = [...Object.values(PROGRAMS), 'extensions/pages/browser/'];
 const modules = `${process.env['KVCTL_TEST_DRAWN_FILES']}`
   .split(',')
   .filter((file) => !NOT_LOADED.some((path) => file.startsWith(`src/${path}`)));

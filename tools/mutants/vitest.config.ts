@@ -30,7 +30,7 @@ export default defineConfig({
       SLOW,
       END_TO_END,
       'test/bench/run-folder/reader.test.ts',
-      'test/pages/browser/file.test.ts',
+      'test/extensions/pages/browser/file.test.ts',
       'test/extensions/programs/labs/source-files.test.ts',
     ],
     // All tests run in one thread first, with the sources that note which lines they run. StrykerJS has its own limit for the mistakes.

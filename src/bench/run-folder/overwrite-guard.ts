@@ -29,7 +29,7 @@ import { PAGE_BEGIN } from '../report/formats/html.ts';
 
 const STDIN = 0;
 const READER_POLL_MS = 50;
-/** The first bytes of the playground page, which src/pages/build.ts writes. */
+/** The first bytes of the playground page, which src/extensions/pages/build.ts writes. */
 const PLAYGROUND_BEGIN = '<!doctype html>\n<!-- kvctl playground -->';
 
 /**

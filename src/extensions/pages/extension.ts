@@ -8,14 +8,14 @@ export const pages: Extension = {
       group: EXPERIMENTS,
       summary: 'watch and control a cluster in the browser',
       cleansUp: true,
-      load: () => import('../../pages/dashboard/command.ts'),
+      load: () => import('./dashboard/command.ts'),
     },
     playground: {
       group: EXPERIMENTS,
       summary: 'open a simulated cluster in the browser',
       cleansUp: true,
       hasNoCluster: true,
-      load: () => import('../../pages/playground-command.ts'),
+      load: () => import('./playground-command.ts'),
     },
   },
 };

@@ -10,11 +10,11 @@ import { packageRoot } from '#entry';
 import { finished, Home, type Ran } from '../../cli/kvctl.ts';
 import { requireTerminal, shellIn } from '../../docs/page-shell.ts';
 import { exchangesOf, firstMissing } from '../../docs/transcript.ts';
+import { urlOf } from '../../extensions/pages/e2e/browser/dashboard-process.ts';
 import { CHROME } from '../../support/browser-path.ts';
 import { copyClone } from '../../support/compose-clone.ts';
 import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
 import { requireBrowser, requireDocker } from '../../support/require.ts';
-import { urlOf } from '../browser/dashboard-process.ts';
 
 const SLOW = { timeout: 600_000 };
 

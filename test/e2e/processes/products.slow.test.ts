@@ -36,7 +36,7 @@ function copyWithoutProducts(): string {
   return copy;
 }
 
-test('without src/extensions/programs/grader, src/pages and their lines in the list of commands, the rest has all types and imports, and runs', () => {
+test('without src/extensions/programs/grader, src/extensions/pages and their lines in the list of commands, the rest has all types and imports, and runs', () => {
   const cwd = copyWithoutProducts();
   const run = (...words: readonly string[]) => {
     const { status, stdout, stderr } = spawnSync(NODE, words, { cwd, encoding: 'utf8' });

@@ -147,7 +147,7 @@ export function escapeHtml(text: string): string {
 }
 
 /**
- * Colours and typeface are those of the dashboard (src/pages/browser/style.css). In the dark theme, charts have their
+ * Colours and typeface are those of the dashboard (src/extensions/pages/browser/style.css). In the dark theme, charts have their
  * lightness inverted and keep their hues. On a phone, below 40 rem, only a chart over time is wider than the screen.
  */
 const STYLE = `
