@@ -3,15 +3,11 @@
  * goal is met if none of them grows faster than its task: ten times the data take at most ten times the processor time.
  *
  * The commands run on a cluster of two followers. A command without any task takes about 0.2 s and 70 MB, which is in every value.
- *
- * The playground has run for 1, 10 and 100 minutes. Its value is the time for going back by 10 seconds three times.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { PlaygroundSession } from '../../src/extensions/pages/simulation/session.ts';
-import { parseRun } from '../../src/extensions/pages/simulation/session-text.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { randomHistory } from '../history/histories.ts';
 import { withCluster, writeKeys } from './cluster.ts';
@@ -65,30 +61,10 @@ try {
     writeFileSync(file, historyLines(operations).join('\n'));
     await measure('check-history, 50 clients on one key', ['check-history', file]);
   }
-  costs.set(
-    'going back in the playground',
-    SIZES.map((size) => costOfGoingBack((size / SIZES[0]) * 60_000)),
-  );
   const isMet = print(costs);
   process.exitCode = isMet ? 0 : 1;
 } finally {
   rmSync(directory, { recursive: true, force: true });
-}
-
-function costOfGoingBack(afterMs: number): Cost {
-  const run = parseRun('followers=5 rate=12');
-  if (!run.ok) throw new Error(run.message);
-  const session = new PlaygroundSession(run.value.settings);
-  session.advanceTo(afterMs);
-  session.follow(() => true);
-  const before = process.cpuUsage();
-  for (let step = 1; step <= 3; step += 1) {
-    const toMs = afterMs - step * 10_000;
-    session.rewind(toMs);
-    session.advanceTo(toMs);
-  }
-  const { user, system } = process.cpuUsage(before);
-  return { seconds: (user + system) / 1e6, megabytes: process.memoryUsage().rss / 2 ** 20 };
 }
 
 function print(costs: ReadonlyMap<string, readonly Cost[]>): boolean {

@@ -2,7 +2,7 @@
  * N+1 replicas of the core under full control: time is virtual, and messages and disks move only when told to.
  *
  * It makes no random choices and checks nothing. In the golden tests of the core, the script decides what moves. In
- * timed-cluster.ts, everything moves by itself after a delay.
+ * the playground, everything moves by itself after a delay.
  */
 
 import { assert } from '../../lib/assert.ts';

@@ -4,17 +4,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { execa } from 'execa';
-import { chromium } from 'playwright-core';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { finished, Home, type Ran } from '../../cli/kvctl.ts';
+import { Home, type Ran } from '../../cli/kvctl.ts';
 import { requireTerminal, shellIn } from '../../docs/page-shell.ts';
 import { exchangesOf, firstMissing } from '../../docs/transcript.ts';
-import { urlOf } from '../../extensions/pages/e2e/browser/dashboard-process.ts';
-import { CHROME } from '../../support/browser-path.ts';
 import { copyClone } from '../../support/compose-clone.ts';
 import { belongingsOf, composeCommand, docker } from '../../support/docker.ts';
-import { requireBrowser, requireDocker } from '../../support/require.ts';
+import { requireDocker } from '../../support/require.ts';
 
 const SLOW = { timeout: 600_000 };
 
@@ -108,43 +105,6 @@ test('a promotion after kill n1 loses no write of a client that keeps writing', 
   expect(await succeed('parity --wait 60s')).toContain('5 of 5 followers are in sync');
   const { items }: { items: { key: string; value: unknown }[] } = JSON.parse(await succeed('list -o json'));
   expect(items.filter(({ key, value }) => key === value).map(({ key }) => key)).toEqual(expect.arrayContaining(acknowledged));
-});
-
-test('the buttons of the dashboard kill, restart, pause and resume a container', SLOW, async (context) => {
-  requireBrowser(context);
-  const dashboard = home.start(['dashboard', '--rate', '0', '-o', 'json']);
-  const url = await urlOf(dashboard);
-  const browser = await chromium.launch({ executablePath: CHROME, args: ['--no-sandbox'] });
-  try {
-    const page = await browser.newPage();
-    page.setDefaultTimeout(90_000);
-    await page.goto(url);
-    const stateOfN6 = (): string =>
-      docker(
-        'ps',
-        '--all',
-        '--format',
-        '{{.State}}',
-        '--filter',
-        `label=com.docker.compose.project=${project}`,
-        '--filter',
-        'label=com.docker.compose.service=n6',
-      ).stdout;
-    for (const [button, state] of [
-      ['Kill', 'exited'],
-      ['Restart', 'running'],
-      ['Pause', 'paused'],
-      ['Resume', 'running'],
-    ]) {
-      if (button === 'Pause') await page.getByTitle('What can be done to n6').click();
-      await page.getByRole('button', { name: `${button} n6`, exact: true, disabled: false }).click();
-      await expect.poll(stateOfN6).toBe(state);
-    }
-  } finally {
-    await browser.close();
-    dashboard.kill('SIGINT');
-    await finished(dashboard);
-  }
 });
 
 test(

@@ -3,7 +3,8 @@
  *
  * A browser without a graphics card draws the page with two loads; the pictures of five seconds are counted, and how much of that time the page computed.
  * Then an hour of the same cluster goes by in Node as fast as it can, with a look at it ten times a second, and the heap after ten minutes is held against that
- * after an hour. Options: --minutes 60.
+ * after an hour. Last, it measures the processor time for going back by 10 seconds three times, after 1, 10 and 100 minutes.
+ * Options: --minutes 60.
  */
 
 import { pathToFileURL } from 'node:url';
@@ -82,3 +83,17 @@ const [lateMb, faster] = [heapMb(), session.now / (performance.now() - begunMs)]
 process.stdout.write(
   `heap after ${EARLY_MINUTES} minutes ${earlyMb.toFixed(1)} MB, after ${options.minutes} ${lateMb.toFixed(1)} MB (goal at most ${MAX_GROWTH} times: ${judge(lateMb <= MAX_GROWTH * earlyMb)}); time went by ${faster.toFixed(0)} times as fast\n`,
 );
+
+for (const minutes of [1, 10, 100]) {
+  const rewound = new PlaygroundSession(run.value.settings);
+  rewound.advanceTo(minutes * 60_000);
+  rewound.follow(() => true);
+  const before = process.cpuUsage();
+  for (let step = 1; step <= 3; step += 1) {
+    const toMs = minutes * 60_000 - step * 10_000;
+    rewound.rewind(toMs);
+    rewound.advanceTo(toMs);
+  }
+  const { user, system } = process.cpuUsage(before);
+  process.stdout.write(`going back after ${minutes} min takes ${((user + system) / 1e6).toFixed(1)} s\n`);
+}
