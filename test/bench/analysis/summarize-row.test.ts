@@ -2,7 +2,6 @@ import { expect, test } from 'vitest';
 import { summarizeRow } from '../../../src/bench/analysis/rows/summarize-row.ts';
 import { csvCells, WRITE_COLUMNS } from '../../../src/bench/report/exports/csv-columns.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
-import { withoutTimes } from '../../../src/extensions/databases/existing/testbed/estimate.ts';
 import { Prng } from '../../../src/lib/prng.ts';
 import type { Sample } from '../../../src/store/client/sample.ts';
 
@@ -208,11 +207,4 @@ test('contention does not hide a high overhead', () => {
   const { samples } = contend(8, 1, () => 150);
   const row = summarizeRow({ ...run, distributions: [{ kind: 'constant', value: 100 }], samples, locksRows: true });
   expect(row.caveats).toEqual([{ code: 'short_delays' }]);
-});
-
-test('an untimed row keeps its counts, and no latency, not even one that is added later', () => {
-  const row = { ...summarizeRow({ ...run, samples: [sample(0), sample(1)], locksRows: true }), stddev_ms: 24.8 };
-  const untimed = withoutTimes(row);
-  expect(untimed).toMatchObject({ requests: 2, successes: 2, verdict: row.verdict, avg_latency_ms: null, max_latency_ms: null });
-  expect(Object.keys(row).filter((field) => !(field in untimed))).toEqual(['row_locks_ms', 'stddev_ms']);
 });

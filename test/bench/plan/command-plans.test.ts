@@ -15,10 +15,6 @@ import { type ClusterView, type DurabilityStep, rowsOf } from '../../../src/benc
 import { orUsage } from '../../../src/cli/options/parsers.ts';
 import type { FaultKind } from '../../../src/cluster/model/action.ts';
 import { type ClusterSpecInput, parseDelayOption, parseSpec } from '../../../src/cluster/spec/spec.ts';
-import type { FoundDatabase } from '../../../src/databases/existing.ts';
-import { describeDatabase } from '../../../src/extensions/databases/existing/testbed/describe-plan.ts';
-import { planDatabase } from '../../../src/extensions/databases/existing/testbed/plan.ts';
-import { spaceProblem } from '../../../src/extensions/databases/existing/testbed/space.ts';
 import { parseDelays } from '../../../src/lib/delay-plan.ts';
 import { ok } from '../../../src/lib/result.ts';
 import { type Command, command } from '../../support/datadriven/command.ts';
@@ -31,23 +27,7 @@ interface Wish extends ClusterSpecInput {
   readonly running?: Readonly<Record<string, string>>;
   readonly load?: Partial<LoadOptions>;
   readonly faults?: readonly FaultKind[] | null;
-  readonly found?: Partial<FoundDatabase>;
 }
-
-const DATABASE: FoundDatabase = {
-  engine: 'postgres',
-  version: 'PostgreSQL 17.2',
-  address: 'db1',
-  replicas: [{ id: 'n2', name: 'near', state: 'async' }],
-  hidesReplicas: false,
-  settings: { synchronous_commit: 'on', fsync: 'on' },
-  limits: [],
-  outage: null,
-  risk: null,
-  waitsFor: null,
-  makes: 'a table',
-  space: { freeBytes: 100_000, keepsHistory: true },
-};
 
 function view(delays: Readonly<Record<string, string>>): ClusterView {
   const nodes = ['n1', ...Object.keys(delays)].map((id, index) => ({ id, url: `http://127.0.0.1:${8000 + index}` }));
@@ -56,17 +36,11 @@ function view(delays: Readonly<Record<string, string>>): ClusterView {
   return { name: 'default', store: 'sqlite', seed: 7, nodes, leader: 'n1', delays: new Map(all), settings, unreachable: [] };
 }
 
-function planText(kind: string, { quorums: text, running, load, faults = null, found, ...wish }: Wish): string {
+function planText(kind: string, { quorums: text, running, load, faults = null, ...wish }: Wish): string {
   const parsed = text === undefined ? ok(null) : parseQuorums(`${text}`);
   if (!parsed.ok) return parsed.message;
   const quorums = parsed.value;
   const whole = { ...LAB_LOAD, ...load, executor: executorOf({ ...LAB_LOAD, ...load }) };
-  if (kind === 'database') {
-    const server = { ...DATABASE, ...found };
-    const rows = [0, 1].map((quorum) => ({ quorum, method: quorum === 0 ? 'single' : 'forecast' }) as const);
-    const plan = planDatabase({ found: server, rows, levels: ['off'], load: whole, seed: 1 });
-    return [...describeDatabase(server, plan), spaceProblem(server, plan) ?? []].flat().join('\n');
-  }
   if (kind === 'durability') {
     const plan = planDurability({ spec: parseSpec({ name: 'lab', ...wish }), quorums, trials: 20 });
     return plan.ok ? describeDurability(plan.value).join('\n') : plan.message;
@@ -90,21 +64,20 @@ function planText(kind: string, { quorums: text, running, load, faults = null, f
   return [...describePlan(plan.value), `waits by quorum: ${waits.join(', ')}`].join('\n');
 }
 
-/** The body has options of the cluster. `running` has the delays of a running cluster, and `load` and `found` change the defaults. */
+/** The body has options of the cluster. `running` has the delays of a running cluster, and `load` changes the defaults. */
 function planCommand(kind: string): Command {
   return command({
     body: 'optional',
     run: ({ body }) => {
-      const wish = membersOf<Wish>(body, ['followers', 'store', 'delay', 'settings', 'quorums', 'running', 'load', 'faults', 'found']);
+      const wish = membersOf<Wish>(body, ['followers', 'store', 'delay', 'settings', 'quorums', 'running', 'load', 'faults']);
       membersOf<Record<string, unknown>>(wish.load, Object.keys(LAB_LOAD));
-      membersOf<Record<string, unknown>>(wish.found, Object.keys(DATABASE));
       return planText(kind, wish);
     },
   });
 }
 
 goldenTests(import.meta, () => ({
-  commands: Object.fromEntries(['bench', 'durability', 'database', 'chaos'].map((kind) => [kind, planCommand(kind)])),
+  commands: Object.fromEntries(['bench', 'durability', 'chaos'].map((kind) => [kind, planCommand(kind)])),
   checkOutput: expectSoundText,
 }));
 

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { estimate } from '../../../../../src/extensions/databases/existing/testbed/estimate.ts';
+import type { Row } from '../../../../../src/bench/analysis/schemas/result-schema.ts';
+import { estimate, withoutTimes } from '../../../../../src/extensions/databases/existing/testbed/estimate.ts';
 import type { Sample } from '../../../../../src/store/client/sample.ts';
+import { makeBench } from '../../../../bench/report/bench-fixture.ts';
 
 const LAGS = { near: [10, 10, 10, 10, 10], uneven: [30, 30, 30, 30, 130], stalling: [20, 420, 20, 420, 420], silent: [] };
 const sample = { ok: true, intendedMs: 0, startMs: 0, endMs: 2 } as Sample;
@@ -23,4 +25,13 @@ test.each([
 test('a slow flush of the primary during an apply delay does not turn the other writes into stalls', () => {
   const delayed = [2, 2, 2, 2, 260].map((endMs) => ({ sample: { ...sample, endMs }, lags: new Map([['n2', 400 - endMs]]) }));
   expect(estimate({ database: { found: {} }, writes: delayed, isConcurrent: false }, { quorum: 1, replicas: ['n2'] })).toEqual({ ms: 400 });
+});
+
+test('an untimed row keeps its counts, and no latency, not even one that is added later', () => {
+  const [measured] = makeBench({ quorums: [1], writes: 2, concurrency: 1 }).result.results;
+  const { value, load, conditions, ...values } = measured as Row;
+  const row = { ...values, row_locks_ms: 1, stddev_ms: 24.8 };
+  const untimed = withoutTimes(row);
+  expect(untimed).toMatchObject({ requests: 2, successes: 2, verdict: row.verdict, avg_latency_ms: null, max_latency_ms: null });
+  expect(Object.keys(row).filter((field) => !(field in untimed))).toEqual(['row_locks_ms', 'stddev_ms']);
 });
