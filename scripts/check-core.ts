@@ -1,0 +1,71 @@
+/**
+ * `npm run check:core`: shows that the core of kvctl is complete without its extensions.
+ *
+ * It copies the project without src/extensions, test/extensions and the lines that name them. In the copy it checks the types, builds, and
+ * runs the main commands on real nodes. The working tree is not changed.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { packageRoot } from '#entry';
+import { EXIT } from '../src/lib/errors.ts';
+
+const OF_EXTENSION = /^(?:src|test)\/extensions\//;
+/** The files that name an extension, each in one line: the list of the extensions, and that of the programs of a build. */
+const LISTS = ['src/commands.ts', 'bin/programs.mjs'];
+/** A busy machine makes a measurement inconclusive. */
+const MEASURED = [EXIT.ok, EXIT.inconclusive];
+
+function copyCore(copy: string): void {
+  const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
+    cwd: packageRoot,
+    encoding: 'utf8',
+  });
+  for (const file of files.split('\0')) {
+    const source = join(packageRoot, file);
+    if (file !== '' && !OF_EXTENSION.test(file) && existsSync(source)) cpSync(source, join(copy, file));
+  }
+  symlinkSync(join(packageRoot, 'node_modules'), join(copy, 'node_modules'), 'junction');
+  for (const list of LISTS.map((file) => join(copy, file))) {
+    const lines = readFileSync(list, 'utf8').split('\n');
+    const kept = lines.filter((line) => !/'(?:\.\/)?extensions\//.test(line)).join('\n');
+    writeFileSync(list, kept.replace(/(?<=Extension\[\] = )\[.*\]/, '[]'));
+  }
+}
+
+/** Runs Node in the copy, and throws unless it ends with one of `exitCodes`. */
+function run(copy: string, words: string, exitCodes: readonly number[] = [EXIT.ok]): void {
+  process.stdout.write(`\n=== node ${words}\n`);
+  // The variables of the user would select another cluster, or change its settings.
+  const env = { PATH: process.env['PATH'], KVCTL_HOME: join(copy, 'home') };
+  const { status, signal, error } = spawnSync(process.execPath, words.split(' '), { cwd: copy, env, stdio: 'inherit' });
+  if (status === null || !exitCodes.includes(status))
+    throw new Error(`without the extensions, \`node ${words}\` ended with ${error?.message ?? signal ?? status}`);
+}
+
+function checkCore(copy: string): void {
+  copyCore(copy);
+  run(copy, 'node_modules/typescript/bin/tsc -p tsconfig.json');
+  run(copy, 'scripts/build.mjs');
+  const [firstTestPort] = process.env['KVCTL_TEST_PORTS']?.split('-') ?? [];
+  try {
+    run(copy, `bin/kvctl up --followers 2 --quorum 1 --delay 0-200${firstTestPort ? ` --port ${firstTestPort}` : ''}`);
+    for (const words of ['put greeting hello', 'get greeting', 'quorum 2', 'parity --wait']) run(copy, `bin/kvctl ${words}`);
+    run(copy, 'bin/kvctl bench --quorums 1-2 --writes 20', MEASURED);
+    run(copy, 'bin/kvctl run quick', MEASURED);
+  } finally {
+    run(copy, 'bin/kvctl down --purge');
+  }
+}
+
+const copy = mkdtempSync(join(tmpdir(), 'kvctl-core-'));
+try {
+  checkCore(copy);
+  process.stdout.write('\nThe core builds and runs without its extensions.\n');
+} catch (error) {
+  process.stderr.write(`\n${error instanceof Error ? error.message : String(error)}\n`);
+  process.exitCode = EXIT.error;
+} finally {
+  rmSync(copy, { recursive: true, force: true });
+}
