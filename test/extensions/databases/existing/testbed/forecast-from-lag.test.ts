@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { responseTime } from '../../../src/cluster/model/write-trace.ts';
+import { responseTime } from '../../../../../src/cluster/model/write-trace.ts';
 import {
   forecast,
   type ObservedWrite,
   storedFractionsAt,
   traceFromLag,
-} from '../../../src/extensions/databases/existing/testbed/forecast-from-lag.ts';
+} from '../../../../../src/extensions/databases/existing/testbed/forecast-from-lag.ts';
 
 /** A write that took 2 ms alone, and these times to reach n2 and n3. */
 function noted(index: number, near: number | null, far: number | null): ObservedWrite {
