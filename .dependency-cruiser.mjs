@@ -123,6 +123,7 @@ const INTERFACES = {
     'advice/',
     'data-settings.ts',
     'descriptor.ts',
+    'descriptors/',
     'external-replicas.ts',
     'full.ts',
     'setting-drift.ts',

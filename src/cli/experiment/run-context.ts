@@ -4,7 +4,6 @@ import type { RunContext } from '../../bench/run-experiment.ts';
 import { programName } from '../../lib/suggested-command.ts';
 import { shellWord } from '../../lib/text.ts';
 import { isEngine } from '../../store/api/store.ts';
-import { withoutPassword } from '../../traits/address.ts';
 import type { Context } from '../context.ts';
 import { RunProgress } from '../views/run-progress.ts';
 

@@ -213,7 +213,9 @@ test('docs/index.html shows three runs, and leads to the playground if something
 test('what a dashboard saw can be played again, and turned back; what stood in it stays text', async () => {
   const recording = new Recording();
   const evil = '</script><script>document.title = "evil"</script>';
-  const writes = Array.from({ length: 40 }, (_, index) => makeWrite(index + 1, 1_000 + 100 * index, [10, 50, 90, 130, 170]));
+  const writes = Array.from({ length: 40 }, (_, index) =>
+    makeWrite(index + 1, 1_000 + 100 * index, [10, 50, 90, 130, 170], index < 20 ? 3 : 5),
+  );
   recording.add([clusterLine(1_000, { name: evil }), { kind: 'writes', atMs: 1_500, writes: writes.slice(0, 20), refused: [] }]);
   recording.add([clusterLine(3_000, { name: evil, quorum: 5 }), { kind: 'writes', atMs: 5_000, writes, refused: [] }]);
   using home = new Home();
