@@ -1,5 +1,6 @@
 /** Takes a run from its plan to its report. The caller observes the progress, and prints the result. */
 
+import type { Engines } from '../cluster/drivers/engines.ts';
 import { leftOverNames } from '../cluster/state/state-file.ts';
 import { nodeEntry } from '../io/installation.ts';
 import type { ProgressOutput } from '../io/progress.ts';
@@ -42,6 +43,7 @@ export interface RunContext {
   readonly command: string;
   /** True if the tables in the Markdown are to have all their columns. */
   readonly isWide: boolean;
+  readonly engines: Engines;
   readonly signal: AbortSignal;
 }
 
@@ -94,7 +96,7 @@ export async function runExperiment(experiment: Experiment, context: RunContext)
   let outcome: PlanOutcome;
   observer.onStart(plan);
   try {
-    const testbed = await openTestbed(plan, { signal, waitTimeoutMs, onStep, entry: nodeEntry() });
+    const testbed = await openTestbed(plan, { engines: context.engines, signal, waitTimeoutMs, onStep, entry: nodeEntry() });
     outcome = await executePlan(plan, testbed, { signal, onEvent, ...storageIn(folder, raw) });
   } catch (error) {
     await observer.onEnd('failed');

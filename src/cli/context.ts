@@ -1,4 +1,5 @@
 /** What every command gets from the command line. */
+import type { Engines } from '../cluster/drivers/engines.ts';
 import type { Cluster, RemoteAddress } from '../cluster/inspect/cluster-ref.ts';
 import type { Output } from './output/output.ts';
 import type { Services } from './services.ts';
@@ -23,6 +24,7 @@ export interface Context {
   /** The cluster that the command has selected, whose diagnosis can explain a failure. Null before that, and for a temporary cluster. */
   usedCluster: Cluster | null;
   readonly extensions: readonly Services[];
+  readonly engines: Engines;
   readonly out: Output;
   /** Aborts on Ctrl-C and SIGTERM, and when the reader of stdout has gone. command.ts says what a command has to do then. */
   readonly signal: AbortSignal;

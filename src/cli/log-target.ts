@@ -2,7 +2,7 @@
 
 import type { UserProject } from '../cluster/drivers/compose/user-project.ts';
 import type { LogView } from '../cluster/drivers/driver.ts';
-import { driverOf } from '../cluster/drivers/select-driver.ts';
+import { viewOf } from '../cluster/drivers/select-driver.ts';
 import { resolveWithLastLeader } from '../cluster/inspect/resolve-nodes.ts';
 import { namesGroup, namesRole, selectNodes } from '../cluster/spec/selector.ts';
 import type { ClusterState } from '../cluster/state/cluster-state.ts';
@@ -23,7 +23,7 @@ export async function logsOf(context: Context, selector: string, count: number):
   if (selection.kind === 'running' || selection.kind === 'stopped') {
     const { state } = selection;
     const ids = await resolveWithLastLeader(state, selector);
-    const view = await (await driverOf(state)).logs(state, ids, count);
+    const view = await (await viewOf(state)).logs(state, ids, count);
     return namesGroup(selector) ? withAddedNodes(view, state) : view;
   }
   if (selection.kind !== 'containers') throw noLogsError(context.clusterName);
@@ -39,7 +39,7 @@ function withAddedNodes(view: LogView, { name, nodes }: ClusterState): LogView {
       const state = readableStates().find((each) => each.name === name);
       if (state !== undefined && state.nodes.length > nodes.length) {
         const ids = state.nodes.slice(nodes.length).map(({ id }) => id);
-        const added = await (await driverOf(state)).logs(state, ids, Number.POSITIVE_INFINITY);
+        const added = await (await viewOf(state)).logs(state, ids, Number.POSITIVE_INFINITY);
         onLines(added.tails.flat());
         return withAddedNodes(added, state).follow(onLines, signal);
       }

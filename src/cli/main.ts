@@ -20,6 +20,7 @@ import { selectRemote } from './options/remote.ts';
 import { joinRepeatedLists } from './options/repeated-lists.ts';
 import { printText, sanitize } from './output/terminal.ts';
 import { commandOptions, createProgram, type GlobalOptions, overview } from './program.ts';
+import { enginesOf } from './services.ts';
 import { shortenHelp } from './short-help.ts';
 import { Interrupts } from './signals.ts';
 import { afterDashes } from './suggestions.ts';
@@ -185,6 +186,7 @@ async function createContext(
     acceptsAnyProtocol: entry.acceptsAnyProtocol ?? false,
     usedCluster: null,
     extensions,
+    engines: enginesOf(extensions),
     out,
     signal: interrupts.signal,
     setInterruptMessage: (text) => {

@@ -1,4 +1,5 @@
 /** The fixture of golden tests of the command line (test/golden-tests.md). Commands run in this process, with a new state directory. */
+
 import { chmodSync, mkdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -9,6 +10,7 @@ import { readableStates } from '../../src/cluster/state/state-file.ts';
 import { assignmentsOf, type Command, type Commands, command, number, text } from '../support/datadriven/command.ts';
 import { MEASURED } from '../support/datadriven/masks.ts';
 import type { Fixture } from '../support/datadriven/run.ts';
+import { engines } from '../support/engines.ts';
 import { runHere } from './here.ts';
 import { expectSound } from './invariants.ts';
 import { Home } from './kvctl.ts';
@@ -70,7 +72,7 @@ export function fileCommand(home: Home): Command {
 async function remove(home: Home, env: Readonly<Record<string, string>>): Promise<void> {
   for (const { name, nodes, target, project } of readableStates(home.path)) {
     const hasProcesses = nodes.some(({ pid }) => pid !== null) && nodes.every(({ pid }) => pid !== process.pid);
-    if (hasProcesses) await down(name, { home: home.path });
+    if (hasProcesses) await down(name, { engines, home: home.path });
     // Only a failed test leaves containers, and the Docker of its PATH has them.
     if (target === 'compose' && project === clusterPaths(name, home.path).project)
       await runHere(home, ['down', '--purge', '-n', name], { env });

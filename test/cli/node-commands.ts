@@ -1,10 +1,12 @@
 /** The commands of golden tests for a running cluster. Its nodes are in this process, so they can be stopped, but not killed or paused. */
+
 import { openRunningCluster } from '../../src/bench/testbeds/cluster/open-cluster.ts';
 import { loadState } from '../../src/cluster/state/state-file.ts';
 import { signalProcess } from '../../src/io/process.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { until } from '../cluster/sandbox.ts';
 import { assignmentsOf, type Commands, command, flag, list, number, text } from '../support/datadriven/command.ts';
+import { engines } from '../support/engines.ts';
 import { NodesHere } from '../support/nodes-here.ts';
 import { TOKEN } from '../support/real-node.ts';
 import { changeClusterState, noteRunning, writeStateOfServers } from './cluster-state.ts';
@@ -100,7 +102,11 @@ export function nodeCommands({ home, names }: CliFixture): Commands {
     'abandon-run': command({
       options: { quorum: number.optional(), 'n3-delay': text.optional() },
       run: async ({ quorum, 'n3-delay': delay }) => {
-        const { lease } = await openRunningCluster(loadState('default', home.path), new AbortController().signal, () => undefined);
+        const { lease } = await openRunningCluster(
+          loadState('default', home.path),
+          { engines, signal: new AbortController().signal },
+          () => undefined,
+        );
         if (delay !== undefined) await lease?.overrideNetwork({ links: { n3: { delay } } });
         if (quorum !== undefined) await lease?.setQuorum(quorum);
         const watchdog = lease?.backup.watchdog;

@@ -13,13 +13,14 @@ import { clusterPaths } from '../../src/cluster/state/paths.ts';
 import { listNames } from '../../src/cluster/state/state-file.ts';
 import { thisMachine } from '../../src/io/process.ts';
 import { PROTOCOL } from '../../src/store/api/protocol.ts';
+import { engines } from '../support/engines.ts';
 import { claimPorts } from '../support/port-claims.ts';
 
 /** Creates a state directory. At the end of the test every cluster in it is stopped. */
 export function makeHome(): string {
   const home = mkdtempSync(join(tmpdir(), 'kvctl-test-'));
   onTestFinished(async () => {
-    for (const name of listNames(home)) await down(name, { home });
+    for (const name of listNames(home)) await down(name, { engines, home });
     rmSync(home, { recursive: true, force: true });
   });
   return home;

@@ -1,11 +1,13 @@
 /** State directories for tests. In the end their clusters are stopped, and they are removed. */
+
 import { afterAll, afterEach, beforeEach, onTestFinished } from 'vitest';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { listNames } from '../../src/cluster/state/state-file.ts';
 import { Home } from '../cli/kvctl.ts';
+import { engines } from '../support/engines.ts';
 
 async function remove(own: Home): Promise<void> {
-  for (const name of listNames(own.path)) await down(name, { home: own.path });
+  for (const name of listNames(own.path)) await down(name, { engines, home: own.path });
   own[Symbol.dispose]();
 }
 

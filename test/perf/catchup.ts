@@ -3,9 +3,11 @@
  * restarted while writes go on. The benchmark also shows whether the leader's memory grows while the follower is away, compared with the
  * same writes while all followers are up.
  */
+
 import { performance } from 'node:perf_hooks';
 import { kill } from '../../src/cluster/faults/process-faults.ts';
 import { restart } from '../../src/cluster/lifecycle/restart.ts';
+import { engines } from '../support/engines.ts';
 import { type BenchmarkCluster, WRITE_CONNECTIONS, withCluster, writeKeys } from './cluster.ts';
 
 const KEYS = 100_000;
@@ -22,7 +24,7 @@ async function measure(store: string, cluster: BenchmarkCluster): Promise<void> 
   await writeKeys(cluster, 0, KEYS);
   await writeKeys(cluster, 0, KEYS);
   const rssWith = (await client.status(leaderUrl)).loop.rss_bytes;
-  await kill(state.name, [AWAY]);
+  await kill(state.name, [AWAY], 'SIGKILL', { engines });
   await writeKeys(cluster, 0, KEYS);
   const rssAway = (await client.status(leaderUrl)).loop.rss_bytes;
   const { head } = await client.status(leaderUrl);
@@ -34,7 +36,7 @@ async function measure(store: string, cluster: BenchmarkCluster): Promise<void> 
   })();
   let firstMs: number | null = null;
   let firstSeq = 0;
-  const restarted = restart(state.name, [AWAY]);
+  const restarted = restart(state.name, [AWAY], { engines });
   for (;;) {
     const { replicas } = await client.replicaStatus(leaderUrl);
     const replica = replicas.find((each) => each.node === AWAY);

@@ -1,4 +1,5 @@
 /** Starts a cluster for a benchmark with a state directory of its own. Both are removed afterwards. */
+
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { type ClusterSpecInput, parseSpec } from '../../src/cluster/spec/spec.ts
 import type { ClusterState } from '../../src/cluster/state/cluster-state.ts';
 import type { NodeStatus } from '../../src/store/api/api.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
+import { engines } from '../support/engines.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const;
 
@@ -39,9 +41,9 @@ export async function withCluster<T>(wish: ClusterSpecInput, body: (cluster: Ben
   const home = await mkdtemp(join(tmpdir(), 'kvctl-perf-'));
   process.env.KVCTL_HOME = home;
   const spec = parseSpec({ name: 'perf', ...wish });
-  const { state } = await up(spec);
+  const { state } = await up(spec, { engines });
   const end = async () => {
-    await down(spec.name, { purge: true });
+    await down(spec.name, { engines, purge: true });
     await rm(home, { recursive: true, force: true });
   };
   return withCleanup(end, () => {

@@ -5,6 +5,7 @@
  * All clusters run side by side and take turns, because only figures of one run can be compared. The clients share the machine with them.
  * Options: --connections 10,64,256, --rounds 3, --seconds 2, --systems sqlite,memory,etcd,postgres,redis. It takes four minutes.
  */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,6 +13,7 @@ import { parseArgs } from 'node:util';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { up } from '../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import { engines } from '../support/engines.ts';
 import { FOLLOWERS, QUORUM } from './checkout.ts';
 import { withCleanup, withRange } from './cluster.ts';
 import { startDatabase } from './databases.ts';
@@ -71,8 +73,8 @@ async function start(system: string): Promise<Load> {
   mkdirSync(directory);
   if (system !== 'etcd' && system !== 'postgres' && system !== 'redis') {
     // This comes first, because `down` waits for an `up` that is under way.
-    stops.push(() => down(system, { purge: true }));
-    const { state } = await up(parseSpec({ name: system, store: system, followers: FOLLOWERS, quorum: QUORUM, delay: '0' }));
+    stops.push(() => down(system, { engines, purge: true }));
+    const { state } = await up(parseSpec({ name: system, store: system, followers: FOLLOWERS, quorum: QUORUM, delay: '0' }), { engines });
     return kvctlWriter(directory, state.nodes[0]?.url ?? '');
   }
   const onStarted = (stop: () => Promise<void>) => stops.push(stop);

@@ -5,6 +5,7 @@
  * does not count, and the work of the kernel does. Each sample belongs to the innermost function that a group of `GROUPS` names.
  * Options: --store sqlite, --connections 64, --seconds 10, --functions 0 (number of single functions to list). Linux only.
  */
+
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { parseArgs, promisify } from 'node:util';
 import { down } from '../../src/cluster/lifecycle/down.ts';
 import { up } from '../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../src/cluster/spec/spec.ts';
+import { engines } from '../support/engines.ts';
 import { startBareCluster } from './bare.ts';
 import { withCleanup } from './cluster.ts';
 import { kvctlWriter, requirePrograms } from './writers.ts';
@@ -77,10 +79,10 @@ const end = async () => {
 };
 await withCleanup(end, async () => {
   await requirePrograms(['wrk', 'perf']);
-  stops.push(() => down('profile', { purge: true }));
+  stops.push(() => down('profile', { engines, purge: true }));
   const spec = parseSpec({ name: 'profile', followers: FOLLOWERS, quorum: 3, delay: '0', store: options.store });
   const ids = Array.from({ length: FOLLOWERS + 1 }, (_, index) => `n${index + 1}`);
-  const { state } = await up(spec, { environment: Object.fromEntries(ids.map((id) => [id, V8_OPTIONS])) });
+  const { state } = await up(spec, { engines, environment: Object.fromEntries(ids.map((id) => [id, V8_OPTIONS])) });
   Object.assign(process.env, V8_OPTIONS);
   const bare = await startBareCluster(FOLLOWERS, options.store === 'sqlite' ? home : null);
   stops.push(bare.stop);

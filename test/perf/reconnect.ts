@@ -7,6 +7,7 @@ import { parseArgs } from 'node:util';
 import { restart } from '../../src/cluster/lifecycle/restart.ts';
 import { retryUntilSuccess } from '../../src/io/wait.ts';
 import { ENGINES, type EngineName } from '../../src/store/api/store.ts';
+import { engines } from '../support/engines.ts';
 import { median, withCluster, withRange } from './cluster.ts';
 
 const { values: options } = parseArgs({
@@ -31,7 +32,7 @@ for (const store of options.engines.split(',') as EngineName[]) {
       await client.setNetwork(leaderUrl, { nodes: { '*': { delay } } });
       await client.catchUp(leaderUrl, 60_000, new AbortController().signal);
       const startedAt = performance.now();
-      await restart(state.name, ['n1']);
+      await restart(state.name, ['n1'], { engines });
       await retryUntilSuccess(write, { withinMs: 60_000, everyMs: 20 });
       return (performance.now() - startedAt) / 1000;
     };

@@ -3,7 +3,7 @@
  * describes its files.
  */
 
-import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { viewOf } from '../../cluster/drivers/select-driver.ts';
 import { loadState } from '../../cluster/state/state-file.ts';
 import { environmentOf } from '../../io/installation.ts';
 import { type Distribution, formatDistribution } from '../../lib/distribution.ts';
@@ -110,7 +110,7 @@ const LOG = { lines: 20_000, bytes: 2 * 1024 * 1024 };
 export async function keepNodeLogs(name: string, run: RunDirectory): Promise<void> {
   const state = loadState(name);
   const ids = state.nodes.map(({ id }) => id);
-  const { tails } = await (await driverOf(state)).logs(state, ids, LOG.lines);
+  const { tails } = await (await viewOf(state)).logs(state, ids, LOG.lines);
   for (const [index, id] of ids.entries()) {
     const lines = (tails[index] ?? []).map(({ text }) => text);
     await run.write(`logs/${id}.log`, lastLinesWithin(lines, LOG.bytes));

@@ -91,7 +91,7 @@ async function useRunning(context: Context, cluster: Cluster, options: ClusterCh
         onStep?.(text);
         context.out.note(text);
       };
-      return ClusterTestbed.open(plan, () => openRunningCluster(cluster, signal, onWait));
+      return ClusterTestbed.open(plan, () => openRunningCluster(cluster, { engines: context.engines, signal }, onWait));
     },
   };
 }

@@ -1,9 +1,10 @@
 /** `kvctl down`: stops the selected cluster, or all clusters of `kvctl up`. It is not an error if nothing runs. */
 
 import type { Command } from 'commander';
-import { isClusterAddress } from '../../cluster/admin/application.ts';
 import type { UserProject } from '../../cluster/drivers/compose/user-project.ts';
+import type { Engines } from '../../cluster/drivers/engines.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
+import { isClusterAddress } from '../../cluster/inspect/cluster-address.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
 import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
@@ -47,7 +48,7 @@ export function describe(command: Command): void {
 export async function run(context: Context, options: DownOptions): Promise<void> {
   context.setCleanUpMessage('a stop that has begun is finished first (press Ctrl-C again to skip this)');
   const owner = watchedOwner();
-  if (owner !== null) return void (await purgeOwned(context.clusterName, owner));
+  if (owner !== null) return void (await purgeOwned(context.clusterName, owner, context.engines));
   if (options.all) return stopAll(context, options);
   const projects = await selectContainers(context, options.purge ? refuseToGuess : undefined);
   const ended = projects.length > 0 ? await stopContainers(context, projects, options) : await stopOne(context, options);
@@ -167,30 +168,30 @@ function findVariableOfCluster(name: string): string | undefined {
   return ['DATABASE_URL', 'KVCTL_URL'].find((variable) => state !== null && isClusterAddress(state, process.env[variable] ?? ''));
 }
 
-async function stopOrPurge({ out, signal }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
+async function stopOrPurge({ out, signal, engines }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
   // Refuses a copy of another cluster before anything is said to be stopped. Deleting a copy is possible.
   if (!purge) readState(clusterPaths(name));
   // Without a state file there are no nodes to stop, but perhaps files to remove.
-  if (!hasState(clusterPaths(name))) return down(name, { purge, signal });
+  if (!hasState(clusterPaths(name))) return down(name, { purge, signal, engines });
   const drifts = purge ? [] : await findDrifts(name);
   for (const drift of drifts) out.warn(drift);
   const hasChanged = ({ ended }: DownOutcome): boolean => purge || ended.length > 0;
   const outcome = await out.change(
     `stopping cluster "${name}"`,
-    (progress) => down(name, { purge, signal, onStep: progress.detail }),
+    (progress) => down(name, { purge, signal, engines, onStep: progress.detail }),
     hasChanged,
   );
-  return { ...outcome, hasDrifted: drifts.length > 0, withoutData: await findNodesWithoutData(name, outcome) };
+  return { ...outcome, hasDrifted: drifts.length > 0, withoutData: await findNodesWithoutData(name, outcome, engines) };
 }
 
-async function findNodesWithoutData(name: string, { ended }: DownOutcome): Promise<string[]> {
+async function findNodesWithoutData(name: string, { ended }: DownOutcome, engines: Engines): Promise<string[]> {
   const paths = clusterPaths(name);
   const state = readState(paths);
   if (state === null || state.spec.store === 'memory') return [];
   if (state.target === 'local') return nodesWithoutFiles(state);
   // The volume of a running container cannot be removed.
   if (ended.length > 0) return [];
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, engines);
   return (await driver.hasData(state, paths)) ? [] : nodeIdsOf(state);
 }
 

@@ -2,7 +2,6 @@
 
 import type { Command } from 'commander';
 import {
-  accessOf,
   type ClientGuards,
   type ConnectionVariables,
   connectionVariables,
@@ -10,6 +9,7 @@ import {
   prepareApplication,
 } from '../../cluster/admin/application.ts';
 import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
+import { accessOf } from '../../cluster/drivers/database/access.ts';
 import { host } from '../../io/host/host.ts';
 import { KvctlError } from '../../lib/errors.ts';
 import { suggest } from '../../lib/suggested-command.ts';

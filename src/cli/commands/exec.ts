@@ -1,11 +1,12 @@
 import { delimiter } from 'node:path';
 import type { Command } from 'commander';
-import { accessOf, connectionVariables, guardClients, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
+import { connectionVariables, guardClients, holdFollowers, prepareApplication } from '../../cluster/admin/application.ts';
 import { countConnections, haveCatchUpsOverlapped, unusedAddress } from '../../cluster/admin/application-usage.ts';
 import { keepInMake } from '../../cluster/admin/make-variables.ts';
 import { surveyAddresses } from '../../cluster/admin/other-addresses.ts';
+import { accessOf } from '../../cluster/drivers/database/access.ts';
+import { tablespaceWarnings } from '../../cluster/drivers/database/tablespaces.ts';
 import { seldomUsedPort } from '../../cluster/drivers/ports.ts';
-import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { DEFAULT_WAIT_MS } from '../../cluster/lifecycle/options.ts';
 import { startTemporary, type TemporaryCluster, temporaryName } from '../../cluster/lifecycle/temporary.ts';
 import { type ClusterSpec, followersNamed, parseDelayOption, parseSpec } from '../../cluster/spec/spec.ts';
@@ -143,10 +144,17 @@ function overlapWarning({ hold }: ExecOptions): string {
   return `calls of /catch-up overlapped, so one test may have hidden the stale reads of another. If tests run in parallel, ${advice}`;
 }
 
-function start({ out, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<TemporaryCluster> {
+function start({ out, engines, signal }: Context, spec: ClusterSpec, options: ExecOptions): Promise<TemporaryCluster> {
   const waitTimeoutMs = options.waitTimeout ?? DEFAULT_WAIT_MS;
   return out.step('starting a temporary cluster', async ({ detail }) => {
-    const cluster = await startTemporary(spec, { firstPort: seldomUsedPort(), discardsLogs: true, waitTimeoutMs, signal, onStep: detail });
+    const cluster = await startTemporary(spec, {
+      engines,
+      firstPort: seldomUsedPort(),
+      discardsLogs: true,
+      waitTimeoutMs,
+      signal,
+      onStep: detail,
+    });
     const { state } = cluster;
     try {
       await prepareApplication(state, leaderOf(state), waitTimeoutMs, signal);

@@ -46,7 +46,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const cuts = await readCuts(cluster);
   const outcome = await context.out.change(
     'healing partitions',
-    () => heal(cluster, groups),
+    () => heal(cluster, groups, { engines: context.engines }),
     (healed) => !isStopped && hasHealedAny(healed, cuts),
   );
   const stillCutAt = cluster.target === 'remote' ? outcome.unreached : [];
@@ -58,7 +58,7 @@ async function healPartitions(context: Context, selectors: readonly string[]): P
   const stopped = isStopped ? describeStopped(cluster.name) : null;
   context.out.result(stopped === null ? result : { ...result, table: () => stopped });
   for (const id of await pausedEnds(cluster, outcome, cuts)) context.out.note(`${id} is paused, and keeps its cuts until kvctl resumes it`);
-  for (const warning of await rollbackWarnings(cluster, context.signal)) context.out.warn(warning);
+  for (const warning of await rollbackWarnings(cluster, context)) context.out.warn(warning);
   if (!isStopped) await noteFailingWrites(context, cluster);
 }
 

@@ -1,9 +1,9 @@
 /** `kvctl kill NODES`: ends processes at once, as a crash does. Their data stays. */
 import type { Command } from 'commander';
-import { fallbackNotice } from '../../cluster/admin/application.ts';
 import { killNodes } from '../../cluster/faults/node-control.ts';
 import { KILL_SIGNALS, type KillSignal } from '../../cluster/faults/process-faults.ts';
 import { describeStopped, isClusterStopped } from '../../cluster/inspect/liveness.ts';
+import { remarksOn } from '../../cluster/inspect/remarks.ts';
 import { resolveNodes } from '../../cluster/inspect/resolve-nodes.ts';
 import { fail, ok, type Result } from '../../lib/result.ts';
 import type { Context } from '../context.ts';
@@ -27,11 +27,16 @@ export async function run(context: Context, options: KillOptions, selectors: rea
   const selector = selectors.join(',');
   const cluster = await operatedClusterOf(context, selector);
   const { name } = cluster;
+  const { engines } = context;
   const wasStopped = await isClusterStopped(cluster);
   const ids = await resolveNodes(cluster, selector);
   const signal = options.signal ?? 'SIGKILL';
-  const outcomes = await context.out.change(`killing ${ids.join(', ')} (${signal})`, () => killNodes(cluster, ids, signal), hasChangedAny);
-  const fallback = cluster.target === 'remote' ? null : await fallbackNotice(cluster, ids);
+  const outcomes = await context.out.change(
+    `killing ${ids.join(', ')} (${signal})`,
+    () => killNodes(cluster, ids, signal, { engines }),
+    hasChangedAny,
+  );
+  const [fallback = null] = (await remarksOn(cluster, { at: 'kill', nodes: ids }, engines)).lines;
   if (wasStopped) return context.out.result(faultResult(name, outcomes, fallback, describeStopped(name)));
   await reportFault(context, cluster, faultResult(name, outcomes, fallback), { kind: 'restart', nodes: ids });
 }

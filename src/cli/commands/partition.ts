@@ -42,13 +42,19 @@ export async function run(context: Context, options: PartitionOptions, selectors
       throw usage('--disconnect cannot be used with --leader, because it needs the containers of a cluster that kvctl started');
     const state = await selectLocalCluster(context);
     const ids = await resolveNodes(state, selectors.join(','));
-    const outcomes = await context.out.change(`taking ${ids.join(', ')} off the network`, () => disconnect(name, ids), hasChangedAny);
+    const outcomes = await context.out.change(
+      `taking ${ids.join(', ')} off the network`,
+      () => disconnect(name, ids, { engines: context.engines }),
+      hasChangedAny,
+    );
     return reportFault(context, state, faultResult(name, outcomes), HEAL);
   }
   const cluster = await clusterOf(context, { needs: 'all' });
   const groups = await resolveGroups(cluster, selectors);
   const change = options.oneWay ? 'one-way' : 'cut';
-  const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () => partition(cluster, groups, { change }));
+  const outcome = await context.out.step(`cutting ${selectors.join(' from ')}`, () =>
+    partition(cluster, groups, { change, engines: context.engines }),
+  );
   if (cluster.target === 'remote' && outcome.unreached.length > 0)
     context.out.note(`${outcome.unreached.join(', ')}: out of reach, so only the other side is cut`);
   await reportFault(context, cluster, partitionResult(cluster.name, outcome, change), HEAL);

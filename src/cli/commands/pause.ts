@@ -20,7 +20,11 @@ export async function run(context: Context, _options: object, selectors: readonl
   const cluster = await operatedClusterOf(context, selector);
   const ids = await resolveNodes(cluster, selector);
   const skipsStopped = namesGroup(selector);
-  const outcomes = await context.out.change(`pausing ${ids.join(', ')}`, () => pauseNodes(cluster, ids, { skipsStopped }), hasChangedAny);
+  const outcomes = await context.out.change(
+    `pausing ${ids.join(', ')}`,
+    () => pauseNodes(cluster, ids, { engines: context.engines, skipsStopped }),
+    hasChangedAny,
+  );
   const paused = outcomes.filter(({ after }) => after === 'paused').map(({ node }) => node);
   const result = faultResult(cluster.name, outcomes);
   if (paused.length > 0) return reportFault(context, cluster, result, { kind: 'resume', nodes: paused });

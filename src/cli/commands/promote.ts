@@ -7,7 +7,7 @@ import { type Command, Option } from 'commander';
 import { type Promoted, promote } from '../../cluster/admin/change-settings.ts';
 import { forcedQuorumWarning } from '../../cluster/admin/promotion-checks.ts';
 import { type Cluster, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { noCopyWarning } from '../../cluster/inspect/replaced-data.ts';
+import { remarksOn } from '../../cluster/inspect/remarks.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { suggest } from '../../lib/suggested-command.ts';
 import { count, list } from '../../lib/text.ts';
@@ -62,8 +62,8 @@ export async function run(context: Context, options: PromoteOptions, selector: s
   const target = await targetNodeOf(context, { selector, selectedBy: 'promote', timeoutMs: waitTimeout + GRACE_MS });
   const { node, cluster } = target;
   const request = { dry_run: dryRun, force, gather, timeout_ms: waitTimeout, ...(quorum === undefined ? {} : { quorum }) };
-  const noCopy = dryRun ? null : noCopyWarning(cluster);
-  if (noCopy !== null) context.out.warn(noCopy);
+  if (!dryRun)
+    for (const warning of (await remarksOn(cluster, { at: 'before rejoin' }, context.engines)).warnings) context.out.warn(warning);
   if (!dryRun) context.setInterruptMessage(`interrupted: the promotion may go on; ${suggest('status', optionOf(cluster))} shows who leads`);
   const send = (): Promise<Promoted> =>
     promote({ ...target, signal: context.signal }, request).catch((error: unknown) => {
@@ -83,7 +83,7 @@ export async function run(context: Context, options: PromoteOptions, selector: s
     );
   if (!dryRun) context.setInterruptMessage(`interrupted after the promotion: ${outcome((_, text) => text)}`);
   // This waits for the followers. An epoch is open with a majority, and until the others have responded, they are connecting.
-  const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context.signal);
+  const rollbacks = dryRun ? [] : await rollbackWarnings(cluster, context);
   const { needs_copy: _, ...row } = answer;
   context.out.result({
     table: () => [outcome(paint), ...(wasLeader ? [] : adviceOnCopies(answer, cluster))].join('\n'),

@@ -54,6 +54,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
       waitTimeoutMs,
       purge,
       force,
+      engines: context.engines,
       signal: context.signal,
       onLeader: (id) => void (mayBeNewLeader(cluster, id) && leaderLines.push(`${id} is the leader`)),
       onCutOff: (cutOff) => context.out.warn(cutOffWarning(name, cutOff)),
@@ -76,7 +77,7 @@ export async function run(context: Context, options: RestartFlags, selectors: re
   });
   const restarted = nodes.map(({ id }) => id);
   for (const warning of ownWritesWarnings(drifts, restarted)) context.out.warn(warning);
-  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context.signal)) context.out.warn(warning);
+  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context)) context.out.warn(warning);
   await noteFailingWrites(context, cluster);
 }
 

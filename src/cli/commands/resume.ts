@@ -22,11 +22,15 @@ export async function run(context: Context, _options: object, selectors: readonl
   const cluster = await operatedClusterOf(context, selector);
   const ids = await resolveNodes(cluster, selector);
   const skipsStopped = namesGroup(selector);
-  const outcomes = await context.out.change(`resuming ${ids.join(', ')}`, () => resumeNodes(cluster, ids, { skipsStopped }), hasChangedAny);
+  const outcomes = await context.out.change(
+    `resuming ${ids.join(', ')}`,
+    () => resumeNodes(cluster, ids, { engines: context.engines, skipsStopped }),
+    hasChangedAny,
+  );
   const stopped = outcomes.flatMap(({ node, after }) => (after === 'stopped' ? [node] : []));
   const result = faultResult(cluster.name, outcomes);
   if (stopped.length > 0) await reportFault(context, cluster, result, { kind: 'restart', nodes: stopped });
   else context.out.result(result);
-  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context.signal)) context.out.warn(warning);
+  for (const warning of await rollbackWarnings(await refreshCluster(cluster), context)) context.out.warn(warning);
   if (stopped.length === 0) await noteFailingWrites(context, cluster);
 }

@@ -16,10 +16,9 @@ import { lostFilesWarning } from '../../cluster/inspect/data-files.ts';
 import { describeNetworkDifferences } from '../../cluster/inspect/network-differences.ts';
 import { otherProtocolWarning } from '../../cluster/inspect/other-protocol.ts';
 import { cutsInForce, readNetworks, settingsOf } from '../../cluster/inspect/read-settings.ts';
-import { findCopies, formatCopies } from '../../cluster/inspect/replaced-data.ts';
+import { remarksOn } from '../../cluster/inspect/remarks.ts';
 import { formatRollbacks } from '../../cluster/inspect/rollbacks.ts';
 import { type ClusterStatus, clusterStatus, type NodeRow } from '../../cluster/inspect/status.ts';
-import { tablespaceWarnings } from '../../cluster/inspect/tablespaces.ts';
 import { type Availability, bringBack, type DiagnosisText, hasRemedy, stateName } from '../../cluster/model/diagnosis.ts';
 import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { delayInForce, describeTuning, type SettingsInForce } from '../../cluster/model/settings-in-force.ts';
@@ -110,7 +109,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const rollbacks = status.nodes.flatMap(({ node, unseen_rollbacks: unseen }) =>
     unseen ? context.out.paint('red', formatRollbacks(cluster, node, unseen)) : [],
   );
-  const copies = await findCopies(cluster);
+  const { copies, ...remarks } = await remarksOn(cluster, { at: 'status' }, context.engines);
   const leftovers = killedRunLeftovers(cluster, status.write_quorum);
   const leftoverLines = leftovers === null ? [] : [`${leftovers.finding}: ${leftovers.advice}`];
   // The advice on a weakened quorum consists of these warnings.
@@ -122,7 +121,7 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
   const warnings = [
     ...(otherProtocol === null ? [] : [otherProtocol]),
     ...memberWarnings(cluster),
-    ...tablespaceWarnings(cluster),
+    ...remarks.warnings,
     ...drifts,
     ...(cluster.target === 'remote' ? [] : describeNetworkDifferences(cluster, networks)),
   ];
@@ -142,13 +141,14 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
       [
         renderStatus(context, status, diagnosis, view),
         ...rollbacks,
-        ...formatCopies(copies),
+        ...remarks.lines,
         ...leftoverLines,
         ...variableLines,
         ...warningLines,
       ].join('\n'),
     json: {
       ...status,
+      nodes: status.nodes.map((row) => ({ ...row, replaced_data: copies.findLast(({ node }) => node === row.node)?.directory })),
       trouble: diagnosis && { finding: diagnosis.finding, next: encodePlans(diagnosis.next), advice: adviceLine(diagnosis, view) },
       settings,
       left_by_run: leftovers,
@@ -171,7 +171,6 @@ async function fetchStatus(context: Context, { wide: isWide = false, watch }: St
         log_position,
         needs_copy,
         stuck,
-        replaced_data,
         damage,
         reported_by,
         waiting_finding,

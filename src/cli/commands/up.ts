@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { type Command, Option } from 'commander';
-import { accessOf } from '../../cluster/admin/application.ts';
 import { driverOf, requireDriver } from '../../cluster/drivers/select-driver.ts';
 import { isRunning } from '../../cluster/inspect/liveness.ts';
 import { otherProtocolWarning } from '../../cluster/inspect/other-protocol.ts';
+import { remarksOn } from '../../cluster/inspect/remarks.ts';
 import { rollbackWarnings } from '../../cluster/inspect/rollbacks.ts';
 import { adopt } from '../../cluster/lifecycle/adopt.ts';
 import { makeWritable, type WritableOutcome } from '../../cluster/lifecycle/make-writable.ts';
@@ -67,14 +67,14 @@ export function describe(command: Command): void {
 }
 
 export async function run(context: Context, options: UpOptions): Promise<void> {
-  if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal });
+  if (options.adopt) await adopt(context.clusterName, { port: options.port, signal: context.signal, engines: context.engines });
   else if (!options.dryRun) await restore(context);
   const spec = specOf(context, options);
   for (const warning of overriddenSettingWarnings(options)) context.out.warn(warning);
   const failoverProblem = specFailoverMs(spec) === 0 ? null : failoverWarning(spec.quorum, spec.followers);
   if (failoverProblem !== null) context.out.warn(failoverProblem);
   if (options.dryRun) {
-    const plan = await planUp(spec);
+    const plan = await planUp(spec, context);
     return context.out.result({ table: () => renderPlan(plan), json: maskToken(plan), rows: maskToken(plan).nodes });
   }
   requireDriver(spec);
@@ -82,7 +82,13 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
   const startMs = performance.now();
   const start = async (progress: ProgressText): Promise<WritableOutcome> => {
     const onLoss = (warning: string): void => context.out.warn(warning);
-    const launch = { onLoss, waitTimeoutMs: options.waitTimeout, signal: context.signal, onStep: progress.detail };
+    const launch = {
+      engines: context.engines,
+      onLoss,
+      waitTimeoutMs: options.waitTimeout,
+      signal: context.signal,
+      onStep: progress.detail,
+    };
     const started = await up(spec, { ...launch, isQuorumExplicit: options.quorum !== undefined }).finally(() => {
       // After a first start that has failed, no cluster is left.
       context.usedCluster = readState(clusterPaths(spec.name));
@@ -108,13 +114,14 @@ export async function run(context: Context, options: UpOptions): Promise<void> {
     data_root: state.data_root,
     nodes,
   };
-  context.out.result({ table: () => describeOutcome(context, spec, outcome, tookMs), json, rows: nodes });
+  const { lines: moreCommands } = await remarksOn(state, { at: 'up' }, context.engines);
+  context.out.result({ table: () => describeOutcome(context, spec, outcome, { tookMs, moreCommands }), json, rows: nodes });
   const longDelay = longDelayIn(settings, spec.store);
   if (longDelay !== null) context.out.warn(longDelayWarning(longDelay, spec.store));
   const temporary = describeTemporary(state, 'running');
   if (temporary !== null) context.out.warn(temporary);
   await noteContainersBesideDefault(context, `commands now use cluster "${state.name}", and not`);
-  for (const warning of await rollbackWarnings(state, context.signal)) context.out.warn(warning);
+  for (const warning of await rollbackWarnings(state, context)) context.out.warn(warning);
 }
 
 function specOf({ clusterName: name, out }: Context, options: UpOptions): ClusterSpec {
@@ -142,12 +149,12 @@ async function restore({ clusterName, out, signal }: Context): Promise<void> {
  * Builds or downloads the image of a node if it is missing. This is a separate step, because it may take minutes, which do not
  * count for the timeout of the nodes.
  */
-async function prepare({ out, signal }: Context, spec: ClusterSpec): Promise<void> {
+async function prepare({ out, signal, engines }: Context, spec: ClusterSpec): Promise<void> {
   if (spec.target === 'local') return;
   const existing = readState(clusterPaths(spec.name));
   if (existing !== null && (await isRunning(existing))) return;
   await out.step('getting the image of a node, if it is not there', async ({ detail }) =>
-    (await driverOf(spec)).prepare(spec, { signal, onStep: detail }),
+    (await driverOf(spec, engines)).prepare(spec, { signal, onStep: detail }),
   );
 }
 
@@ -155,13 +162,12 @@ function describeOutcome(
   context: Context,
   spec: ClusterSpec,
   { state, isAlreadyRunning, stopped, paused, restarted, trouble, unavailable, settings }: WritableOutcome,
-  tookMs: number,
+  { tookMs, moreCommands }: { readonly tookMs: number; readonly moreCommands: readonly string[] },
 ): string {
   const { paint } = context.out;
   const name = nameOption(state.name);
-  const client = accessOf(spec.store)?.client;
   const head = `${isAlreadyRunning ? 'is already running' : `is ready after ${formatMs(tookMs)}`}: ${describeCluster(state.spec, settings)}`;
-  const caveat = client === undefined || isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
+  const caveat = isAlreadyRunning ? null : quorumCaveat(spec.store, state.spec.quorum);
   const faults = [
     ...(stopped.length === 0
       ? []
@@ -178,11 +184,7 @@ function describeOutcome(
   const commands = canRestoreQuorum(state.spec.store, state.nodes.length, unavailable.length)
     ? [...basics, `bench --quorums ${suggestedQuorums(spec)}`]
     : [...bringBack(unavailable).flatMap(commandsOf), ...basics];
-  const firstSteps = [
-    'next:',
-    ...commands.map((words) => `  ${commandLine(words, name)}`),
-    ...(client === undefined ? [] : [`  eval "$(${commandLine('env', name)})" && ${client}`]),
-  ];
+  const firstSteps = ['next:', ...commands.map((words) => `  ${commandLine(words, name)}`), ...moreCommands.map((line) => `  ${line}`)];
   return [
     paint('bold', `cluster "${state.name}" ${head}`),
     ...(caveat === null ? [] : [caveat]),

@@ -16,8 +16,8 @@ export interface RecordedCommand {
   readonly recordedAs?: Readonly<Record<string, (value: string) => string>>;
 }
 
-export function createRunContext({ out, signal }: Context, command: RecordedCommand): RunContext {
-  return { out, observer: new RunProgress(out), command: reproducingCommand(command), isWide: out.isWide, signal };
+export function createRunContext({ out, engines, signal }: Context, command: RecordedCommand): RunContext {
+  return { out, observer: new RunProgress(out), command: reproducingCommand(command), isWide: out.isWide, engines, signal };
 }
 
 function reproducingCommand({ plan, args = process.argv.slice(2), recordedAs = {} }: RecordedCommand): string {

@@ -1,5 +1,5 @@
 /** The warnings of `exec` and `env` that an application may not reach the server that its developer expects. None contains a URL. */
-import { accessOf } from '../../cluster/admin/application.ts';
+import { accessOf } from '../../cluster/drivers/database/access.ts';
 import type { ClusterState } from '../../cluster/state/cluster-state.ts';
 import { traitsOf } from '../../traits/traits.ts';
 

@@ -3,7 +3,7 @@
  * underscores count, in any order and case. A word for a database may also be joined to another one, as in DBHOST.
  */
 import { ENGINES } from '../../store/api/store.ts';
-import { accessOf } from './application.ts';
+import { accessOf } from '../drivers/database/access.ts';
 
 export const LOGIN_PARTS = ['user', 'password', 'database'] as const;
 export type LoginPart = (typeof LOGIN_PARTS)[number];

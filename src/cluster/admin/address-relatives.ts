@@ -5,8 +5,8 @@
 
 import { ENGINES, type EngineName } from '../../store/api/store.ts';
 import { DESCRIPTORS } from '../../traits/traits.ts';
+import { accessOf } from '../drivers/database/access.ts';
 import { GENERIC_WORDS, isRoleWord, type Meaning, type VariableName } from './address-names.ts';
-import { accessOf } from './application.ts';
 
 export interface Definition {
   readonly name: string;

@@ -2,7 +2,7 @@
 
 import type { EngineName } from '../../store/api/store.ts';
 import { DESCRIPTORS } from '../../traits/traits.ts';
-import { accessOf } from './application.ts';
+import { accessOf } from '../drivers/database/access.ts';
 
 export interface HostAndPort {
   readonly host: string;

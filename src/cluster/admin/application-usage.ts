@@ -8,11 +8,11 @@
 import type { Ms } from '../../lib/units.ts';
 import { isEngine } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
+import { accessOf } from '../drivers/database/access.ts';
 import { observeNodes } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import type { ClusterState, NodeAddress } from '../state/cluster-state.ts';
 import { lacksGateway } from '../state/observe.ts';
-import { accessOf } from './application.ts';
 
 const RESPONSE_MS: Ms = 2_000;
 

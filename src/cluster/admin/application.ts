@@ -3,25 +3,16 @@
  * the hold, during which the followers apply writes only on request.
  */
 import { join } from 'node:path';
-import {
-  APPLICATION,
-  type ApplicationAccess,
-  applicationPassword,
-  type ClientWrappers,
-  type Endpoint,
-} from '../../databases/application.ts';
-import { DATABASES } from '../../databases/databases.ts';
+import { APPLICATION, applicationPassword, type ClientWrappers, type Endpoint } from '../../databases/application.ts';
 import { KvctlError } from '../../lib/errors.ts';
-import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import { MAX_LOG_WAIT_MS } from '../../store/api/query.ts';
-import { isEngine, type StoreName } from '../../store/api/store.ts';
+import type { StoreName } from '../../store/api/store.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { traitsOf } from '../../traits/traits.ts';
-import { observeNodes } from '../drivers/select-driver.ts';
+import { accessOf, nodeVariableName } from '../drivers/database/access.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
 import { databasePortOf, HOST, rolePortsOf } from '../spec/node-plan.ts';
-import { portCount } from '../spec/spec.ts';
 import type { ClusterState, NodeAddress, NodeState } from '../state/cluster-state.ts';
 import { stateHome } from '../state/paths.ts';
 
@@ -36,13 +27,6 @@ export const PART_VARIABLES = {
   password: 'KVCTL_DB_PASSWORD',
   database: 'KVCTL_DB_NAME',
 } as const;
-
-const RESPONSE_MS: Ms = 2_000;
-
-/** Returns how an application connects to this database. Returns null for kvctl's own store and etcd, which it reaches by HTTP. */
-export function accessOf(store: StoreName): ApplicationAccess | null {
-  return isEngine(store) ? (DATABASES[store].application ?? null) : null;
-}
 
 export function connectionVariables(state: ClusterState, leader: NodeAddress, { isAdmin = false } = {}): ConnectionVariables {
   const { name, spec, nodes, token } = state;
@@ -76,19 +60,6 @@ export function connectionVariables(state: ClusterState, leader: NodeAddress, { 
   };
 }
 
-/** Returns true if the URL leads to a port of the cluster. */
-export function isClusterAddress({ spec, nodes }: ClusterState, text: string): boolean {
-  const url = URL.parse(text);
-  const firstPort = nodes[0]?.port;
-  if (url === null || firstPort === undefined || ![HOST, 'localhost'].includes(url.hostname)) return false;
-  const port = Number(url.port);
-  return port >= firstPort && port < firstPort + portCount(spec);
-}
-
-function nodeVariableName(id: string): string {
-  return `${id.toUpperCase()}_DATABASE_URL`;
-}
-
 /** Returns true for `N1_DATABASE_URL` and its siblings, also for those of a larger cluster. */
 export function isNodeVariable(name: string): boolean {
   return /^N\d+_DATABASE_URL$/.test(name);
@@ -110,19 +81,6 @@ export async function guardClients(store: StoreName): Promise<ClientGuards> {
     removed: access?.overriding ?? [],
     wrappers: (await access?.wrapClients?.(join(stateHome(), 'clients'))) ?? null,
   };
-}
-
-/** Call it after these nodes were stopped. Returns a sentence if the address of the replica now leads to the primary; otherwise null. */
-export async function fallbackNotice(state: ClusterState, stopped: readonly string[]): Promise<string | null> {
-  if (accessOf(state.spec.store) === null) return null;
-  const observed = await observeNodes(state);
-  const [survivor, ...others] = observed.filter((item) => item.state !== 'stopped' && !stopped.includes(item.node.id));
-  if (survivor === undefined || others.length > 0) return null;
-  const status = await new KvClient({ timeoutMs: RESPONSE_MS }).status(survivor.node.url).catch(() => null);
-  if (status?.role !== 'leader') return null;
-  const variables = list(stopped.map(nodeVariableName));
-  const verb = stopped.length === 1 ? 'has' : 'have';
-  return `REPLICA_DATABASE_URL now leads to the primary, too; ${variables} ${verb} no such fallback`;
 }
 
 /**

@@ -5,9 +5,10 @@
 
 import type { EngineName } from '../../store/api/store.ts';
 import { DESCRIPTORS } from '../../traits/traits.ts';
+import { accessOf } from '../drivers/database/access.ts';
 import { isForReplica, LOGIN_PARTS, siblingName } from './address-names.ts';
 import type { Address, Host } from './address-variables.ts';
-import { accessOf, PART_VARIABLES } from './application.ts';
+import { PART_VARIABLES } from './application.ts';
 
 export interface ClusterAssignments {
   /** The value for each name. */

@@ -2,6 +2,7 @@
 import type { Ms } from '../../lib/units.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import type { Access } from '../../store/client/handshake-agent.ts';
+import type { Engines } from '../drivers/engines.ts';
 import type { NodeAddress } from '../state/cluster-state.ts';
 import type { SettingsLease } from './settings-lease.ts';
 
@@ -9,6 +10,7 @@ export interface ControlledCluster {
   readonly name: string;
   readonly access: Access;
   readonly store: StoreName;
+  readonly engines: Engines;
   readonly nodes: readonly NodeAddress[];
   /** The last known leader. `LeaderTracker` updates it. */
   leader: NodeAddress;

@@ -7,13 +7,15 @@
 import { relative } from 'node:path';
 import { envFilePaths, readEnvFile } from '../../io/env-file.ts';
 import { type EngineName, isEngine, type StoreName } from '../../store/api/store.ts';
+import { accessOf } from '../drivers/database/access.ts';
+import { isClusterAddress } from '../inspect/cluster-address.ts';
 import { HOST } from '../spec/node-plan.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { isForReplica, parseName, siblingName } from './address-names.ts';
 import type { Definition, Project, Variable } from './address-relatives.ts';
 import { urlsIn } from './address-values.ts';
 import { type Address, addressesOf, type Host, loginsOf } from './address-variables.ts';
-import { accessOf, type ConnectionVariables, isClusterAddress, isNodeVariable } from './application.ts';
+import { type ConnectionVariables, isNodeVariable } from './application.ts';
 import { type AssignmentFlaw, assignmentsOf } from './assigned-variables.ts';
 import { type ClusterAssignments, clusterAssignments } from './cluster-assignments.ts';
 

@@ -11,9 +11,9 @@ import { list } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NetworkResponse } from '../../store/api/api.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
-import { driverOf } from '../drivers/select-driver.ts';
+import { viewOf } from '../drivers/select-driver.ts';
 import { accessTo } from '../inspect/cluster-ref.ts';
-import type { LifecycleOptions } from '../lifecycle/options.ts';
+import type { StateOptions } from '../lifecycle/options.ts';
 import { rowOf, tableOf, withNetworkInForce } from '../spec/network-table.ts';
 import { type ClusterState, type NodeState, nodeIdsOf, withBehind } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
@@ -26,7 +26,7 @@ import { sendRow } from './send-table.ts';
 const SEND_TIMEOUT_MS: Ms = 5_000;
 const RETRY_MS: Ms = 100;
 
-export interface SendOptions extends LifecycleOptions {
+export interface SendOptions extends StateOptions {
   /** True to restart the sequence of delays even at a node that has the seed already. */
   readonly restartsSequence?: boolean;
 }
@@ -72,11 +72,11 @@ function refusalError(refusals: SentTable['refusals']): KvctlError {
  * Sends the table to the nodes that have missed it and can receive it now. If that fails, they stay listed for the next command.
  * `timeoutMs` limits the wait for the lock.
  */
-export async function sendMissedTable(cluster: ClusterState, options: LifecycleOptions & { readonly timeoutMs?: Ms } = {}): Promise<void> {
+export async function sendMissedTable(cluster: ClusterState, options: StateOptions & { readonly timeoutMs?: Ms } = {}): Promise<void> {
   if (cluster.behind === undefined) return;
   const paths = clusterPaths(cluster.name, options.home);
   try {
-    const observed = await (await driverOf(cluster)).observe(cluster);
+    const observed = await (await viewOf(cluster)).observe(cluster);
     if (receiversOf(cluster, observed).length === 0) return;
     await withLock(paths.lock, { ...options, doing: 'kvctl' }, () =>
       sendToBehind(loadState(cluster.name, options.home), paths, options, 0),
@@ -88,7 +88,7 @@ export async function sendMissedTable(cluster: ClusterState, options: LifecycleO
 
 /** @param withinMs how long to repeat the request to a node that runs, but does not listen yet */
 async function sendToBehind(state: ClusterState, paths: ClusterPaths, options: SendOptions, withinMs: Ms): Promise<SentTable> {
-  const driver = await driverOf(state);
+  const driver = await viewOf(state);
   const inForce = withNetworkInForce(state);
   if (driver.storeNetwork !== undefined) await driver.storeNetwork(inForce, paths, await driver.observe(state));
   const client = new KvClient({ ...accessTo(state), timeoutMs: SEND_TIMEOUT_MS });

@@ -1,10 +1,8 @@
 /**
- * The interface between the commands that start and stop a cluster, and the place where its nodes run. select-driver.ts chooses one of four
- * drivers:
+ * The interface between the commands that start and stop a cluster, and the place where its nodes run. select-driver.ts chooses a driver:
  * - process/driver.ts: kvctl's own nodes as processes of this machine
  * - compose/driver.ts: kvctl's own nodes in containers
- * - database/process-driver.ts: a real database as processes
- * - database/container-driver.ts: a real database in containers
+ * - for a database, one of the engines (engines.ts), which builds on one of these two
  *
  * HTTP requests to the nodes are not part of the interface, because they are the same everywhere.
  *
@@ -37,6 +35,17 @@ export interface NodeStartOptions extends DriverOptions {
   readonly timeoutMs?: number | undefined;
   /** Called with each process before it does anything. If this throws, the process ends. */
   readonly onStarted: (id: string, identity: ProcessIdentity) => void;
+}
+
+export interface NodeRestart {
+  readonly state: ClusterState;
+  readonly paths: ClusterPaths;
+  readonly nodes: readonly ObservedNode[];
+  /** True if the data of the nodes are deleted next. */
+  readonly isPurged: boolean;
+  /** How long a question to other nodes may take, in ms. By default, the driver decides. */
+  readonly timeoutMs: number | undefined;
+  readonly onLoss: ((warning: string) => void) | undefined;
 }
 
 export interface StartedNode {
@@ -79,6 +88,9 @@ export interface Driver {
   /** Returns true if there is data that the next start would continue with. */
   hasData(state: ClusterState, paths: ClusterPaths): Promise<boolean>;
 
+  /** Returns the ports that must be free before these nodes start. By default, those are the ports of their URLs. */
+  portsToStart?(state: ClusterState, nodes: readonly NodePlan[]): number[];
+
   /** Starts the nodes. Returns when they are started, which is before they are ready. */
   start(options: NodeStartOptions): Promise<readonly StartedNode[]>;
 
@@ -114,17 +126,11 @@ export interface Driver {
    */
   requireRefill?(state: ClusterState, paths: ClusterPaths, ids: readonly string[], timeoutMs?: number): Promise<void>;
 
-  /** Returns the replicas that are stuck, and that a restart of these nodes can repair with a new copy of the leader's data. */
-  findStuck?(state: ClusterState, paths: ClusterPaths, restarted: readonly ObservedNode[], timeoutMs?: number): Promise<readonly string[]>;
+  /** Stops the nodes of a restart with `stop`, and does what their data need before and after that. Without this method, they need nothing. */
+  stopForRestart?(restart: NodeRestart, stop: () => Promise<unknown>): Promise<void>;
 
-  /**
-   * Moves the copies of old data from the Docker volumes of these nodes to the cluster's directory. A PostgreSQL node makes such a copy
-   * before it replaces its data with those of the primary, as an old primary does when it starts again after a promotion.
-   */
-  exportCopies?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
-
-  /** Like `removeData`, and keeps the data of each node as a copy. */
-  setDataAside?(state: ClusterState, paths: ClusterPaths, ids: readonly string[]): Promise<void>;
+  /** Completes a start of nodes that had data, whether they have become ready or not. It reports a failure to `onLoss`. */
+  afterStart?(state: ClusterState, paths: ClusterPaths, onLoss?: (warning: string) => void): Promise<void>;
 
   /**
    * Prepares the data of a copied cluster, so that its nodes can start at the ports of the plan. The original stays as it is.

@@ -9,6 +9,7 @@ import type { ClusterSpec } from '../spec/spec.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { type ObservedNode, observe } from '../state/observe.ts';
 import type { Driver } from './driver.ts';
+import type { Engines } from './engines.ts';
 
 /** Throws `usage` if this system cannot run such a cluster. */
 export function requireDriver({ target, store }: Pick<ClusterSpec, 'target' | 'store'>): void {
@@ -17,25 +18,21 @@ export function requireDriver({ target, store }: Pick<ClusterSpec, 'target' | 's
   if (target === 'compose') requireFeature('compose', '--target compose', 'start the containers with `docker compose up`');
 }
 
-export async function driverOf(cluster: ClusterSpec | ClusterState): Promise<Driver> {
+export function driverOf(cluster: ClusterSpec | ClusterState, engines: Engines): Promise<Driver> {
   const { target, store } = 'spec' in cluster ? cluster.spec : cluster;
   const { engine } = traitsOf(store);
-  if (engine !== null && target === 'compose') {
-    const { containerDriver } = await import('./database/container-driver.ts');
-    return containerDriver(engine);
-  }
-  if (engine !== null) {
-    const { engineDriver } = await import('./database/process-driver.ts');
-    return engineDriver(engine);
-  }
-  if (target === 'compose') {
-    const { composeDriver } = await import('./compose/driver.ts');
-    return composeDriver;
-  }
-  const { localDriver } = await import('./process/driver.ts');
-  return localDriver;
+  return engine === null ? ownDriverOf(target) : engines.driver(engine, target);
+}
+
+/** Returns the part of a cluster's driver that is the same for every store. */
+export function viewOf({ target }: ClusterState): Promise<Pick<Driver, 'observe' | 'logs' | 'storeNetwork'>> {
+  return ownDriverOf(target);
+}
+
+async function ownDriverOf(target: ClusterSpec['target']): Promise<Driver> {
+  return target === 'compose' ? (await import('./compose/driver.ts')).composeDriver : (await import('./process/driver.ts')).localDriver;
 }
 
 export async function observeNodes(state: ClusterState): Promise<ObservedNode[]> {
-  return state.target === 'local' ? observe(state) : (await driverOf(state)).observe(state);
+  return state.target === 'local' ? observe(state) : (await viewOf(state)).observe(state);
 }

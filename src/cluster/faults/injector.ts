@@ -226,15 +226,15 @@ export class FaultInjector {
   }
 
   async #sendSignal(kind: 'kill' | 'pause' | 'resume', ids: readonly string[]): Promise<readonly FaultOutcome[]> {
-    const { name } = this.#cluster;
-    const signal = this.#signal;
+    const { name, engines } = this.#cluster;
+    const options = { engines, signal: this.#signal };
     // The nodes count as unresponsive before the signal is sent, so that no concurrent action waits for them.
     const newlySignalled = kind === 'resume' ? [] : ids.filter((id) => !this.#unresponsive.has(id));
     for (const id of newlySignalled) this.#unresponsive.set(id, 'signalled');
     let outcomes: readonly FaultOutcome[];
-    if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', { signal });
-    else if (kind === 'pause') outcomes = await pause(name, ids, { signal, skipsStopped: true });
-    else outcomes = await continueProcesses(name, ids, { signal, skipsStopped: true });
+    if (kind === 'kill') outcomes = await kill(name, ids, 'SIGKILL', options);
+    else if (kind === 'pause') outcomes = await pause(name, ids, { ...options, skipsStopped: true });
+    else outcomes = await continueProcesses(name, ids, { ...options, skipsStopped: true });
     // A node that was already stopped, although no action has killed it, has ended by itself.
     const crashed = outcomes.find(({ node, before }) => before === 'stopped' && this.#unresponsive.get(node) !== 'killed');
     if (crashed !== undefined) throw crashError(crashed.node);
@@ -303,7 +303,8 @@ export class FaultInjector {
       // A restart may need several attempts, and the first one has stopped the nodes.
       for (const id of ids) if (!this.#stoppedAtMs.has(id)) this.#stoppedAtMs.set(id, awakeNow());
     };
-    await restart(this.#cluster.name, ids, { ...options, force: true, awaitsLaterStarts: true, signal: this.#signal, network, onStopped });
+    const { name, engines } = this.#cluster;
+    await restart(name, ids, { ...options, engines, force: true, awaitsLaterStarts: true, signal: this.#signal, network, onStopped });
   }
 
   /** Passes on to restarting nodes what concurrent actions change, until `signal` aborts. Their start may be waiting for a `heal`. */

@@ -17,7 +17,7 @@ export async function killNodes(
   cluster: OperatedCluster,
   ids: readonly string[],
   signal: KillSignal,
-  options: LifecycleOptions = {},
+  options: LifecycleOptions,
 ): Promise<FaultOutcome[]> {
   if (cluster.target !== 'remote') return kill(cluster.name, ids, signal, options);
   return (await loadContainers()).killInProject(cluster, ids, signal);

@@ -54,11 +54,7 @@ const CALL_MS = 5_000;
 /**
  * Takes nodes off their network, as if a cable were pulled: clients cannot reach them either. Throws `usage` if the nodes are processes.
  */
-export function disconnect(
-  name: string,
-  ids: readonly string[],
-  options: LifecycleOptions = {},
-): Promise<FaultOutcome<NetworkConnection>[]> {
+export function disconnect(name: string, ids: readonly string[], options: LifecycleOptions): Promise<FaultOutcome<NetworkConnection>[]> {
   return withNodesLocked(name, ids, { ...options, doing: 'kvctl partition' }, async ({ driver, state, observed, all }) => {
     requireRunning(name, stoppedOf(observed), all);
     await driver.setConnected(state, observed, false);
@@ -74,7 +70,7 @@ export function disconnect(
 export function partition(
   cluster: Cluster,
   groups: readonly (readonly string[])[],
-  options: LifecycleOptions & { readonly change?: Exclude<CutChange, 'open'> } = {},
+  options: LifecycleOptions & { readonly change?: Exclude<CutChange, 'open'> },
 ): Promise<PartitionOutcome> {
   return setLinks(cluster, groups, options.change ?? 'cut', options);
 }
@@ -83,11 +79,7 @@ export function partition(
  * Undoes `partition` for the same groups, or for all pairs if there are none. Nodes that
  * `disconnect` took off the network are put back first.
  */
-export async function heal(
-  cluster: Cluster,
-  groups: readonly (readonly string[])[],
-  options: LifecycleOptions = {},
-): Promise<PartitionOutcome> {
+export async function heal(cluster: Cluster, groups: readonly (readonly string[])[], options: LifecycleOptions): Promise<PartitionOutcome> {
   const ids = groups.length === 0 ? cluster.nodes.map(({ id }) => id) : groups.flat();
   const reconnected = cluster.target === 'remote' ? [] : await reconnect(cluster.name, ids, options);
   return { ...(await setLinks(cluster, groups, 'open', options)), reconnected };

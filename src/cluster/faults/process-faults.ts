@@ -30,12 +30,7 @@ export const KILL_SIGNALS = ['SIGKILL', 'SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGABRT
 export type KillSignal = (typeof KILL_SIGNALS)[number];
 
 /** Kills the nodes and returns when they are gone. Throws `node_failed` for a node that survives the signal. */
-export function kill(
-  name: string,
-  ids: readonly string[],
-  signal: KillSignal = 'SIGKILL',
-  options: LifecycleOptions = {},
-): Promise<FaultOutcome[]> {
+export function kill(name: string, ids: readonly string[], signal: KillSignal, options: LifecycleOptions): Promise<FaultOutcome[]> {
   return withNodesLocked(name, ids, { ...options, doing: 'kvctl kill' }, async ({ driver, observed }) => {
     const living = observed.filter(({ state }) => state !== 'stopped');
     await driver.kill(living, signal);
@@ -47,12 +42,12 @@ export function kill(
  * Pauses the nodes (SIGSTOP, or Docker's pause): they keep their connections and do nothing.
  * Returns when they have stopped. Throws `node_failed` for a node that does not run.
  */
-export function pause(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+export function pause(name: string, ids: readonly string[], options: PauseOptions): Promise<FaultOutcome[]> {
   return setPaused(name, ids, true, options);
 }
 
 /** Continues the nodes, and sends them the table of the network if they have missed a change. */
-export async function resume(name: string, ids: readonly string[], options: PauseOptions = {}): Promise<FaultOutcome[]> {
+export async function resume(name: string, ids: readonly string[], options: PauseOptions): Promise<FaultOutcome[]> {
   const outcomes = await continueProcesses(name, ids, options);
   await sendMissedTable(loadState(name, options.home), options);
   return outcomes;
@@ -99,7 +94,7 @@ export function withNodesLocked<T>(
   return withLock(lock, options, async () => {
     const state = loadState(name, options.home);
     const all = await observeForChange(state);
-    return work({ driver: await driverOf(state), state, all, observed: all.filter(({ node }) => ids.includes(node.id)) });
+    return work({ driver: await driverOf(state, options.engines), state, all, observed: all.filter(({ node }) => ids.includes(node.id)) });
   });
 }
 

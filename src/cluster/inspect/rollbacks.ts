@@ -11,10 +11,11 @@ import { count } from '../../lib/text.ts';
 import type { Ms } from '../../lib/units.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { traitsOf } from '../../traits/traits.ts';
+import type { Engines } from '../drivers/engines.ts';
 import { type Cluster, optionOf, REMOTE_RESPONSE_TIMEOUT_MS, storeOf } from './cluster-ref.ts';
 import { askNodes, leaderOf } from './leader-rules.ts';
 import { inspectNodes } from './node-reports.ts';
-import { replacedDataWarnings } from './replaced-data.ts';
+import { remarksOn } from './remarks.ts';
 
 /** How long a local node may take to respond. One that does not is neither waited for nor reported. */
 const ANSWER_MS: Ms = 5_000;
@@ -29,8 +30,11 @@ export function formatRollbacks(cluster: Cluster, node: string, unseen: number):
 }
 
 /** Returns a warning for each node, after a command that may have made nodes join a newer leader. It waits a moment until they have. */
-export async function rollbackWarnings(cluster: Cluster, signal?: AbortSignal): Promise<string[]> {
-  if (traitsOf(storeOf(cluster)).hasGateway) return replacedDataWarnings(cluster);
+export async function rollbackWarnings(
+  cluster: Cluster,
+  { engines, signal }: { readonly engines: Engines; readonly signal?: AbortSignal },
+): Promise<readonly string[]> {
+  if (traitsOf(storeOf(cluster)).hasGateway) return (await remarksOn(cluster, { at: 'after rejoin' }, engines)).warnings;
   const running = (await inspectNodes(cluster)).filter(({ process, isDisconnected }) => process === 'running' && !isDisconnected);
   const query =
     cluster.target === 'remote' ? { timeoutMs: REMOTE_RESPONSE_TIMEOUT_MS, lineage: cluster.lineage } : { timeoutMs: ANSWER_MS };

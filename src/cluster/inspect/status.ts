@@ -36,7 +36,6 @@ import {
   reportedLeaderOf,
 } from './leader-rules.ts';
 import { fetchFailures, type InspectedNode, inspectNodes, readStartFailures } from './node-reports.ts';
-import { copyDirectories } from './replaced-data.ts';
 
 /** The document that `kvctl status` prints. Fields that only a node could tell are null if it does not respond. */
 export interface ClusterStatus extends Pick<NodeStatus, 'drifts' | 'effective_quorum' | 'is_unreplicated'> {
@@ -107,8 +106,6 @@ export interface NodeRow
   readonly log_position?: number;
   /** Present if a database's node is down, and returns only by a restart that copies the data of a running leader. */
   readonly needs_copy?: true;
-  /** Present if earlier data of a database's node were set aside: the directory of the newest copy. */
-  readonly replaced_data?: string;
   readonly lag_ms: number | null;
   /** Present if the node does not respond, and its watermark and lag are from its last contact with the leader: the time since then. */
   readonly silent_ms?: number;
@@ -220,8 +217,6 @@ function buildNodeRow(node: InspectedNode, report: NodeReport, responses: Cluste
     const isCut = cutFromLeader.includes(node.id) || cutFrom?.includes(leader.node);
     if (!isCut) row = { ...row, is_connecting: true, connecting_ms: connectingMsOf(status, leader) };
   }
-  const newestCopy = copyDirectories(cluster, node.id).at(-1);
-  if (newestCopy !== undefined) row = { ...row, replaced_data: newestCopy };
 
   if (status === null) {
     if (needsCopy(node, newestOf(statuses))) row = { ...row, needs_copy: true };

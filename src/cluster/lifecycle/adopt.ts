@@ -10,7 +10,6 @@ import { randomBytes } from 'node:crypto';
 import { dirname } from 'node:path';
 import { thisMachine } from '../../io/process.ts';
 import { traitsOf } from '../../traits/traits.ts';
-import type { DriverOptions } from '../drivers/driver.ts';
 import { busyPorts, choosePorts, portTaken } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { planCluster } from '../spec/node-plan.ts';
@@ -20,16 +19,16 @@ import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
 import { clusterPaths } from '../state/paths.ts';
 import { readCopy, writeState } from '../state/state-file.ts';
+import type { LifecycleOptions } from './options.ts';
 import { freeProject, reservedPorts, stoppedNodes } from './prepare.ts';
 
-export interface AdoptOptions extends DriverOptions {
-  readonly home?: string | undefined;
+export interface AdoptOptions extends LifecycleOptions {
   /** The port of n1. By default, a free block is chosen that no cluster in this state directory or in that of the original has. */
   readonly port?: number | undefined;
 }
 
 /** Changes nothing unless the cluster is a copy. Throws `port_taken`, and what the driver throws. */
-export async function adopt(name: string, { home, port, signal, onStep }: AdoptOptions = {}): Promise<void> {
+export async function adopt(name: string, { home, port, engines, signal, onStep }: AdoptOptions): Promise<void> {
   const paths = clusterPaths(name, home);
   const lock = { doing: 'kvctl up', signal, onStep };
   await withLock(paths.lock, lock, () =>
@@ -51,7 +50,7 @@ export async function adopt(name: string, { home, port, signal, onStep }: AdoptO
       const token = traitsOf(spec.store).hasGateway ? copied.token : randomBytes(24).toString('hex');
       const project = spec.target === 'compose' ? await freeProject(paths) : paths.project;
       const plan = planCluster(spec, spec.port, { ...paths, project }, token);
-      const driver = await driverOf(spec);
+      const driver = await driverOf(spec, engines);
       await driver.adopt(plan, found.state);
       const adopted: ClusterState = {
         ...copied,

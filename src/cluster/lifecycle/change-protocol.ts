@@ -4,6 +4,7 @@
  * Invariant: no process is started while a process of the cluster runs with another protocol.
  */
 import { PROTOCOL } from '../../store/api/protocol.ts';
+import type { Engines } from '../drivers/engines.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { requireProtocol } from '../inspect/other-protocol.ts';
@@ -22,11 +23,11 @@ export function requireNoneStays(state: ClusterState, staying: readonly Observed
 }
 
 /** Returns the state with which processes of this kvctl may be started. Throws the error of `requireNoneStays`. */
-export async function withThisProtocol(state: ClusterState, paths: ClusterPaths): Promise<ClusterState> {
+export async function withThisProtocol(state: ClusterState, paths: ClusterPaths, engines: Engines): Promise<ClusterState> {
   if (state.protocol === PROTOCOL) return state;
   requireNoneStays(state, await observeNodes(state));
   // A stopped container would start again with its old image, so the containers are removed. Their volumes stay.
-  await (await driverOf(state)).release(state, paths, false);
+  await (await driverOf(state, engines)).release(state, paths, false);
   const upgraded = { ...state, protocol: PROTOCOL };
   writeState(paths, upgraded);
   return upgraded;

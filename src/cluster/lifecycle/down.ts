@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import type { ProcessIdentity } from '../../io/host/types.ts';
 import { removePath } from '../../io/private-files.ts';
 import { KvctlError } from '../../lib/errors.ts';
+import type { Engines } from '../drivers/engines.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { isLink, linkedPaths } from '../inspect/data-files.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
@@ -39,7 +40,7 @@ export interface DownOutcome {
  * Stops all nodes, paused ones too: SIGTERM, then SIGKILL after 10 s. Returns when all processes are gone and their ports free.
  * Stopping a cluster that does not exist is not an error.
  */
-export async function down(name: string, options: LifecycleOptions & { purge?: boolean } = {}): Promise<DownOutcome> {
+export async function down(name: string, options: LifecycleOptions & { purge?: boolean }): Promise<DownOutcome> {
   const paths = clusterPaths(name, options.home);
   // Check this first: to another user, the directory would seem not to exist.
   requirePrivateHome(paths.home);
@@ -49,7 +50,7 @@ export async function down(name: string, options: LifecycleOptions & { purge?: b
 }
 
 /** Stops and removes a temporary cluster. Returns false, and changes nothing, if it does not belong to this owner. */
-export async function purgeOwned(name: string, owner: ProcessIdentity): Promise<boolean> {
+export async function purgeOwned(name: string, owner: ProcessIdentity, engines: Engines): Promise<boolean> {
   const paths = clusterPaths(name);
   if (!existsSync(paths.directory)) return true;
   return withLock(paths.lock, { doing: 'kvctl down' }, async () => {
@@ -58,7 +59,7 @@ export async function purgeOwned(name: string, owner: ProcessIdentity): Promise<
     // A start that has failed may leave only the logs. No state file names an owner then, and there are no data to lose.
     const hasOnlyLogs = state === null && !existsSync(paths.dataRoot);
     if (!isOwned && !hasOnlyLogs) return false;
-    await stopCluster(paths, true, { purge: true });
+    await stopCluster(paths, true, { purge: true, engines });
     return true;
   });
 }
@@ -78,9 +79,9 @@ async function stopCluster(
   const hasStateFile = existsSync(paths.stateFile);
   const ended = state === null ? [] : await stopNodes(state, nodeIdsOf(state), options);
   // If a node was running, this container engine has the cluster. Otherwise another engine may have its volumes.
-  const lackedVolumes = shouldPurge && state !== null && ended.length === 0 && (await lacksVolumes(state, paths));
+  const lackedVolumes = shouldPurge && state !== null && ended.length === 0 && (await lacksVolumes(state, paths, options.engines));
   if (state !== null) {
-    const driver = await driverOf(state);
+    const driver = await driverOf(state, options.engines);
     await driver.release(state, paths, shouldPurge);
   }
   // Orphans are nodes that run although no state file names them. Without the state file, the nodes above were read from its spare copy,
@@ -91,9 +92,9 @@ async function stopCluster(
   return { ended, ...removal, lackedVolumes, store: state?.spec.store ?? null };
 }
 
-async function lacksVolumes(state: ClusterState, paths: ClusterPaths): Promise<boolean> {
+async function lacksVolumes(state: ClusterState, paths: ClusterPaths, engines: Engines): Promise<boolean> {
   if (state.target === 'local' || state.spec.store === 'memory') return false;
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, engines);
   return !(await driver.hasData(state, paths));
 }
 

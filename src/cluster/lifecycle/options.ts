@@ -1,13 +1,18 @@
 /** The options that `up`, `down` and `restart` share. */
 
 import type { DriverOptions, NodeStartOptions } from '../drivers/driver.ts';
+import type { Engines } from '../drivers/engines.ts';
 import type { PortOptions } from '../drivers/ports.ts';
 import type { NetworkTable } from '../spec/network-table.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 
-export interface LifecycleOptions extends DriverOptions {
+export interface StateOptions extends DriverOptions {
   /** The directory in which kvctl keeps its state. Defaults to stateHome(). */
   readonly home?: string | undefined;
+}
+
+export interface LifecycleOptions extends StateOptions {
+  readonly engines: Engines;
 }
 
 export interface LaunchOptions extends LifecycleOptions, Pick<NodeStartOptions, 'entry'>, Pick<PortOptions, 'firstPort'> {

@@ -15,7 +15,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import { PROTOCOL } from '../../store/api/protocol.ts';
 import { STORES } from '../../store/api/store.ts';
 import { traitsOf } from '../../traits/traits.ts';
-import type { DriverOptions } from '../drivers/driver.ts';
+import type { Engines } from '../drivers/engines.ts';
 import { choosePorts, type PortOptions } from '../drivers/ports.ts';
 import { driverOf } from '../drivers/select-driver.ts';
 import { recordedLeaderOf } from '../inspect/cluster-ref.ts';
@@ -32,6 +32,7 @@ import { inodeOf } from '../state/location.ts';
 import { withLock } from '../state/lock.ts';
 import { type ClusterPaths, clusterPaths, stateHome, suggestMoveAside } from '../state/paths.ts';
 import { readableStates, readState, removeState, writeState } from '../state/state-file.ts';
+import type { LifecycleOptions } from './options.ts';
 
 /**
  * Completes the requested options to a full spec. What is left out is taken from the existing cluster of that name, so
@@ -58,14 +59,14 @@ export function keptLoss(existing: ClusterState | null, spec: ClusterSpec): Clus
 }
 
 /** Returns what `up` would start, with the ports that are free now. Changes nothing, and throws what `up` would throw. */
-export async function planUp(spec: ClusterSpec, home = stateHome()): Promise<ClusterPlan> {
+export async function planUp(spec: ClusterSpec, { engines, home = stateHome() }: LifecycleOptions): Promise<ClusterPlan> {
   const paths = clusterPaths(spec.name, home);
   const stored = readState(paths);
   if (stored !== null && hasRunningNodes(await observeForChange(stored))) {
     requireSameSpec(stored, spec);
     return withLastLeader(planOf(stored, paths), stored);
   }
-  const kept = await reusableState(spec, paths);
+  const kept = await reusableState(spec, paths, engines);
   // This plan starts no node, so it needs no token.
   const token = '';
   const loss = keptLoss(stored, spec) ?? {};
@@ -129,7 +130,7 @@ function fixedDifferences(existing: ClusterState, spec: ClusterSpec): string[] {
  * Returns the state of a stopped cluster whose data is to be used again, or null if there is none. Throws `cluster_differs` if that data
  * belongs to a cluster of another size, store or target, or to an etcd with other ports.
  */
-export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Promise<ClusterState | null> {
+export async function reusableState(spec: ClusterSpec, paths: ClusterPaths, engines: Engines): Promise<ClusterState | null> {
   const existing = readState(paths);
   const advice = `remove that data with ${suggest('down --purge', nameOption(spec.name))}`;
   if (existing === null) {
@@ -137,7 +138,7 @@ export async function reusableState(spec: ClusterSpec, paths: ClusterPaths): Pro
     const keep = `keep it with ${suggestMoveAside(paths.directory)}, ${advice}`;
     throw clusterDiffersError(spec.name, `there is data of a cluster "${spec.name}" in ${paths.dataRoot}, but no state file`, [], keep);
   }
-  const driver = await driverOf(existing);
+  const driver = await driverOf(existing, engines);
   if (!(await driver.hasData(existing, paths))) return null;
   const found = fixedDifferences(existing, spec);
   if (found.length === 0) return existing;
@@ -159,7 +160,7 @@ export async function reservePortsAndWriteState(
   spec: ClusterSpec,
   kept: ClusterState | null,
   paths: ClusterPaths,
-  options: DriverOptions & PortChoice & Pick<ClusterState, 'owner' | 'loss'>,
+  options: LifecycleOptions & PortChoice & Pick<ClusterState, 'owner' | 'loss'>,
 ): Promise<ClusterState> {
   makePrivateDirectory(paths.directory);
   return withLock(paths.portsLock, { doing: 'kvctl up', signal: options.signal }, async () => {
@@ -173,7 +174,7 @@ export async function reservePortsAndWriteState(
     const plan = planCluster(spec, basePort, { ...paths, project }, token);
     const arePortsChanged = kept !== null && kept.nodes[0]?.port !== basePort;
     if (arePortsChanged) {
-      const driver = await driverOf(spec);
+      const driver = await driverOf(spec, options.engines);
       await driver.move(plan, kept);
     }
     const state = omitUndefined<ClusterState>({

@@ -17,7 +17,7 @@ import type { NodeStatus } from '../../store/api/api.ts';
 import { isStreaming } from '../../store/api/lag.ts';
 import { KvClient } from '../../store/client/kv-client.ts';
 import { traitsOf } from '../../traits/traits.ts';
-import type { DriverOptions, LogPosition, NodeExit, StartedNode } from '../drivers/driver.ts';
+import type { LogPosition, NodeExit, StartedNode } from '../drivers/driver.ts';
 import { renderLogLine } from '../drivers/log-lines.ts';
 import { ephemeralPortHint } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
@@ -30,8 +30,9 @@ import type { ClusterState, NodeState } from '../state/cluster-state.ts';
 import { idsIn } from '../state/observe.ts';
 import { CatchUpWatch } from './catch-up-watch.ts';
 import { acceptsCut } from './cut-off-nodes.ts';
+import type { LifecycleOptions } from './options.ts';
 
-export interface ReadinessOptions extends DriverOptions {
+export interface ReadinessOptions extends LifecycleOptions {
   readonly state: ClusterState;
   /**
    * Set if the caller does not hold the cluster's lock, so that other commands may change the cluster meanwhile. `current` reads the
@@ -437,13 +438,13 @@ async function fetchCuts(state: ClusterState, leader: NodeStatus | null): Promis
 }
 
 async function notReadyError(
-  { state, logStart }: ReadinessOptions,
+  { state, logStart, engines }: ReadinessOptions,
   id: string,
   what: string,
   exitCode: number | null,
 ): Promise<KvctlError> {
   const node = state.nodes.find((item) => item.id === id) as NodeState;
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, engines);
   const { tails } = await driver.logs(state, [id], LAST_LINES, logStart);
   const reason = await driver.explainNotReady?.(state);
   const advice = reason ? `\n${reason}` : '';

@@ -29,7 +29,6 @@ import { DEFAULT_WAIT_MS, type LaunchOptions, stepTimeoutOf } from './options.ts
 import { waitUntilResponding } from './readiness.ts';
 import {
   deadlineOf,
-  exportNewCopies,
   isNotReady,
   LEADER_POLL_MS,
   recordReady,
@@ -38,7 +37,6 @@ import {
   startNodes,
   untilReady,
   waitForSurvivors,
-  warnOfNoCopy,
 } from './start-nodes.ts';
 import { stopNodes } from './stop-nodes.ts';
 
@@ -64,12 +62,12 @@ export interface RestartOptions extends LaunchOptions {
 /**
  * Stops the given nodes and starts them with the same data, port and environment. If `ids` is null, these are the stopped and
  * failed nodes or, if there are none, the gateway of a database. Returns them when a leader accepts writes and they have caught
- * up. A database's replica that is stuck sets its data aside, and gets those of the leader.
+ * up.
  *
  * Throws `not_ready` with the missing nodes, but leaves running what it started; and `node_failed` if data would be lost. The
  * lock is released before the waiting, because a leader may need followers that only another `restart` will start.
  */
-export async function restart(name: string, ids: readonly string[] | null, options: RestartOptions = {}): Promise<readonly NodeState[]> {
+export async function restart(name: string, ids: readonly string[] | null, options: RestartOptions): Promise<readonly NodeState[]> {
   const paths = clusterPaths(name, options.home);
   const deadlineMs = deadlineOf(options);
   const whileLocked = <T>(work: () => Promise<T>): Promise<T> => withLock(paths.lock, { ...options, doing: 'kvctl restart' }, work);
@@ -78,9 +76,9 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   const started = await whileLocked(() => stopAndStart(currentState(), ids, paths, options));
   if (started === null) return [];
   const restartedNodes = started.state.nodes.filter(({ id }) => started.wanted.includes(id));
-  const exportUnderLock = async (): Promise<void> => {
-    const driver = await driverOf(started.state);
-    if (driver.exportCopies !== undefined) await whileLocked(() => exportNewCopies(started.state, paths, options));
+  const completeStart = async (): Promise<void> => {
+    const { afterStart } = await driverOf(started.state, options.engines);
+    if (afterStart !== undefined) await whileLocked(() => afterStart(started.state, paths, options.onLoss));
   };
 
   // The lock is released, so other commands may start further nodes while this one waits.
@@ -91,8 +89,13 @@ export async function restart(name: string, ids: readonly string[] | null, optio
     sendMissedTable: () => sendMissedTable(currentState(), options),
   };
   if (options.isLeaderless) {
-    await waitUntilResponding({ ...started, timeoutMs: options.waitTimeoutMs ?? DEFAULT_WAIT_MS, signal: options.signal });
-    await exportUnderLock();
+    await waitUntilResponding({
+      ...started,
+      timeoutMs: options.waitTimeoutMs ?? DEFAULT_WAIT_MS,
+      signal: options.signal,
+      engines: options.engines,
+    });
+    await completeStart();
     return restartedNodes;
   }
   let leader: string;
@@ -101,7 +104,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   } catch (error) {
     if (isNotReady(error)) {
       if (!(error as KvctlError).detail.lacks_majority) await waitForSurvivors({ ...started, state: currentState() }, deadlineMs, options);
-      await exportUnderLock();
+      await completeStart();
     }
     // A forced purge is the advised step before a forced promotion, so it succeeds without a leader.
     const isLeaderless = error instanceof KvctlError && error.detail.is_leaderless === true;
@@ -112,7 +115,7 @@ export async function restart(name: string, ids: readonly string[] | null, optio
   options.onLeader?.(leader);
   if (currentState().starting !== undefined)
     await whileLocked(async () => writeState(paths, withoutStarting(currentState(), started.wanted)));
-  await exportUnderLock();
+  await completeStart();
   const isFirstStart = started.state.born_at === null;
   if (isFirstStart) await whileLocked(async () => recordReady(currentState(), leader, paths));
   await tryRestoreAfterKilled(started.state);
@@ -135,16 +138,17 @@ async function stopAndStart(
     observed.filter(({ node }) => !wanted.includes(node.id)),
   );
 
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, options.engines);
   driver.requireStartable?.(state, paths);
+  const stop = (): Promise<unknown> => stopNodes(state, wanted, options).then(() => options.onStopped?.());
+  const nodes = observed.filter(({ node }) => wanted.includes(node.id));
+  const request = { state, paths, nodes, isPurged: options.purge === true, timeoutMs: stepTimeoutOf(options), onLoss: options.onLoss };
+  const stopWanted = (): Promise<unknown> => driver.stopForRestart?.(request, stop) ?? stop();
   if (options.purge) {
     await driver.requireRefill?.(state, paths, wanted, stepTimeoutOf(options));
     // This check comes last, because it offers --force, which lifts no other refusal.
     await checkDataLoss(state, wanted, options);
-    // The purge removes the volumes, and would take earlier copies with them.
-    await driver.exportCopies?.(state, paths, wanted);
-    await stopNodes(state, wanted, options);
-    options.onStopped?.();
+    await stopWanted();
     await purgeNodes(state, wanted, options);
     return startNodes(state, wanted, paths, options);
   }
@@ -154,23 +158,15 @@ async function stopAndStart(
   // Nodes of another protocol cannot hand their keys over, so the advice is to export them.
   if (emptied.length > 0 && !options.force) requireProtocol(state);
   if (emptied.length > 0) await checkDataLoss(state, emptied, options);
-  const restarted = observed.filter(({ node }) => wanted.includes(node.id));
-  const stuck = (await driver.findStuck?.(state, paths, restarted, stepTimeoutOf(options))) ?? [];
-  // The data of stuck nodes are set aside below. The other nodes may rejoin without such a copy, which needs a warning.
-  if (stuck.length < wanted.length) warnOfNoCopy(state, options);
-  // A stuck node gets a new volume below, so the earlier copies in its present volume are exported first.
-  await driver.exportCopies?.(state, paths, stuck);
-  await stopNodes(state, wanted, options);
-  options.onStopped?.();
-  if (stuck.length > 0) await driver.setDataAside?.(state, paths, stuck);
+  await stopWanted();
   return options.force ? startWithDamagedData(state, wanted, paths, options) : startNodes(state, wanted, paths, options);
 }
 
-async function purgeNodes(state: ClusterState, ids: readonly string[], { onLoss }: RestartOptions): Promise<void> {
+async function purgeNodes(state: ClusterState, ids: readonly string[], { engines, onLoss }: RestartOptions): Promise<void> {
   const purged = state.nodes.filter(({ id }) => ids.includes(id));
   const directories = purged.map((node) => node.data_dir).filter((directory) => directory !== null);
   const leftPaths = state.target === 'local' ? directories.flatMap(linkedPaths) : [];
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, engines);
   await driver.removeData(state, ids);
   if (leftPaths.length > 0) onLoss?.(`--purge follows no link, so it has left ${leftPaths.join(', ')}`);
 }
@@ -199,7 +195,7 @@ async function startWithDamagedData(
   paths: ClusterPaths,
   options: RestartOptions,
 ): Promise<Started> {
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, options.engines);
   const changed = (await driver.changedData?.(state, ids)) ?? [];
   if (changed.length === 0) return startNodes(state, ids, paths, options);
   const intact = ids.filter((id) => !changed.includes(id));

@@ -11,7 +11,6 @@ import { requireFreePorts } from '../drivers/ports.ts';
 import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { failoverMsOf } from '../inspect/cluster-ref.ts';
 import { waitForLeader } from '../inspect/leader.ts';
-import { noCopyWarning } from '../inspect/replaced-data.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { nameOption } from '../spec/names.ts';
 import { withNetworkInForce, withTable } from '../spec/network-table.ts';
@@ -39,7 +38,7 @@ export async function startNodes(
   paths: ClusterPaths,
   options: LaunchOptions,
 ): Promise<Started> {
-  const planned = await withThisProtocol(recorded, paths);
+  const planned = await withThisProtocol(recorded, paths, options.engines);
   const { signal, onStep, entry, environment = {}, network } = options;
   const withNetwork = network === undefined ? withNetworkInForce(planned) : withTable(planned, network(), planned.spec.seed);
   const plan = planOf(withNetwork, paths);
@@ -47,8 +46,9 @@ export async function startNodes(
   const nodes = plan.nodes
     .filter(({ id }) => wanted.includes(id))
     .map((node) => ({ ...node, environment: { ...node.environment, ...environment[node.id] } }));
+  const driver = await driverOf(planned, options.engines);
   // With a timeout of 0, a port that is taken fails the start at once.
-  await requireFreePorts(listeningPorts(planned, nodes), 0, portHint(planned));
+  await requireFreePorts(driver.portsToStart?.(planned, nodes) ?? nodes.map(({ port }) => port), 0, portHint(planned));
   onStep?.(`starting ${wanted.join(', ') || 'the process in front of the database'}`);
   const onStarted = (id: string, identity: ProcessIdentity) => {
     state = withProcess(state, id, identity);
@@ -58,7 +58,6 @@ export async function startNodes(
   const stoppedAt = performance.now();
   const logStart = { atMs: Date.now(), sizes: new Map(planned.nodes.map((node) => [node.id, tailLog(node, 0).size])) };
   const timeoutMs = stepTimeoutOf(options);
-  const driver = await driverOf(planned);
   const started = await driver.start({ state: withNetwork, paths, nodes, entry, timeoutMs, signal, onStep, onStarted });
   // A container has no pid, so `onStarted` has not written the state.
   if (planned.target === 'compose' && (planned.behind !== undefined || state.starting !== undefined)) writeState(paths, state);
@@ -93,10 +92,10 @@ export async function startGateway(
  * @param withoutLock given by a caller that has released the cluster's lock, so that the wait notices what other commands change meanwhile
  */
 export function untilReady(started: Started, options: LaunchOptions, withoutLock?: ReadinessOptions['withoutLock']): Promise<string> {
-  const { waitTimeoutMs, signal, onStep, onCutOff, awaitsLaterStarts } = options;
+  const { engines, waitTimeoutMs, signal, onStep, onCutOff, awaitsLaterStarts } = options;
   // The default timeout begins again while a follower makes progress in its catch-up. A timeout that the caller has set is fixed.
   const timeout = { timeoutMs: waitTimeoutMs ?? DEFAULT_WAIT_MS, extendsOnProgress: waitTimeoutMs === undefined };
-  return waitUntilReady({ ...started, withoutLock, ...timeout, signal, onStep, onCutOff, awaitsLaterStarts });
+  return waitUntilReady({ ...started, withoutLock, ...timeout, engines, signal, onStep, onCutOff, awaitsLaterStarts });
 }
 
 /** Writes the leader into the state file, and after the first start also `born_at`, the time at which the cluster was first ready. */
@@ -110,7 +109,7 @@ export function recordReady(state: ClusterState, leader: string, paths: ClusterP
 export async function waitForSurvivors(
   { state, wanted, stoppedAt }: Pick<Started, 'state' | 'wanted' | 'stoppedAt'>,
   deadlineMs: number,
-  { signal, onStep }: LaunchOptions,
+  { engines, signal, onStep }: LaunchOptions,
 ): Promise<void> {
   // Deadlines use `awakeNow()`, which stands still while this process is suspended, as after Ctrl-Z. `stoppedAt` is a time of
   // `performance.now()`, which goes on meanwhile, so the two must not be compared.
@@ -129,7 +128,7 @@ export async function waitForSurvivors(
   }).catch(() => null);
   if (found?.leader?.phase !== 'open' || leftMs() === 0) return;
   const others = idsIn(await observeNodes(state), 'running').filter((id) => wanted.includes(id));
-  await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), signal, onStep }).catch(() => null);
+  await waitUntilReady({ state, wanted: others, started: [], stoppedAt, timeoutMs: leftMs(), engines, signal, onStep }).catch(() => null);
 }
 
 export function isNotReady(error: unknown): boolean {
@@ -141,37 +140,8 @@ export function deadlineOf({ waitTimeoutMs = DEFAULT_WAIT_MS }: LaunchOptions): 
   return awakeNow() + waitTimeoutMs;
 }
 
-/**
- * Moves the copies of old data, which nodes have made in their Docker volumes while they started, to the cluster's directory. A failure is
- * only a warning, because the copies are safe in the volumes. It goes to `onLoss`, which receives all warnings about the nodes' data.
- */
-export async function exportNewCopies(state: ClusterState, paths: ClusterPaths, { onLoss }: LaunchOptions): Promise<void> {
-  const warn = ({ message }: Error): void => onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`);
-  const driver = await driverOf(state);
-  await driver.exportCopies?.(state, paths, nodeIdsOf(state)).catch(warn);
-}
-
-/** Warns if the containers of this database keep no copy of their old data when they rejoin, and so may lose writes. */
-export function warnOfNoCopy(state: ClusterState, { onLoss }: LaunchOptions): void {
-  const warning = noCopyWarning(state);
-  if (warning !== null) onLoss?.(warning);
-}
-
 /** Returns the advice for a port that is taken; null for etcd, whose data name the ports, so that it cannot move. */
 function portHint({ name, spec }: ClusterState): string | null {
   if (traitsOf(spec.store).storesPorts) return null;
   return `move the stopped cluster with its data: ${suggest('up --port PORT', nameOption(name))}`;
-}
-
-/**
- * Returns the ports at which the processes that are to be started will listen. A database's servers use the block of ports after
- * the gateway's. The gateway's ports are included unless it already runs.
- */
-function listeningPorts(state: ClusterState, wanted: readonly { readonly port: number }[]): number[] {
-  const { spec, nodes, gateway } = state;
-  if (!traitsOf(spec.store).hasGateway) return wanted.map(({ port }) => port);
-  const isGatewayRunning = gateway !== undefined && !lacksGateway(state);
-  const gatewayPorts = isGatewayRunning ? [] : nodes.map(({ port }) => port);
-  const serverPorts = wanted.map(({ port }) => port + nodes.length);
-  return [...gatewayPorts, ...serverPorts];
 }

@@ -23,7 +23,7 @@ export async function stopNodes(
   const alive = (await observeForChange(state)).filter((item) => item.state !== 'stopped' && ids.includes(item.node.id));
   const ended = alive.map(({ node }) => node.id);
   if (ended.length > 0) options.onStep?.(`stopping ${ended.join(', ')}`);
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, options.engines);
   await driver.stop(alive, DOWN_GRACE_MS, options.purge);
   // The ports of a database's nodes belong to its gateway, which keeps running.
   if (!traitsOf(state.spec.store).hasGateway) {

@@ -9,7 +9,7 @@ import { suggest } from '../../lib/suggested-command.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import type { ClusterState } from '../state/cluster-state.ts';
 import { purgeOwned } from './down.ts';
-import type { LaunchOptions } from './options.ts';
+import type { LaunchOptions, LifecycleOptions } from './options.ts';
 import { up } from './up.ts';
 import { startWatchdog } from './watchdog.ts';
 
@@ -34,7 +34,7 @@ export function temporaryName(command: string): string {
 /** Throws `cluster_differs` if the name is taken, and the other errors of `up`. At most the logs are left then. */
 export async function startTemporary(spec: ClusterSpec, { canBeKept = false, ...options }: TemporaryOptions): Promise<TemporaryCluster> {
   const { dismiss: dismissWatchdog } = startWatchdog(['down', '--purge', '--name', spec.name]);
-  const remove = (): Promise<string[]> => tryPurge(spec.name).finally(dismissWatchdog);
+  const remove = (): Promise<string[]> => tryPurge(spec.name, options).finally(dismissWatchdog);
   try {
     // While an exclusive owner runs, the cluster stays temporary even if the user stops it and starts it again.
     const { state } = await up(spec, { ...options, owner: { ...thisProcess(), is_exclusive: !canBeKept } });
@@ -47,10 +47,10 @@ export async function startTemporary(spec: ClusterSpec, { canBeKept = false, ...
   }
 }
 
-async function tryPurge(name: string): Promise<string[]> {
+async function tryPurge(name: string, { engines }: LifecycleOptions): Promise<string[]> {
   const command = suggest('down --purge', ` -n ${name}`);
   try {
-    const isGone = await purgeOwned(name, thisProcess());
+    const isGone = await purgeOwned(name, thisProcess(), engines);
     return isGone ? [] : [`cluster "${name}" stays, because another command has started it: ${command} removes it`];
   } catch (error) {
     return [`could not remove the cluster "${name}": ${(error as Error).message}; try ${command}`];

@@ -14,6 +14,7 @@ import { driverOf, observeNodes } from '../drivers/select-driver.ts';
 import { findLeader } from '../inspect/leader.ts';
 import { hasRunningNodes } from '../inspect/liveness.ts';
 import { observeForChange } from '../inspect/preconditions.ts';
+import { remarksOn } from '../inspect/remarks.ts';
 import type { ClusterSpec } from '../spec/spec.ts';
 import { type ClusterState, NO_OVERRIDES, nodeIdsOf, withLeader, withoutProcesses } from '../state/cluster-state.ts';
 import { withLock } from '../state/lock.ts';
@@ -24,7 +25,6 @@ import type { LaunchOptions } from './options.ts';
 import { discardDataAndState, keptLoss, requireSameSpec, reservePortsAndWriteState, reusableState } from './prepare.ts';
 import {
   deadlineOf,
-  exportNewCopies,
   isNotReady,
   recordReady,
   SURVIVORS_READY_TIMEOUT_MS,
@@ -32,7 +32,6 @@ import {
   startNodes,
   untilReady,
   waitForSurvivors,
-  warnOfNoCopy,
 } from './start-nodes.ts';
 
 export interface UpOutcome {
@@ -56,7 +55,7 @@ const PORT_SPREAD = 6;
  * same spec changes nothing. Throws `cluster_differs`, `port_taken`, `io` or `no_engine`; and `not_ready` or
  * `interrupted` after stopping everything that it had started. Nodes with data of an earlier start go on running after `not_ready`.
  */
-export async function up(spec: ClusterSpec, options: LaunchOptions = {}): Promise<UpOutcome> {
+export async function up(spec: ClusterSpec, options: LaunchOptions): Promise<UpOutcome> {
   // The options are compared with the user's settings, and not with those that a killed benchmark has left.
   const found = readState(clusterPaths(spec.name, options.home));
   if (found?.run !== undefined && hasRunningNodes(await observeForChange(found))) await tryRestoreAfterKilled(found);
@@ -85,14 +84,14 @@ function startUnlessRunning(spec: ClusterSpec, options: LaunchOptions): Promise<
       requireSameSpec(running, isQuorumExplicit ? spec : { ...spec, quorum: running.spec.quorum });
       return reuseRunning(running, paths, options);
     }
-    const reused = await reusableState(spec, paths);
-    const driver = await driverOf(spec);
+    const reused = await reusableState(spec, paths, options.engines);
+    const driver = await driverOf(spec, options.engines);
     await driver.prepare(spec, options);
-    // The containers of some databases keep no copy of their old data when they rejoin, and so may lose writes.
-    if (reused !== null) warnOfNoCopy(reused, options);
+    if (reused !== null)
+      for (const warning of (await remarksOn(reused, { at: 'before rejoin' }, options.engines)).warnings) options.onLoss?.(warning);
     const shouldPurge = reused === null;
     if (existing !== null) {
-      const previousDriver = await driverOf(existing);
+      const previousDriver = await driverOf(existing, options.engines);
       await previousDriver.release(existing, paths, shouldPurge);
     }
     if (shouldPurge) discardDataAndState(paths);
@@ -154,13 +153,13 @@ async function startCluster(request: ClusterStart, options: LaunchOptions): Prom
           deadlineMs,
           options,
         );
-        await exportNewCopies(planned, paths, options);
+        await completeStart(planned, paths, options);
         // A failure to set the quorum is ignored, because the error of the start explains more.
         if (request.isQuorumExplicit) await setQuorumIfOpen(loadState(spec.name, paths.home), options).catch(() => undefined);
         throw error;
       }
       options.onStep?.('stopping what was started');
-      await stopAfterFailure(paths, reused === null);
+      await stopAfterFailure(paths, reused === null, options);
       const isPortTaken = error instanceof KvctlError && error.code === 'port_taken';
       if (!isPortTaken || hasFixedPorts || attempt === PORT_ATTEMPTS) throw error;
       options.onStep?.('others took the ports that were chosen: choosing again');
@@ -173,11 +172,14 @@ async function startAndConfigure(planned: ClusterState, request: ClusterStart, o
   const started = await startNodes(planned, nodeIdsOf(planned), paths, options);
   const leader = await untilReady(started, options);
   if (reused === null) return recordReady(started.state, leader, paths);
-  // A node in a container may have copied its old data while it rejoined. Such copies move from its volume to the cluster's directory.
-  await exportNewCopies(started.state, paths, options);
+  await completeStart(started.state, paths, options);
   // Nodes with data have stored a quorum, which takes precedence over their environment.
   if (isQuorumExplicit) await setSpecQuorum(started.state, leader);
   return recordReady(await withQuorumInForce(started.state, options), leader, paths);
+}
+
+async function completeStart(state: ClusterState, paths: ClusterPaths, { engines, onLoss }: LaunchOptions): Promise<void> {
+  await (await driverOf(state, engines)).afterStart?.(state, paths, onLoss);
 }
 
 async function setQuorumIfOpen(state: ClusterState, { signal }: LaunchOptions): Promise<void> {
@@ -212,10 +214,10 @@ async function reuseRunning(existing: ClusterState, paths: ClusterPaths, options
   return { state: leader === null ? existing : withLeader(existing, leader.node), isAlreadyRunning: true, stopped, paused };
 }
 
-async function stopAfterFailure(paths: ClusterPaths, isNew: boolean): Promise<void> {
+async function stopAfterFailure(paths: ClusterPaths, isNew: boolean, { engines }: LaunchOptions): Promise<void> {
   const state = readState(paths);
   if (state === null) return;
-  const driver = await driverOf(state);
+  const driver = await driverOf(state, engines);
   const alive = (await driver.observe(state)).filter((item) => item.state !== 'stopped');
   await driver.stop(alive, ABORT_GRACE_MS);
   await driver.release(state, paths, isNew);

@@ -1,6 +1,7 @@
 /** What the databases add to kvctl. */
 import { APPLICATIONS } from '../../cli/command-list.ts';
 import type { Extension } from '../../cli/extension.ts';
+import { engines } from './engines/engines.ts';
 
 export const databases: Extension = {
   commands: {
@@ -31,5 +32,6 @@ export const databases: Extension = {
   },
   benchMode: async () => (await import('./existing/bench.ts')).DATABASE_MODE,
   runKind: async () => (await import('./existing/run-kind.ts')).DATABASE_RUN,
+  engines,
   doctorChecks: async () => (await import('./engines/doctor.ts')).checkEngines(),
 };

@@ -1,5 +1,5 @@
 /**
- * What keeps the data of a cluster: kvctl's own nodes, or a real database, called the engine. databases/traits.ts has the
+ * What keeps the data of a cluster: kvctl's own nodes, or a real database, called the engine. traits/traits.ts has the
  * differences.
  */
 

@@ -1,4 +1,5 @@
 /** Runs an experiment as its command does, but without a report, and returns all that does not depend on the speed of the machine. */
+
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Command } from 'commander';
@@ -11,6 +12,7 @@ import type { Context } from '../../../src/cli/context.ts';
 import { type ExperimentOptions, runAndPrint } from '../../../src/cli/experiment/run-and-print.ts';
 import { Output } from '../../../src/cli/output/output.ts';
 import type { ShownStep } from '../../../src/cli/output/progress.ts';
+import { engines } from '../../support/engines.ts';
 import { recorder } from '../../support/recorder.ts';
 import type { Home } from '../kvctl.ts';
 
@@ -31,6 +33,7 @@ export function watchedContext(signal = new AbortController().signal) {
   const streams = { stdout: stdout.stream, stderr: stderr.stream as never, env: {} };
   const out = new Watched({ format: 'json', color: 'never', isQuiet: false }, streams);
   const context: Context = {
+    engines,
     clusterName: 'default',
     isLocal: false,
     acceptsAnyProtocol: false,

@@ -1,4 +1,5 @@
 /** Changes of a running cluster that cannot be recorded in its state file. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { down } from '../../../src/cluster/lifecycle/down.ts';
 import { up } from '../../../src/cluster/lifecycle/up.ts';
@@ -7,15 +8,16 @@ import { withLock } from '../../../src/cluster/state/lock.ts';
 import { clusterPaths } from '../../../src/cluster/state/paths.ts';
 import { runHere } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
+import { engines } from '../../support/engines.ts';
 import { freePorts } from '../sandbox.ts';
 
 test('a promotion warns if another command holds the lock of the state file', async () => {
   const home = new Home();
   onTestFinished(async () => {
-    await down('lab', { home: home.path });
+    await down('lab', { engines, home: home.path });
     home[Symbol.dispose]();
   });
-  await up(parseSpec({ name: 'lab', followers: 1, delay: '0', port: await freePorts(2) }), { home: home.path });
+  await up(parseSpec({ name: 'lab', followers: 1, delay: '0', port: await freePorts(2) }), { engines, home: home.path });
   const promote = () => runHere(home, ['promote', 'n2', '-n', 'lab']);
   const locked = await withLock(clusterPaths('lab', home.path).lock, { doing: 'a test', timeoutMs: 10_000 }, promote);
   expect(locked).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('the new leader could not be recorded') });

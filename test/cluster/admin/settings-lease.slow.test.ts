@@ -10,6 +10,7 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { writeStateOfServers } from '../../cli/cluster-state.ts';
 import { runHere } from '../../cli/here.ts';
 import { finished, Home, MEASURED } from '../../cli/kvctl.ts';
+import { engines } from '../../support/engines.ts';
 import { NodesHere } from '../../support/nodes-here.ts';
 import { TOKEN } from '../../support/real-node.ts';
 
@@ -28,7 +29,7 @@ describe.each(['a state file', '--leader', 'both'])('with %s', (way) => {
     const { url } = nodes.cluster.leader;
     if (way !== '--leader') writeStateOfServers(home.path, urls, { quorum: 2 });
     const cluster = way === 'a state file' ? loadState('default') : await discoverCluster({ url, token: TOKEN, nodeUrls: new Map() });
-    const benchmark = await openRunningCluster(cluster, new AbortController().signal, () => undefined);
+    const benchmark = await openRunningCluster(cluster, { engines, signal: new AbortController().signal }, () => undefined);
     const lease = benchmark.lease!;
     await lease.overrideNetwork({ links: { '*': { delay: '7' } } });
     await lease.setQuorum(1);

@@ -14,6 +14,7 @@ import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { cliFixture } from '../../cli/fixture.ts';
 import { command, number, text } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { engines } from '../../support/engines.ts';
 import { freePorts, until } from '../sandbox.ts';
 
 const HOUR_MS = 3_600_000;
@@ -43,7 +44,7 @@ goldenTests(import.meta, async () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const { signal } = new AbortController();
   const spec = parseSpec({ followers: 2, quorum: 1, delay: '1', port: await freePorts(3), settings: { FAULT_INJECTION: 'on' } });
-  const cluster = await startTemporaryCluster(spec, { signal });
+  const cluster = await startTemporaryCluster(spec, { engines, signal });
   const { client, nodes } = cluster;
   let control: ClusterControl;
 

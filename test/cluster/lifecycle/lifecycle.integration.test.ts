@@ -21,6 +21,7 @@ import { loadState } from '../../../src/cluster/state/state-file.ts';
 import { findProcess } from '../../../src/io/process.ts';
 import { sharedHome } from '../../e2e/home-per-test.ts';
 import { has } from '../../support/capabilities.ts';
+import { engines } from '../../support/engines.ts';
 import { isWindows } from '../../support/windows.ts';
 import { freePorts, makeHome, until } from '../sandbox.ts';
 
@@ -38,9 +39,9 @@ describe('up', () => {
   test('over data without a state file is refused', async () => {
     const home = makeHome();
     mkdirSync(join(clusterPaths('lab', home).dataRoot, 'n1'), { recursive: true });
-    await expect(up(parseSpec({ name: 'lab' }), { home })).rejects.toThrow('no state file');
-    await down('lab', { home, purge: true });
-    await expect(planUp(parseSpec({ name: 'lab' }), home)).resolves.toMatchObject({ name: 'lab' });
+    await expect(up(parseSpec({ name: 'lab' }), { engines, home })).rejects.toThrow('no state file');
+    await down('lab', { engines, home, purge: true });
+    await expect(planUp(parseSpec({ name: 'lab' }), { engines, home })).resolves.toMatchObject({ name: 'lab' });
   });
 
   test('tells at once of a node that ends, with its last words, and leaves neither process nor data', async () => {
@@ -48,7 +49,7 @@ describe('up', () => {
     const ends = program(home, "console.error('PORT: expected a port'); process.exit(process.env.NODE_ID === 'n2' ? 2 : 0);");
     const spec = parseSpec({ name: 'lab', followers: 1, port: await freePorts(2) });
     // If `up` waited for the whole time, this test would time out.
-    const attempt = up(spec, { home, entry: ends, waitTimeoutMs: 120_000 });
+    const attempt = up(spec, { engines, home, entry: ends, waitTimeoutMs: 120_000 });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
     await expect(attempt).rejects.toThrow(
       /node n[12] ended with exit code [02] before it was ready.*n[12]\.log:\n.*PORT: expected a port/s,
@@ -66,7 +67,7 @@ describe('up', () => {
     const onStep = (step: string) => {
       if (step === 'stopping what was started') started = livingPids(loadState('lab', home));
     };
-    const attempt = up(spec, { home, entry: silent, waitTimeoutMs: 700, onStep });
+    const attempt = up(spec, { engines, home, entry: silent, waitTimeoutMs: 700, onStep });
     await expect(attempt).rejects.toThrow('expected n1, n2 to be ready within 0.7 s (--wait-timeout), but n1 is not: it does not answer');
     expect(started).toHaveLength(2);
     expect(started.map(findProcess)).toEqual([null, null]);
@@ -85,6 +86,7 @@ describe('up', () => {
       });
     };
     const attempt = up(parseSpec({ name: 'lab', followers: 1, port: await freePorts(2) }), {
+      engines,
       home,
       entry: silent,
       signal: interrupt.signal,
@@ -122,7 +124,7 @@ describe('a cluster', () => {
   const { path: home } = sharedHome();
   let state: ClusterState;
   beforeAll(async () => {
-    ({ state } = await up(parseSpec({ name: 'lab', followers: 2, port: await freePorts(3) }), { home }));
+    ({ state } = await up(parseSpec({ name: 'lab', followers: 2, port: await freePorts(3) }), { engines, home }));
   });
 
   test('has nodes with the plan as their environment, apart from this process', () => {
@@ -151,16 +153,16 @@ describe('a cluster', () => {
       waits.push(step);
       other.resolve();
     };
-    await partition(state, [['n3']], { home, onStep });
+    await partition(state, [['n3']], { engines, home, onStep });
     other.resolve();
     await restarting;
     expect(waits).toEqual([expect.stringContaining('waiting for `kvctl restart`')]);
-    await heal(state, [], { home });
+    await heal(state, [], { engines, home });
   });
 
   test('without a leader restarts no follower: `restart` fails soon', async () => {
-    await kill('lab', ['n1', 'n2'], 'SIGKILL', { home });
-    const attempt = restart('lab', ['n2'], { home });
+    await kill('lab', ['n1', 'n2'], 'SIGKILL', { engines, home });
+    const attempt = restart('lab', ['n2'], { engines, home });
     await expect(attempt).rejects.toMatchObject({ code: 'not_ready', exitCode: 4 });
     await expect(attempt).rejects.toThrow('n2 started, but is not ready: there is no leader');
     expect(statesOf(home)).toEqual(['stopped', 'running', 'running']);
@@ -169,21 +171,21 @@ describe('a cluster', () => {
   test('can be changed while `restart` waits, which may wait for that', async () => {
     // This program takes the leader's place and never answers.
     const silent = program(home, 'setInterval(() => {}, 1000);');
-    const waiting = restart('lab', ['n1', 'n2'], { home, entry: silent });
+    const waiting = restart('lab', ['n1', 'n2'], { engines, home, entry: silent });
     waiting.catch(() => undefined);
     await until('both are started', () => statesOf(home).join() === 'running,running,running');
-    await kill('lab', ['n1'], 'SIGKILL', { home });
+    await kill('lab', ['n1'], 'SIGKILL', { engines, home });
     await expect(waiting).rejects.toThrow(`node n1 ended ${isWindows ? 'with exit code 1' : 'by SIGKILL'} before it was ready`);
   });
 
   test('lets a paused node finish at `down`, which never signals a process that only has the pid of a node', async () => {
-    if (!isWindows) await pause('lab', ['n3'], { home });
+    if (!isWindows) await pause('lab', ['n3'], { engines, home });
     const { nodes, ...others } = loadState('lab', home);
     const forged = nodes.map((node) => (node.id === 'n2' ? { ...node, start_time: 'before' } : node));
     writeFileSync(clusterPaths('lab', home).stateFile, JSON.stringify({ ...others, nodes: forged }));
     onTestFinished(() => void process.kill(nodes[1]!.pid!, 'SIGKILL'));
     truncateSync(nodes[2]!.log);
-    expect((await down('lab', { home })).ended).toEqual(['n3']);
+    expect((await down('lab', { engines, home })).ended).toEqual(['n3']);
     // SIGTERM comes before SIGKILL.
     expect(readFileSync(nodes[2]!.log, 'utf8')).toContain('draining');
     expect(findProcess(nodes[1]!.pid!)).not.toBeNull();

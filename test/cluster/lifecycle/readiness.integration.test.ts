@@ -1,4 +1,5 @@
 /** When a restarted follower counts as ready, with a fake leader whose answers are scripted. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -6,6 +7,7 @@ import { type ReadinessOptions, waitUntilReady } from '../../../src/cluster/life
 import type { KvctlError } from '../../../src/lib/errors.ts';
 import type { NodeStatus, ReplicaStatus } from '../../../src/store/api/api.ts';
 import { answerJson, knowing, type Script, scriptedPeer } from '../../store/client/scripted-peer.ts';
+import { engines } from '../../support/engines.ts';
 import { failureOf } from '../../support/failure-of.ts';
 import { FOLLOWS, STREAMS } from '../answers.ts';
 import { makeHome, stateOf } from '../sandbox.ts';
@@ -28,7 +30,16 @@ async function waitFor(answers: readonly Partial<NodeStatus>[], more: Partial<Re
   mkdirSync(dirname(nodes[1]!.log), { recursive: true });
   writeFileSync(nodes[1]!.log, log);
   const onStep = (step: string) => steps.push(step);
-  await waitUntilReady({ state: { ...planned, nodes }, wanted: ['n2'], started: [], stoppedAt: null, timeoutMs: 20_000, onStep, ...more });
+  await waitUntilReady({
+    state: { ...planned, nodes },
+    wanted: ['n2'],
+    started: [],
+    stoppedAt: null,
+    timeoutMs: 20_000,
+    engines,
+    onStep,
+    ...more,
+  });
   return { asked, steps };
 }
 

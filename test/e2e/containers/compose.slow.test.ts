@@ -17,6 +17,7 @@ import { runHere } from '../../cli/here.ts';
 import { finished, Home, type Ran } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
 import { belongingsOf, docker, whyNoDocker } from '../../support/docker.ts';
+import { engines } from '../../support/engines.ts';
 import { requireOrSkip } from '../../support/require.ts';
 
 const missing = whyNoDocker();
@@ -25,7 +26,7 @@ const home = new Home();
 const hash = clusterPaths('default', home.path).project.replace('kvctl-default', '');
 const IMAGE_MS = 300_000;
 /** These options are for the functions behind the verbs, which tests call where they do not test the executable. */
-const options = { home: home.path, waitTimeoutMs: 100_000 };
+const options = { engines, home: home.path, waitTimeoutMs: 100_000 };
 
 beforeEach((ctx) => requireOrSkip(ctx, 'docker', missing === null, missing ?? ''));
 

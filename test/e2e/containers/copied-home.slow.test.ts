@@ -2,6 +2,7 @@
  * State directories that are copied, moved or reached by a link. A copy has the processes and ports of the original in its state file, and no command may
  * use them.
  */
+
 import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -15,6 +16,7 @@ import { runHere, succeed } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { DockerStandIn } from '../../support/docker-stand-in.ts';
+import { engines } from '../../support/engines.ts';
 import { requireDocker, requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 
@@ -31,7 +33,7 @@ homePerTest((home) => {
 const started = async (store: string, followers = 1): Promise<ClusterState> => {
   const port = await freePorts(4 * (followers + 1));
   const spec = parseSpec({ followers, delay: '0', store, port });
-  await up(spec, { home: original.path, waitTimeoutMs: 100_000 });
+  await up(spec, { engines, home: original.path, waitTimeoutMs: 100_000 });
   await succeed(original, 'put', 'k', '1');
   return loadState('default', original.path);
 };
@@ -104,7 +106,7 @@ test('a state directory that was moved, or is reached by a symbolic link, keeps 
   renameSync(join(original.path, 'clusters'), join(copy.path, 'clusters'));
   expect(await runHere(copy, ['up'])).toMatchObject(succeeded(join(copy.path, 'clusters', 'default', 'data')));
   expect(await runHere(copy, ['get', 'k'])).toMatchObject(succeeded('1'));
-  await restart('default', ['n2'], { home: copy.path, purge: true });
+  await restart('default', ['n2'], { engines, home: copy.path, purge: true });
   expect(existsSync(join(original.path, 'clusters'))).toBe(false);
 });
 

@@ -13,6 +13,7 @@ import type { EngineName } from '../../../src/store/api/store.ts';
 import { runHere } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { adminOf, startMariadb } from '../../databases/existing-mariadb.ts';
+import { engines } from '../../support/engines.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { client, cutOff, healAll, home, killNode, portsOf, put, redisOf, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
@@ -88,7 +89,7 @@ test('postgres: after a write with quorum 0, the next one has the level of the s
   const trigger = `after insert or update on kv initially deferred for each row when (new.key = 'a') execute function note_level()`;
   await sendTo('postgres', 'n1', `create constraint trigger note_level ${trigger}`);
   const levelOfBenchmark = async (): Promise<unknown> => {
-    const connection = (await connectorOf(cluster, { quorum: 1, delays: [] }))();
+    const connection = (await (await connectorOf(cluster, engines)).toLeader(cluster.leader, { quorum: 1, delays: [] }))();
     await connection.open();
     expect(await connection.put('a', '1', null).finally(() => connection.close())).toMatchObject({ ok: true });
     return (await client.get(urlOf('n1'), 'level')).value;
@@ -143,7 +144,7 @@ test('mariadb: a benchmark counts its writes as unreplicated while the quorum is
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
   const cluster = { name: 'default', store: 'mariadb', access: { token }, nodes, leader: { id: 'n1', url: urlOf('n1') } } as const;
-  const connection = (await connectorOf(cluster, { quorum: 1, delays: [] }))();
+  const connection = (await (await connectorOf(cluster, engines)).toLeader(cluster.leader, { quorum: 1, delays: [] }))();
   onTestFinished(() => connection.close());
   const write = () => connection.put('a', '1', null);
   expect(await write()).toMatchObject({ ok: true });

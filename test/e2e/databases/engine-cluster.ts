@@ -1,4 +1,5 @@
 /** What the tests of real databases have in common: commands and faults on the cluster of a test. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { createClient } from '@redis/client';
 import { expect } from 'vitest';
@@ -12,6 +13,7 @@ import { succeed } from '../../cli/here.ts';
 import type { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
 import { sendPast } from '../../databases/other-client.ts';
+import { engines } from '../../support/engines.ts';
 
 export const client = new KvClient();
 /** The state directory of the test that runs. */
@@ -33,7 +35,7 @@ export async function run(...args: string[]): Promise<string> {
 }
 
 /** Tests prepare their clusters with these functions, because each run of the executable takes half a second. */
-export const options = () => ({ home: home.path, waitTimeoutMs: 100_000 });
+export const options = () => ({ engines, home: home.path, waitTimeoutMs: 100_000 });
 export const killNode = (id: string) => kill('default', [id], 'SIGKILL', options());
 export const restartNodes = (...ids: string[]) => restart('default', ids, options());
 export const cutOff = (id: string) => partition(loadState('default', options().home), [[id]], options());

@@ -5,6 +5,7 @@ import { startTemporaryCluster } from '../../../src/bench/testbeds/cluster/open-
 import { ClusterControl } from '../../../src/cluster/faults/control.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { engines } from '../../support/engines.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
@@ -34,7 +35,7 @@ test('an experiment repeats a forced promotion that got no response', async (con
   const { signal } = new AbortController();
   // At quorum 0, no replica is promoted without force while the primary is down.
   const spec = parseSpec({ store: 'redis', followers: 2, quorum: 0, delay: '1', port: await freePorts(20) });
-  const cluster = await startTemporaryCluster(spec, { signal });
+  const cluster = await startTemporaryCluster(spec, { engines, signal });
   onTestFinished(async () => void (await cluster.close()));
   const nodes = await Promise.all(
     cluster.nodes.map(async (node) => (node.id === 'n3' ? { ...node, url: await losingFirstPromotion(node.url) } : node)),

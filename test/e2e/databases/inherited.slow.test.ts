@@ -1,4 +1,5 @@
 /** Programs that outlive kvctl keep nothing of the script that started it, such as the lock with which it runs once at a time. */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { readlink } from 'node:fs/promises';
@@ -8,6 +9,7 @@ import { up as upHere } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec, portCount } from '../../../src/cluster/spec/spec.ts';
 import { KVCTL, NODE, type Ran } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { engines } from '../../support/engines.ts';
 import { requireEngine, requireOrSkip } from '../../support/require.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
@@ -45,7 +47,7 @@ test('nodes', async () => {
 
 test('a node keeps the files that V8 has opened, so that V8 does not write into its data', async () => {
   const spec = parseSpec({ followers: 1, delay: '0', port: await freePorts(2) });
-  const { state } = await upHere(spec, { home: home.path, environment: { n2: { NODE_OPTIONS: '--perf-prof' } } });
+  const { state } = await upHere(spec, { engines, home: home.path, environment: { n2: { NODE_OPTIONS: '--perf-prof' } } });
   const files = `/proc/${state.nodes[1]?.pid}/fd`;
   // The node may close a connection while its files are listed.
   const links = await Promise.allSettled(readdirSync(files).map((name) => readlink(join(files, name))));

@@ -1,4 +1,5 @@
 /** The first measured write and read of a connection must cost as many round trips to the database as the later ones. */
+
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import type { Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
@@ -11,6 +12,7 @@ import { openExisting } from '../../../src/databases/databases.ts';
 import type { LoadClient } from '../../../src/store/client/load-client.ts';
 import { parseAddress } from '../../../src/traits/address.ts';
 import { startEtcd } from '../../databases/existing-etcd.ts';
+import { engines } from '../../support/engines.ts';
 import { requireEngine } from '../../support/require.ts';
 import { homePerTest } from '../home-per-test.ts';
 import { home, run, start, useHome } from './engine-cluster.ts';
@@ -58,7 +60,7 @@ test.for(ENGINES)('with --engine %s', async (engine, ctx) => {
   const state = loadState('default', home.path);
   const leader = state.nodes.find(({ role }) => role === 'leader') as NodeAddress;
   const cluster = { name: 'default', store: engine, access: accessTo(state), nodes: state.nodes, leader };
-  const connect = await connectorOf(cluster, { quorum: 1, delays: [] });
+  const connect = await (await connectorOf(cluster, engines)).toLeader(leader, { quorum: 1, delays: [] });
   await expectEqualRoundTrips(connect(), tripsSoFar);
 });
 

@@ -1,4 +1,5 @@
 /** Commands that read and write data, on real nodes. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -9,6 +10,7 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere } from '../../cli/here.ts';
 import { finished, KVCTL, NODE } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { engines } from '../../support/engines.ts';
 import { sharedHome } from '../home-per-test.ts';
 
 const home = sharedHome();
@@ -16,7 +18,7 @@ const client = new KvClient();
 let leader: string;
 
 beforeAll(async () => {
-  const { state } = await up(parseSpec({ followers: 2, delay: '0', port: await freePorts(3) }), { home: home.path });
+  const { state } = await up(parseSpec({ followers: 2, delay: '0', port: await freePorts(3) }), { engines, home: home.path });
   leader = state.nodes[0]!.url;
 });
 afterAll(() => client.close());
@@ -52,9 +54,9 @@ test('put - stops at the largest value, and refuses what is not text instead of 
 });
 
 test('parity ends with 1 when replicas are unreachable, and does not wait long for one that is paused', async () => {
-  await kill('default', ['n3'], 'SIGKILL', { home: home.path });
+  await kill('default', ['n3'], 'SIGKILL', { engines, home: home.path });
   // The process accepts the connection and never answers, so without a limit the dump would wait for 30 s.
-  await pause('default', ['n2'], { home: home.path });
+  await pause('default', ['n2'], { engines, home: home.path });
   const startMs = performance.now();
   const ran = await runHere(home, ['parity', '-o', 'json']);
   expect([ran.exitCode, JSON.parse(ran.stdout).parity]).toMatchObject([1, [{ status: 'unreachable' }, { status: 'unreachable' }]]);

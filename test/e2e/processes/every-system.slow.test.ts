@@ -1,4 +1,5 @@
 /** The guarantees that depend on how a system starts and ends processes. CI also runs them on Windows, and before a release under Wine. */
+
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -10,12 +11,13 @@ import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import { Home } from '../../cli/kvctl.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { engines } from '../../support/engines.ts';
 import { isWindows } from '../../support/windows.ts';
 
 function newHome(): Home {
   const home = new Home();
   onTestFinished(async () => {
-    for (const name of listNames(home.path)) await down(name, { home: home.path });
+    for (const name of listNames(home.path)) await down(name, { engines, home: home.path });
     home[Symbol.dispose]();
   });
   return home;

@@ -1,10 +1,12 @@
 /** `kvctl up --failover`: what the verbs say and do while a leader is missing, and that `put` waits for the next one. */
+
 import { expect, test } from 'vitest';
 import type { ClusterStatus } from '../../../src/cluster/inspect/status.ts';
 import { up } from '../../../src/cluster/lifecycle/up.ts';
 import { parseSpec } from '../../../src/cluster/spec/spec.ts';
 import { runHere, succeed } from '../../cli/here.ts';
 import { freePorts } from '../../cluster/sandbox.ts';
+import { engines } from '../../support/engines.ts';
 import { home, homePerTest } from '../home-per-test.ts';
 
 homePerTest();
@@ -48,7 +50,7 @@ test('put --if-version whose answer is lost with the leader is told as unknown, 
   const spec = parseSpec({ name: 'default', followers: 2, quorum: 1, delay: '0', settings, port: await freePorts(3) });
   // On a busy machine, another node than n1 may lead by the time of the write.
   const crash = { FAILPOINT: 'before-reply' };
-  await up(spec, { home: home.path, environment: { n1: crash, n2: crash, n3: crash } });
+  await up(spec, { engines, home: home.path, environment: { n1: crash, n2: crash, n3: crash } });
   const lost = await runHere(home, ['put', 'greeting', 'hello', '--if-version', 'none', '--timeout', '30s']);
   expect(lost).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('the write may or may not happen, so read the key') });
   expect(await run('get', 'greeting', '--timeout', '30s')).toBe('hello\n');

@@ -1,4 +1,5 @@
 /** Starting, stopping and restarting clusters through the real executable, with real nodes. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -21,6 +22,7 @@ import { runHere } from '../../cli/here.ts';
 import { finished, type Home, KVCTL, NODE } from '../../cli/kvctl.ts';
 import { freePorts, makeHome, until } from '../../cluster/sandbox.ts';
 import { needs } from '../../support/capabilities.ts';
+import { engines } from '../../support/engines.ts';
 import { ELSEWHERE, onDisk, requireNamespaces } from '../../support/other-machine.ts';
 import { homeOfTest, sharedHome } from '../home-per-test.ts';
 
@@ -64,7 +66,7 @@ describe('a running cluster', () => {
   });
 
   test('accepts writes when `restart` and `up` end after the failure of one node', async () => {
-    const options = { home: home.path, entry: join(home.path, 'program.mjs') };
+    const options = { engines, home: home.path, entry: join(home.path, 'program.mjs') };
     writeFileSync(options.entry, WITHOUT_N2);
     await expect(restart('default', ['n1', 'n2'], options)).rejects.toThrow('node n2 ended with exit code 2');
     expect(await rowOf(home, 'n1')).toMatchObject({ phase: 'open' });
@@ -77,7 +79,7 @@ describe('a running cluster', () => {
 describe('up', () => {
   test('of several state directories at the same time ends with ports of their own, too', async () => {
     const homes = Array.from({ length: 4 }, makeHome);
-    const outcomes = await Promise.all(homes.map((home) => up(parseSpec({ name: 'lab', followers: 0 }), { home })));
+    const outcomes = await Promise.all(homes.map((home) => up(parseSpec({ name: 'lab', followers: 0 }), { engines, home })));
     const ports = outcomes.flatMap(({ state }) => state.nodes.map(({ port }) => port));
     expect(new Set(ports).size).toBe(4);
     // Each cluster runs its own nodes, and none uses those of another.
@@ -98,7 +100,7 @@ describe('up', () => {
 
   test('of memory nodes survives the loss of its leader, by what kvctl says to type (failure 80)', async () => {
     const home = homeOfTest();
-    const options = { home: home.path };
+    const options = { engines, home: home.path };
     const { state } = await up(parseSpec({ followers: 2, delay: '0', store: 'memory', port: await freePorts(3) }), options);
     const client = new KvClient();
     onTestFinished(() => client.close());

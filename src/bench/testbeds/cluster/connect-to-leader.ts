@@ -5,6 +5,7 @@
  * `MovingTarget` reconnects all connections of the load to a new leader.
  */
 
+import type { WriteSettings } from '../../../cluster/drivers/engines.ts';
 import { retryUntilLeading } from '../../../cluster/inspect/retry-until-leading.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { pollFor } from '../../../io/wait.ts';
@@ -12,7 +13,7 @@ import type { Ms } from '../../../lib/units.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { isOpenLoop } from '../../plan/load.ts';
 import type { MeasureStep } from '../../plan/plan.ts';
-import { type Connect, connectorOf, MovingTarget } from '../../workload/connect.ts';
+import { type Connect, MovingTarget } from '../../workload/connect.ts';
 import { type RowSettings, readRowSettings } from './row-settings.ts';
 import { hasFault, type StepContext } from './step-context.ts';
 
@@ -53,23 +54,25 @@ export async function connectToLeader(
   // A connection to a database needs two settings. A client of Redis asks for the quorum itself, so it must follow an action that changes
   // the quorum. From the delays, the connection computes the floor of each write, which is the latency that the delays alone cause. An
   // action or a new leader can change the delays, so they are then left out, and the floor is unknown.
-  const currentSettings = {
+  const currentSettings = (lacksQuorum: boolean): WriteSettings => ({
     get quorum(): number {
       return hasActions ? control.settings.quorum : quorum;
     },
     delays: [],
-  };
+    lacksQuorum,
+  });
   const lockHolders = traitsOf(cluster.store).locksRows && !isOpenLoop(step.load) ? step.load.concurrency - 1 : 0;
-  const initial = hasActions ? currentSettings : { quorum, delays: [...up.values()], lockHolders };
   // A connection to a database may sign in before the load. It skips that without the quorum, because the sign-in would only time out.
   const lacksQuorum = up.size < quorum;
-  const target = new MovingTarget(await connectorOf(cluster, initial, { lacksQuorum }), cluster.leader.id);
+  const initial = hasActions ? currentSettings(lacksQuorum) : { quorum, delays: [...up.values()], lockHolders, lacksQuorum };
+  const target = new MovingTarget(await cluster.connector.toLeader(cluster.leader, initial), cluster.leader.id);
   if (!hasActions && !cluster.mayChangeLeader) return { connect: target.connect, leadersSoFar: () => [] };
   const leaders = [cluster.leader.id];
-  const onChange = async ({ id }: NodeAddress, isFailover: boolean) => {
+  const onChange = async (leader: NodeAddress, isFailover: boolean) => {
+    const { id } = leader;
     leaders.push(id);
     if (isFailover) recorder.marks.add({ kind: 'takeover', text: `${id} took over`, nodes: [id] }, context.nowMs());
-    target.moveTo(await connectorOf(cluster, currentSettings), id);
+    target.moveTo(await cluster.connector.toLeader(leader, currentSettings(false)), id);
   };
   control.leadership.watch(watching, onChange, hasActions ? undefined : IDLE_WATCH_INTERVAL_MS);
   return { connect: target.connect, leadersSoFar: () => [...leaders] };

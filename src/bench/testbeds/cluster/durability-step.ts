@@ -60,10 +60,18 @@ export async function runDurabilityStep(context: StepContext, step: DurabilitySt
 
 /** Restarts n1 with its failpoint. Also restarts `others`, the nodes of a database that need a new copy of the data. */
 function restartWithFailpoint({ cluster, control, signal }: StepContext, others: readonly string[]): Promise<unknown> {
-  const { name, entry, waitTimeoutMs, nodes } = cluster;
+  const { name, engines, entry, waitTimeoutMs, nodes } = cluster;
   const [first] = nodes as [NodeAddress, ...NodeAddress[]];
   const ids = [...new Set([first.id, ...others])];
-  return restart(name, ids, { force: true, signal, entry, waitTimeoutMs, environment: FAILPOINT, network: () => control.settings.current });
+  return restart(name, ids, {
+    force: true,
+    engines,
+    signal,
+    entry,
+    waitTimeoutMs,
+    environment: FAILPOINT,
+    network: () => control.settings.current,
+  });
 }
 
 class Trial {
@@ -128,9 +136,9 @@ class Trial {
     await restartWithFailpoint(this.#context, promotion?.missing ?? []);
     if (promotion === null) return this.#hasWrite(this.#leader, 'committed');
     this.#reportProgress('promoting n1 back');
-    const { client, name, waitTimeoutMs } = this.#context.cluster;
+    const { client, name, engines, waitTimeoutMs } = this.#context.cluster;
     const { missing } = await client.promote(this.#leader.url, { quorum: this.#step.quorum });
-    if (missing.length > 0) await restart(name, missing, { signal: this.#context.signal, waitTimeoutMs });
+    if (missing.length > 0) await restart(name, missing, { engines, signal: this.#context.signal, waitTimeoutMs });
     return null;
   }
 
@@ -167,7 +175,7 @@ class Trial {
     const latencyMs = awakeNow() - beganMs;
     // A real database has no failpoint, so it is killed.
     if (traitsOf(store).hasGateway) {
-      const driver = await driverOf(state);
+      const driver = await driverOf(state, this.#context.cluster.engines);
       await driver.kill(leaderProcesses, 'SIGKILL');
     }
     await this.#waitUntil('n1 to die at its answer', async () => {

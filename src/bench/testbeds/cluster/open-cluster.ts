@@ -10,6 +10,7 @@ import { type AtLeader, type ClusterWithLeader, createAtLeader } from '../../../
 import { ownStateOf } from '../../../cluster/admin/backup-store.ts';
 import type { ControlledCluster } from '../../../cluster/admin/controlled-cluster.ts';
 import { SettingsLease, waitForOtherBenchmark } from '../../../cluster/admin/settings-lease.ts';
+import type { Connector, Engines } from '../../../cluster/drivers/engines.ts';
 import { seldomUsedPort } from '../../../cluster/drivers/ports.ts';
 import { recoveryOf } from '../../../cluster/inspect/advice.ts';
 import {
@@ -33,7 +34,6 @@ import { canRestoreQuorum } from '../../../cluster/model/quorum-limit.ts';
 import { decodeLinks } from '../../../cluster/spec/runtime-settings.ts';
 import type { ClusterSpec } from '../../../cluster/spec/spec.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
-import type { Session } from '../../../databases/engine.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { majorityOf } from '../../../lib/majority.ts';
 import { formatPlans } from '../../../lib/next-step-text.ts';
@@ -42,13 +42,13 @@ import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import type { ClusterView } from '../../plan/plan.ts';
+import { connectorOf } from '../../workload/connect.ts';
 import { unreachableFollowers } from './away-nodes.ts';
 import { ownPrefix } from './benchmark-keys.ts';
 
 export interface ExperimentCluster extends ControlledCluster {
   readonly client: KvClient;
-  /** The sign-in at a database that the connections of all loads share. */
-  readonly session: Session;
+  readonly connector: Connector;
   /** How the nodes run on this machine; `unknown` for a remote cluster, which the user has named with --leader. */
   readonly place: 'processes' | 'containers' | 'unknown';
   /**
@@ -74,14 +74,14 @@ export interface ExperimentCluster extends ControlledCluster {
   close(): Promise<string[]>;
 }
 
-export interface OpenOptions extends Pick<LaunchOptions, 'entry' | 'waitTimeoutMs' | 'onStep'> {
+export interface OpenOptions extends Pick<LaunchOptions, 'engines' | 'entry' | 'waitTimeoutMs' | 'onStep'> {
   readonly signal: AbortSignal;
 }
 
 /** Starts a cluster for the experiment. Throws what `up` throws; then nothing is left except the logs that the error names. */
 export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOptions): Promise<ExperimentCluster> {
   const { state, remove } = await startTemporary(spec, { ...options, firstPort: seldomUsedPort() });
-  const { entry, waitTimeoutMs } = options;
+  const { engines, entry, waitTimeoutMs } = options;
   const nodes = state.nodes.map(({ id, url }) => ({ id, url }));
   const access = accessTo(state);
   return withFollowers({
@@ -91,6 +91,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     place: whereNodesRun(state),
     mayChangeLeader: failoverMsOf(state) > 0,
     failoverMs: failoverMsOf(state),
+    engines,
     entry,
     waitTimeoutMs,
     client: new KvClient(access),
@@ -105,7 +106,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
 /** Opens a cluster that is already running, when no other benchmark uses it. Throws like viewRunningCluster. */
 export async function openRunningCluster(
   cluster: Cluster,
-  signal: AbortSignal,
+  { engines, signal }: { readonly engines: Engines; readonly signal: AbortSignal },
   onWait: (text: string) => void,
 ): Promise<ExperimentCluster> {
   await waitForOtherBenchmark(cluster, signal, onWait);
@@ -121,7 +122,7 @@ export async function openRunningCluster(
     if (lease === null) await watchdog.dismiss();
   }
   // Another benchmark has taken the cluster since the wait.
-  if (lease === null) return openRunningCluster(cluster, signal, onWait);
+  if (lease === null) return openRunningCluster(cluster, { engines, signal }, onWait);
   const access = accessTo(initial.cluster);
   const client = new KvClient(access);
   return withFollowers({
@@ -131,6 +132,7 @@ export async function openRunningCluster(
     place: whereNodesRun(cluster),
     isRemote: cluster.target === 'remote',
     mayChangeLeader: true,
+    engines,
     failoverMs: failoverMsOf(cluster),
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
@@ -200,15 +202,16 @@ function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
   return areProcessesKnown(cluster) ? 'containers' : 'unknown';
 }
 
-/** Adds `followers`, which changes whenever another node becomes the leader. */
-function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'session'>): ExperimentCluster {
-  return {
+/** Adds the connector, and `followers`, which changes whenever another node becomes the leader. */
+async function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'connector'>): Promise<ExperimentCluster> {
+  const cluster: ExperimentCluster = {
     ...parts,
-    session: { token: null },
+    connector: await connectorOf(parts, parts.engines),
     get followers() {
       return this.nodes.filter(({ id }) => id !== this.leader.id);
     },
   };
+  return cluster;
 }
 
 /**

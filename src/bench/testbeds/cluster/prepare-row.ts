@@ -18,7 +18,7 @@ import type { OlderValues } from '../../analysis/schemas/sweep-schema.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { LoadOptions } from '../../plan/load.ts';
 import type { Refill } from '../../plan/warm-up.ts';
-import { type Connect, connectorOf } from '../../workload/connect.ts';
+import type { Connect } from '../../workload/connect.ts';
 import { runLoad } from '../../workload/load-generator.ts';
 import type { Delays, RowSettings } from './row-settings.ts';
 import type { StepContext } from './step-context.ts';
@@ -96,7 +96,7 @@ async function refillKeys(context: StepContext, settings: RowSettings, { keys, v
   // Each write asks for quorum 0, whatever the row's quorum is, and its sample records that. The followers catch up once, at the end.
   const spec = { ...writes, phase: 'warmup', quorum: 0, requestQuorum: 0, connections: Math.min(keys, CONNECTIONS_WITH_DELAYS) } as const;
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done });
-  const { samples } = await runLoad(spec, await connectorOf(cluster, { quorum, delays: [] }), { signal, onSample });
+  const { samples } = await runLoad(spec, await cluster.connector.toLeader(cluster.leader, { quorum, delays: [] }), { signal, onSample });
   audit.addUnmeasured(context, samples, 'fill');
   await letFollowersCatchUp(context, settings);
   return samples.every(({ ok }) => ok) ? undefined : 'failed_writes';

@@ -8,10 +8,11 @@ import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
+import type { LoadClient } from '../../../store/client/load-client.ts';
 import { AT_LEADER } from '../../analysis/schemas/sweep-schema.ts';
 import type { LoadOptions } from '../../plan/load.ts';
 import { type ExperimentPlan, rowsOf } from '../../plan/plan.ts';
-import { type Connect, readConnectorOf } from '../../workload/connect.ts';
+import type { Connect } from '../../workload/connect.ts';
 import type { ExperimentCluster } from './open-cluster.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -25,7 +26,8 @@ function readNodesOf(cluster: ExperimentCluster, { readFrom }: LoadOptions): Nod
 /** Resolves the selector now, so that a later promotion does not change the nodes. */
 export function connectToReadNodes({ cluster, control }: StepContext, load: LoadOptions): Promise<Connect[]> {
   const connectors = readNodesOf(cluster, load).map(async (node): Promise<Connect> => {
-    const connect = await readConnectorOf(cluster, node);
+    const toNode = cluster.connector.forReads(node);
+    const connect = (): LoadClient => Object.assign(toNode(), { node: node.id });
     // Opening a connection to a paused node would delay the whole load.
     const connectWithoutOpening: Connect = () => Object.assign(connect(), { open: async () => {} });
     return control.faults.isPaused(node.id) ? connectWithoutOpening : connect;

@@ -6,7 +6,6 @@ import type { Distribution } from '../../../lib/distribution.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { settleTimeoutMs } from '../../plan/follower-waits.ts';
 import type { WarmUpPlan } from '../../plan/warm-up.ts';
-import { connectorOf } from '../../workload/connect.ts';
 import { type LoadSpec, runLoad } from '../../workload/load-generator.ts';
 import { readRowSettings } from './row-settings.ts';
 import type { StepContext } from './step-context.ts';
@@ -48,7 +47,7 @@ export async function warmUpCluster(context: StepContext, warmUp: WarmUpPlan): P
   const { delays, quorum } = await readRowSettings(cluster);
   const settingsBefore = control.settings.current;
   // A connection to a database uses `delays` only to predict the least latency of a write, which a warm-up does not need.
-  const connect = await connectorOf(cluster, { quorum, delays: [] });
+  const connect = await cluster.connector.toLeader(cluster.leader, { quorum, delays: [] });
   let samples: readonly Sample[] = [];
   const onSample = (done: number): void => context.progress({ phase: 'warmup', done: samples.length + done });
   const send: SendWrites = async (load) => {

@@ -7,18 +7,14 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { applicationPassword } from '../../../databases/application.ts';
-import { DATABASES } from '../../../databases/databases.ts';
 import { removePath, replaceFile } from '../../../io/private-files.ts';
 import { isThisMachine } from '../../../io/process.ts';
 import { KvctlError } from '../../../lib/errors.ts';
-import type { StoreName } from '../../../store/api/store.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { type ClusterPlan, planOf } from '../../spec/node-plan.ts';
 import type { ClusterState } from '../../state/cluster-state.ts';
 import type { ObservedNode } from '../../state/observe.ts';
 import type { ClusterPaths } from '../../state/paths.ts';
-import { renderEngineFile } from '../database/compose-file.ts';
 import type { Driver, DriverOptions, NodeExit, NodeStartOptions, StartedNode } from '../driver.ts';
 import { renderClusterFile } from './compose-file.ts';
 import { type ContainerOfNode, killContainers, setContainersPaused, stopContainers } from './container-signals.ts';
@@ -34,7 +30,7 @@ import {
   VOLUME_LABEL,
 } from './containers.ts';
 import { adviseLocalTarget, composeText, docker, dockerVersion, engineResources, findCompose } from './docker.ts';
-import { ensureImage, imageName, pullImage } from './image.ts';
+import { ensureImage, imageName } from './image.ts';
 import { PROJECT_LABEL } from './list-containers.ts';
 import { viewLogs } from './logs.ts';
 import { storeNetwork } from './network-volume.ts';
@@ -45,27 +41,45 @@ const UP_TIMEOUT_MS = 5 * 60_000;
 /** How often to check whether a started node has ended, in ms. Each check starts a process. */
 const EXIT_POLL_MS = 1_000;
 
-export const composeDriver: Driver = {
-  prepare: async ({ store }, options) => {
-    await dockerVersion().catch(adviseLocalTarget);
-    await findCompose().catch(adviseLocalTarget);
-    await ensureNodeImage(store, options);
-  },
-  observe,
-  hasData: async (state) => state.spec.store !== 'memory' && (await hasVolumes(state)),
-  start,
-  stop: (alive, graceMs) => stopContainers(containersOf(alive), graceMs),
-  kill: (alive, signal) => killContainers(containersOf(alive), signal),
-  setPaused: (alive, isPaused) => setContainersPaused(containersOf(alive), isPaused),
-  setConnected,
-  adopt: copyVolumes,
-  storeNetwork: storeTable,
-  // Containers get their ports at each start.
-  move: async () => {},
-  removeData,
-  release,
-  logs: viewLogs,
-};
+/** What runs in the containers. */
+export interface ContainerProgram {
+  /** Builds or pulls the image if it is missing, and returns its name. */
+  ensureImage(options: DriverOptions): Promise<string>;
+  /** Returns the text of the Compose file. */
+  renderFile(state: ClusterState, plan: ClusterPlan, image: string): Promise<string>;
+  /** Returns the variables that the file names without their values. */
+  secretsOf(state: ClusterState): Record<string, string>;
+}
+
+export const composeDriver: Driver = composeDriverFor({
+  ensureImage,
+  renderFile: async (_state, plan, image) => renderClusterFile(plan, image, await engineResources()),
+  secretsOf: ({ token }) => ({ CLUSTER_TOKEN: token }),
+});
+
+export function composeDriverFor(program: ContainerProgram): Driver {
+  return {
+    prepare: async (_spec, options) => {
+      await dockerVersion().catch(adviseLocalTarget);
+      await findCompose().catch(adviseLocalTarget);
+      await program.ensureImage(options);
+    },
+    observe,
+    hasData: async (state) => state.spec.store !== 'memory' && (await hasVolumes(state)),
+    start: (options) => start(program, options),
+    stop: (alive, graceMs) => stopContainers(containersOf(alive), graceMs),
+    kill: (alive, signal) => killContainers(containersOf(alive), signal),
+    setPaused: (alive, isPaused) => setContainersPaused(containersOf(alive), isPaused),
+    setConnected,
+    adopt: copyVolumes,
+    storeNetwork: storeTable,
+    // Containers get their ports at each start.
+    move: async () => {},
+    removeData,
+    release: (state, paths, purge) => release(program, state, paths, purge),
+    logs: viewLogs,
+  };
+}
 
 /** Returns the state of each node. If Docker lists none of the containers, another machine or container engine may have them. */
 async function observe(state: ClusterState): Promise<ObservedNode[]> {
@@ -82,11 +96,11 @@ async function observe(state: ClusterState): Promise<ObservedNode[]> {
   return (await hasRespondingNode(state)) ? elsewhere : observed;
 }
 
-async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions): Promise<StartedNode[]> {
+async function start(program: ContainerProgram, { state, paths, nodes, signal, onStep }: NodeStartOptions): Promise<StartedNode[]> {
   // An existing container keeps its image; a new one gets the image of the present sources.
-  const image = await ensureNodeImage(state.spec.store, { signal, onStep });
+  const image = await program.ensureImage({ signal, onStep });
   if (signal?.aborted) throw new KvctlError('interrupted', 'interrupted before the nodes were started');
-  const text = await writeComposeFile(state, paths, image);
+  const text = await writeComposeFile(program, state, paths, image);
   const wanted = nodes.map(({ id }) => id);
   const isWanted = ({ node }: ObservedNode) => wanted.includes(node.id);
   const existing = await observeContainers(state);
@@ -96,7 +110,7 @@ async function start({ state, paths, nodes, signal, onStep }: NodeStartOptions):
   onStep?.(`starting the containers ${wanted.join(', ')}`);
   await composeText(projectOf(state), text, ['up', '--detach', '--no-build', '--no-recreate', '--no-deps', ...wanted], {
     timeoutMs: UP_TIMEOUT_MS,
-    environment: secretsOf(state),
+    environment: program.secretsOf(state),
   });
   const started = (await observeContainers(state)).filter(isWanted);
   return started.map(({ node, container }) => ({ id: node.id, exit: exitPoller(container?.id ?? null) }));
@@ -172,39 +186,25 @@ async function removeData(state: ClusterState, ids: readonly string[]): Promise<
 }
 
 /** Copies the logs, unless the disk is full, then removes the containers and the network, and with `purge` the volumes. */
-async function release(state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void> {
+async function release(program: ContainerProgram, state: ClusterState, paths: ClusterPaths, purge: boolean): Promise<void> {
   await saveLogs(await observeContainers(state)).catch(() => {});
   const file = composeFilePath(paths);
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : await writeComposeFile(state, paths, imageName());
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : await writeComposeFile(program, state, paths, imageName());
   await composeText(projectOf(state), text, ['down', '--remove-orphans', ...(purge ? ['--volumes'] : [])], {
     timeoutMs: UP_TIMEOUT_MS,
-    environment: secretsOf(state),
+    environment: program.secretsOf(state),
   });
   if (purge) removePath(file);
   else await storeTable(state, paths, []);
-}
-
-function secretsOf({ token }: ClusterState): Record<string, string> {
-  return { CLUSTER_TOKEN: token, APPLICATION_PASSWORD: applicationPassword(token) };
 }
 
 async function saveLogs(observed: readonly ObservedNode[]): Promise<void> {
   await Promise.all(observed.map(({ node, container }) => (container === null ? null : saveLog(node, container.id))));
 }
 
-/** Builds or pulls the image of the nodes if it is missing, and returns its name. */
-function ensureNodeImage(store: StoreName, options: DriverOptions): Promise<string> {
-  // `engine` names the database of the cluster. It is null for kvctl's own nodes.
-  const { engine } = traitsOf(store);
-  return engine === null ? ensureImage(options) : pullImage(DATABASES[engine].server.image, options);
-}
-
 /** Writes the Compose file, so that users can read it, and returns its text. */
-async function writeComposeFile(state: ClusterState, paths: ClusterPaths, image: string): Promise<string> {
-  const plan = planOf(state, paths);
-  const isFirstStart = state.born_at === null;
-  const { engine } = traitsOf(state.spec.store);
-  const text = engine === null ? renderClusterFile(plan, image, await engineResources()) : renderEngineFile(plan, engine, isFirstStart);
+async function writeComposeFile(program: ContainerProgram, state: ClusterState, paths: ClusterPaths, image: string): Promise<string> {
+  const text = await program.renderFile(state, planOf(state, paths), image);
   replaceFile(composeFilePath(paths), text);
   return text;
 }

@@ -7,6 +7,7 @@
  */
 
 import { join } from 'node:path';
+import { applicationPassword } from '../../../databases/application.ts';
 import { DATABASES } from '../../../databases/databases.ts';
 import { listCopies } from '../../../databases/replaced-data.ts';
 import { isListening } from '../../../io/listening.ts';
@@ -18,12 +19,15 @@ import type { EngineName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
 import { traitsOf } from '../../../traits/traits.ts';
 import { databasePortOf, type NodePlan, planOf } from '../../spec/node-plan.ts';
-import type { ClusterState } from '../../state/cluster-state.ts';
+import { type ClusterState, nodeIdsOf } from '../../state/cluster-state.ts';
 import { listClusterVolumes, observeContainers } from '../compose/containers.ts';
 import { adviseLocalTarget, dockerInfo } from '../compose/docker.ts';
-import { composeDriver } from '../compose/driver.ts';
-import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
-import { endGateway, startGateway, untilListening } from './gateway-process.ts';
+import { composeDriverFor } from '../compose/driver.ts';
+import { pullImage } from '../compose/image.ts';
+import type { Driver, NodeRestart, NodeStartOptions, StartedNode } from '../driver.ts';
+import { renderEngineFile } from './compose-file.ts';
+import { noCopyWarning } from './copies.ts';
+import { endGateway, portsToStart, startGateway, untilListening } from './gateway-process.ts';
 import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 import { exportCopies, removeReaders, setDataAside } from './volume-copies.ts';
 
@@ -33,7 +37,14 @@ const POLL_MS = 50;
 /** By Docker's release notes, containers of a rootless Docker can listen in the network of this machine from this version on. */
 const ROOTLESS_VERSION = '29.5';
 
+type Start = Driver['start'];
+
 export function containerDriver(engine: EngineName): Driver {
+  const composeDriver = composeDriverFor({
+    ensureImage: (options) => pullImage(DATABASES[engine].server.image, options),
+    renderFile: async (state, plan) => renderEngineFile(plan, engine, state.born_at === null),
+    secretsOf: ({ token }) => ({ CLUSTER_TOKEN: token, APPLICATION_PASSWORD: applicationPassword(token) }),
+  });
   return {
     ...composeDriver,
     prepare: async (spec, options) => {
@@ -47,10 +58,10 @@ export function containerDriver(engine: EngineName): Driver {
     requireStartable: requireTerm,
     explainNotReady,
     requireRefill,
-    findStuck,
-    setDataAside,
-    ...(traitsOf(engine).copiesOldLeader && { exportCopies }),
-    start,
+    stopForRestart,
+    ...(traitsOf(engine).copiesOldLeader && { afterStart: exportNewCopies }),
+    portsToStart,
+    start: (options) => start(options, composeDriver.start),
     // A database can limit the grace period. etcd does, because its leader would wait ten seconds for a member that ends as well.
     stop: (living, graceMs) => composeDriver.stop(living, Math.min(graceMs, DATABASES[engine].server.end.graceMs)),
     setConnected: async ({ name }, nodes) => {
@@ -69,6 +80,27 @@ export function containerDriver(engine: EngineName): Driver {
     },
   };
 }
+
+/** A replica that is stuck sets its data aside, so that it gets those of the leader. */
+async function stopForRestart(
+  { state, paths, nodes, isPurged, timeoutMs, onLoss }: NodeRestart,
+  stop: () => Promise<unknown>,
+): Promise<void> {
+  const stuck = isPurged ? [] : await findStuck(state, paths, nodes, timeoutMs);
+  // The other nodes may rejoin without such a copy.
+  const noCopy = isPurged || stuck.length === nodes.length ? null : noCopyWarning(state);
+  if (noCopy !== null) onLoss?.(noCopy);
+  // A purged or stuck node gets a new volume, so the earlier copies in its present volume are exported first.
+  if (traitsOf(state.spec.store).copiesOldLeader) await exportCopies(state, paths, isPurged ? nodes.map(({ node }) => node.id) : stuck);
+  await stop();
+  if (stuck.length > 0) await setDataAside(state, paths, stuck);
+}
+
+/** Exports the copies that nodes have made while they started. A failure is only a warning, because the copies are safe in the volumes. */
+const exportNewCopies: NonNullable<Driver['afterStart']> = (state, paths, onLoss) =>
+  exportCopies(state, paths, nodeIdsOf(state)).catch(({ message }: Error) =>
+    onLoss?.(`the volumes may have copies that \`kvctl status\` does not list: ${message}`),
+  );
 
 /**
  * Throws `no_engine` for a rootless Docker before version 29.5. With `network_mode: host`, its containers still get a separate network,
@@ -99,7 +131,7 @@ async function explainNotReady(state: ClusterState): Promise<string | null> {
   );
 }
 
-async function start(options: NodeStartOptions): Promise<readonly StartedNode[]> {
+async function start(options: NodeStartOptions, startInDocker: Start): Promise<readonly StartedNode[]> {
   const { state, paths, onStarted } = options;
   // The gateway records the primary in this directory.
   makePrivateDirectory(paths.dataRoot);
@@ -109,27 +141,31 @@ async function start(options: NodeStartOptions): Promise<readonly StartedNode[]>
   if (idsWithData.length === 0) await endGateway(state);
   const gateway = await startGateway(state, planOf(state, paths).nodes, paths, onStarted);
   await untilListening(gateway, state, paths);
-  return startRefilled(options, idsWithData, startContainers);
+  return startRefilled(options, idsWithData, (batch) => startContainers(batch, startInDocker));
 }
 
 /** Starts all containers at once. Only for PostgreSQL (`copiesOldLeader`), the primary starts before its standbys. */
-async function startContainers(options: NodeStartOptions): Promise<readonly StartedNode[]> {
+async function startContainers(options: NodeStartOptions, startInDocker: Start): Promise<readonly StartedNode[]> {
   const { state, paths, nodes } = options;
   if (nodes.length === 0) return [];
   const primary = nodes.find(({ id }) => id === primaryOf(state, paths).id);
-  return traitsOf(state.spec.store).copiesOldLeader ? startPrimaryFirst(options, primary) : composeDriver.start(options);
+  return traitsOf(state.spec.store).copiesOldLeader ? startPrimaryFirst(options, primary, startInDocker) : startInDocker(options);
 }
 
 /** Starts the containers of PostgreSQL. `primary` is undefined if only standbys are to be started. */
-async function startPrimaryFirst(options: NodeStartOptions, primary: NodePlan | undefined): Promise<readonly StartedNode[]> {
+async function startPrimaryFirst(
+  options: NodeStartOptions,
+  primary: NodePlan | undefined,
+  startInDocker: Start,
+): Promise<readonly StartedNode[]> {
   const standbys = options.nodes.filter((node) => node !== primary);
-  if (primary === undefined) return composeDriver.start(options);
+  if (primary === undefined) return startInDocker(options);
   // A standby begins with a copy of the primary, which must run.
-  const [first] = await composeDriver.start({ ...options, nodes: [primary] });
+  const [first] = await startInDocker({ ...options, nodes: [primary] });
   const startedPrimary = first as StartedNode;
   await untilOpen(primary.url, startedPrimary);
   if (standbys.length === 0) return [startedPrimary];
-  const startedStandbys = await composeDriver.start({ ...options, nodes: standbys });
+  const startedStandbys = await startInDocker({ ...options, nodes: standbys });
   return [startedPrimary, ...startedStandbys];
 }
 

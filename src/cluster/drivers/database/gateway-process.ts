@@ -93,3 +93,10 @@ export async function untilListening(
 export async function endGateway({ gateway }: ClusterState): Promise<void> {
   if (gateway !== undefined) await endProcesses([gateway], GATEWAY_GRACE_MS);
 }
+
+/** The servers use the block of ports after the gateway's. The gateway's ports are included unless it already runs. */
+export function portsToStart({ nodes, gateway }: ClusterState, wanted: NodeStartOptions['nodes']): number[] {
+  const isGatewayRunning = gateway !== undefined && sameProcess(gateway) !== null;
+  const gatewayPorts = isGatewayRunning ? [] : nodes.map(({ port }) => port);
+  return [...gatewayPorts, ...wanted.map(({ port }) => port + nodes.length)];
+}

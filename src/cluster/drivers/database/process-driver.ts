@@ -24,7 +24,7 @@ import type { ObservedNode } from '../../state/observe.ts';
 import type { Driver, NodeStartOptions, StartedNode } from '../driver.ts';
 import { identitiesOf, localDriver } from '../process/driver.ts';
 import { endProcesses, untilGone } from '../process/spawn.ts';
-import { endGateway, startGateway, untilListening } from './gateway-process.ts';
+import { endGateway, portsToStart, startGateway, untilListening } from './gateway-process.ts';
 import { findStuck, primaryOf, requireRefill, requireTerm, startRefilled } from './reseed.ts';
 
 /** How long the processes that a server has started may outlive it, in ms. */
@@ -41,7 +41,14 @@ export function engineDriver(engine: EngineName): Driver {
       DATABASES[engine].server.requireProgram?.(state.nodes);
     },
     requireRefill,
-    findStuck,
+    // A replica that is stuck sets its data aside, so that it gets those of the leader.
+    stopForRestart: async ({ state, paths, nodes, isPurged, timeoutMs }, stop) => {
+      const stuck = isPurged ? [] : await findStuck(state, paths, nodes, timeoutMs);
+      await stop();
+      removeLeftovers(engine, state, stuck);
+      for (const id of stuck) moveAside(join(paths.dataRoot, id));
+    },
+    portsToStart,
     start,
     stop: async (living, graceMs, isPurged = false) => {
       const { end, shutdown } = DATABASES[engine].server;
@@ -71,10 +78,6 @@ export function engineDriver(engine: EngineName): Driver {
     removeData: async (state, ids) => {
       removeLeftovers(engine, state, ids);
       await localDriver.removeData(state, ids);
-    },
-    setDataAside: async (state, { dataRoot }, ids) => {
-      removeLeftovers(engine, state, ids);
-      for (const id of ids) moveAside(join(dataRoot, id));
     },
     release: async (state, _paths, isPurged) => {
       await endGateway(state);

@@ -2,11 +2,12 @@
 
 import { z } from 'zod';
 import { type ChangeTarget, changeNetwork, changeQuorum, promote } from '../../../cluster/admin/change-settings.ts';
+import type { Engines } from '../../../cluster/drivers/engines.ts';
 import { killNodes, pauseNodes, restartNodes, resumeNodes } from '../../../cluster/faults/node-control.ts';
 import { heal, partition } from '../../../cluster/faults/partitions.ts';
 import { accessTo, areProcessesKnown, type Cluster, isOfProject, optionOf } from '../../../cluster/inspect/cluster-ref.ts';
 import { withDiagnosis } from '../../../cluster/inspect/diagnosed-error.ts';
-import { noCopyWarning } from '../../../cluster/inspect/replaced-data.ts';
+import { remarksOn } from '../../../cluster/inspect/remarks.ts';
 import { resolveNodes } from '../../../cluster/inspect/resolve-nodes.ts';
 import { namedNodes, nodesOf, type PageAction } from '../../../cluster/model/action.ts';
 import { nameOption } from '../../../cluster/spec/names.ts';
@@ -33,6 +34,7 @@ export interface ActionsOptions {
   readonly signal: AbortSignal;
   /** The program of the nodes, for those that are started; undefined: the node of this package. */
   readonly entry: string | undefined;
+  readonly engines: Engines;
 }
 
 export const WHY_NO_READS = 'Only the playground shows reads, because it can pause all nodes at the moment of the read';
@@ -110,7 +112,7 @@ async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse
 
 /** Throws what the command line would print. */
 async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promise<unknown> {
-  const { find, load, name, warn, signal, entry } = options;
+  const { find, load, name, warn, signal, entry, engines } = options;
   if (action.kind === 'rate') {
     if (action.rate > MAX_RATE) throw new KvctlError('usage', `expected at most ${MAX_RATE} writes per second, got ${action.rate}`);
     load.rate = action.rate;
@@ -136,25 +138,24 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
   }
   const ids = [at(id).node.id];
   if (action.kind === 'promote') {
-    const noCopy = noCopyWarning(cluster);
-    if (noCopy !== null) warn(noCopy);
+    for (const warning of (await remarksOn(cluster, { at: 'before rejoin' }, engines)).warnings) warn(warning);
     const { warnings } = await promote(at(id), { force: action.isForced ?? false, timeout_ms: PROMOTE_MS });
     for (const warning of warnings) warn(warning);
     return;
   }
-  if (action.kind === 'partition') return partition(cluster, [ids], { signal });
-  if (action.kind === 'heal') return heal(cluster, [ids], { signal });
+  if (action.kind === 'partition') return partition(cluster, [ids], { engines, signal });
+  if (action.kind === 'heal') return heal(cluster, [ids], { engines, signal });
   if (cluster.target === 'remote' && !isOfProject(cluster)) {
     throw new KvctlError('usage', `expected a cluster of this machine to ${action.kind} a node, got one at ${cluster.name}`);
   }
   switch (action.kind) {
     case 'kill':
-      return killNodes(cluster, ids, 'SIGKILL', { signal });
+      return killNodes(cluster, ids, 'SIGKILL', { engines, signal });
     case 'restart':
-      return restartNodes(cluster, ids, { signal, entry, onLoss: warn });
+      return restartNodes(cluster, ids, { engines, signal, entry, onLoss: warn });
     case 'pause':
-      return pauseNodes(cluster, ids, { signal });
+      return pauseNodes(cluster, ids, { engines, signal });
     case 'resume':
-      return resumeNodes(cluster, ids, { signal });
+      return resumeNodes(cluster, ids, { engines, signal });
   }
 }

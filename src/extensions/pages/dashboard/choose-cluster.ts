@@ -88,7 +88,8 @@ async function startOwn(context: Context, wanted: Wanted): Promise<ChosenCluster
   if (isNameTaken && lesson === null)
     out.note(`cluster "${clusterName}" is stopped, so a temporary one is shown. ${suggest('up', nameOption(clusterName))} starts it again`);
   const spec = parseTemporarySpec({ ...lesson?.spec, name, port, settings: failoverSetting(failoverMs) });
-  const start = (): Promise<TemporaryCluster> => startTemporary(spec, { canBeKept: true, signal, entry: nodeEntry() });
+  const start = (): Promise<TemporaryCluster> =>
+    startTemporary(spec, { canBeKept: true, engines: context.engines, signal, entry: nodeEntry() });
   try {
     const { remove } = await out.step(`starting cluster "${name}"`, start);
     return { name, remove, find: () => readState(clusterPaths(name)) };

@@ -87,6 +87,7 @@ export async function run(context: Context, options: DashboardOptions): Promise<
     token,
     signal,
     onLines: (lines) => recording?.add(lines),
+    engines: context.engines,
     warn: (text) => out.warn(text),
   });
   const { load, observer, server } = dashboard;

@@ -3,6 +3,7 @@
  * The actions of a page go the other way, to the cluster and the load.
  */
 
+import type { Engines } from '../../../cluster/drivers/engines.ts';
 import { nodeEntry } from '../../../io/installation.ts';
 import { formatAction } from '../model/action-text.ts';
 import { DashboardFeed } from '../model/dashboard-feed.ts';
@@ -26,6 +27,7 @@ interface DashboardSetup {
   /** Receives what is sent to the pages. */
   readonly onLines: (lines: readonly DashboardLine[]) => void;
   readonly warn: (text: string) => void;
+  readonly engines: Engines;
 }
 
 export class Dashboard {
@@ -75,6 +77,7 @@ export class Dashboard {
       warn: setup.warn,
       signal: this.#signal,
       entry: nodeEntry(),
+      engines: setup.engines,
     };
     this.#lesson = new LessonRunner(setup.lesson, {
       lastLeader: () => this.#feed.cluster?.lastLeader ?? null,

@@ -1,4 +1,5 @@
 /** The keys of benchmarks, and their cleanup at a leader whose deletes fail or hang. */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type ServerResponse } from 'node:http';
@@ -13,6 +14,7 @@ import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import { noteRunning, writeStateOfServers } from '../../../cli/cluster-state.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home, MEASURED } from '../../../cli/kvctl.ts';
+import { engines } from '../../../support/engines.ts';
 import { NodesHere } from '../../../support/nodes-here.ts';
 import { TOKEN } from '../../../support/real-node.ts';
 
@@ -118,7 +120,7 @@ test('a write that waits for its quorum causes a warning, although no list shows
 
 test('no key is removed while a benchmark runs, even if it has begun after the command', async () => {
   const { home, keys, cluster } = await clusterWithKeys();
-  const benchmark = await openRunningCluster(cluster, signal, () => undefined);
+  const benchmark = await openRunningCluster(cluster, { engines, signal }, () => undefined);
   expect(await runHere(home, ['bench', '--restore'])).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('still uses') });
   expect(await removeKeysOfEarlierRuns(cluster)).toMatchObject({ removed: 0 });
   expect(await keys()).toHaveLength(KEY_COUNT + 1);

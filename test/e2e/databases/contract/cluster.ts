@@ -96,7 +96,7 @@ export class Cluster {
     return join(clusterPaths('default', this.#home.path).dataRoot, id);
   }
 
-  async rowOf(id: string): Promise<NodeRow | undefined> {
+  async rowOf(id: string): Promise<(NodeRow & { readonly replaced_data?: string }) | undefined> {
     const { stdout } = await runHere(this.#home, ['status', '-o', 'json']);
     return (JSON.parse(stdout).nodes as NodeRow[]).find(({ node }) => node === id);
   }

@@ -1,4 +1,5 @@
 /** Makes a follower differ from its leader, as a fault of replication would. */
+
 import { kill } from '../../../../src/cluster/faults/process-faults.ts';
 import { restart } from '../../../../src/cluster/lifecycle/restart.ts';
 import type { ParityRow } from '../../../../src/cluster/model/parity-schema.ts';
@@ -7,6 +8,7 @@ import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import type { KvRecord } from '../../../../src/store/core/record.ts';
 import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
 import { sendPast } from '../../../databases/other-client.ts';
+import { engines } from '../../../support/engines.ts';
 
 /** Write these keys, and wait until n2 has them, before `plantDifferences`. */
 export const PLANTED_KEYS = ['altered', 'missing'];
@@ -39,7 +41,7 @@ export async function plantDifferences({ name, spec, nodes, token }: ClusterStat
     for (const statement of STATEMENTS[engine]) await sendPast(engine, port + nodes.length, token, statement);
     return;
   }
-  await kill(name, ['n2'], 'SIGKILL', { home });
+  await kill(name, ['n2'], 'SIGKILL', { engines, home });
   // The store keeps its digest right, so that only a comparison with the leader finds the differences.
   const store = await openSqliteStore({ dataDir: dataDir!, hasWriterThread: false });
   const altered = { ...(store.get('altered') as KvRecord), value: '0' };
@@ -51,5 +53,5 @@ export async function plantDifferences({ name, spec, nodes, token }: ClusterStat
   }));
   await store.commit({ records: [altered], replacements });
   await store.close();
-  await restart(name, ['n2'], { home, waitTimeoutMs: 100_000 });
+  await restart(name, ['n2'], { engines, home, waitTimeoutMs: 100_000 });
 }

@@ -1,4 +1,5 @@
 /** A temporary cluster is removed by its owner, and no other cluster is. */
+
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,6 +10,7 @@ import { listNames, loadState } from '../../../../src/cluster/state/state-file.t
 import { runHere, succeed } from '../../../cli/here.ts';
 import { finished, KVCTL, NODE } from '../../../cli/kvctl.ts';
 import { freePorts, until } from '../../../cluster/sandbox.ts';
+import { engines } from '../../../support/engines.ts';
 import { home, homePerTest } from '../../home-per-test.ts';
 
 homePerTest();
@@ -52,7 +54,9 @@ test('a temporary cluster neither starts nor removes a kept one that has its nam
   await succeed(home, 'down');
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
-  await expect(startTemporary(parseSpec({ followers: 0 }), { discardsLogs: true })).rejects.toMatchObject({ code: 'cluster_differs' });
+  await expect(startTemporary(parseSpec({ followers: 0 }), { engines, discardsLogs: true })).rejects.toMatchObject({
+    code: 'cluster_differs',
+  });
   await succeed(home, 'up');
   expect(await succeed(home, 'get', 'a')).toContain('kept');
 });

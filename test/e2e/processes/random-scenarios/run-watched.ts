@@ -1,4 +1,5 @@
 /** Runs a scenario on the usual testbed, and lets a test look at the cluster after each step. */
+
 import { join } from 'node:path';
 import { expect, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
@@ -11,6 +12,7 @@ import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
 import { type ExperimentCluster, startTemporaryCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
 import { ClusterTestbed } from '../../../../src/bench/testbeds/cluster/testbed.ts';
 import type { Home } from '../../../cli/kvctl.ts';
+import { engines } from '../../../support/engines.ts';
 import { homeOfTest } from '../../home-per-test.ts';
 import type { Acknowledged } from './loss-judge.ts';
 
@@ -48,7 +50,7 @@ export async function runWatched(scenario: object, seed: number, afterStep: Watc
   const openTestbed = watchedTestbed(afterStep);
   const experiment = { plan: { ...plan.value, initialWarmUp: 0 }, description: [], out, report: false, openTestbed };
   const context = { out: { note: ignore, warn: ignore }, observer: UNOBSERVED, command: 'kvctl run', isWide: false };
-  const { error, result } = await runExperiment(experiment, { ...context, signal: new AbortController().signal });
+  const { error, result } = await runExperiment(experiment, { engines, ...context, signal: new AbortController().signal });
   expect(error, text).toBeNull();
   return { result, text, home, out };
 }

@@ -13,6 +13,7 @@ import { LineSplitter } from '../../../../src/lib/line-splitter.ts';
 import { runHere } from '../../../cli/here.ts';
 import { Home } from '../../../cli/kvctl.ts';
 import { freePorts, until } from '../../../cluster/sandbox.ts';
+import { engines } from '../../../support/engines.ts';
 import { isWindows } from '../../../support/windows.ts';
 
 /** An action, the answer without `kvctl` and `-n lab`, and the cluster after it; undefined: as it was. */
@@ -64,10 +65,10 @@ const writesOf = (lines: readonly DashboardLine[]) => lines.flatMap((line) => (l
 test('the stream shows what each action has done, and the saved page has it, too', async () => {
   const home = new Home();
   onTestFinished(async () => {
-    await down('lab', { home: home.path });
+    await down('lab', { engines, home: home.path });
     home[Symbol.dispose]();
   });
-  await up(parseSpec({ name: 'lab', followers: 2, delay: '0', port: await freePorts(3) }), { home: home.path });
+  await up(parseSpec({ name: 'lab', followers: 2, delay: '0', port: await freePorts(3) }), { engines, home: home.path });
   const [port, file] = [await freePorts(1), join(home.path, 'saved.html')];
   const before = process.listeners('SIGINT');
   const ended = runHere(home, ['dashboard', '-n', 'lab', '--port', `${port}`, '--save', file]);

@@ -2,6 +2,7 @@
  * `kvctl dashboard` as people use it: a real browser, a real cluster. What the page shows is held against what the nodes themselves say, and what is
  * clicked must happen. Each test continues with the cluster and the page of the one before.
  */
+
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, chromium, type Page } from 'playwright-core';
@@ -15,6 +16,7 @@ import { freePorts, until } from '../../../../cluster/sandbox.ts';
 import { sharedHome } from '../../../../e2e/home-per-test.ts';
 import { seriousViolations } from '../../../../support/accessibility.ts';
 import { CHROME, hasBrowser } from '../../../../support/browser-path.ts';
+import { engines } from '../../../../support/engines.ts';
 import { put } from '../../../../support/raw-http.ts';
 import { requireBrowser } from '../../../../support/require.ts';
 import { findNews, followAgain } from './browser.ts';
@@ -98,7 +100,7 @@ describe('the dashboard', () => {
   beforeAll(async () => {
     if (!hasBrowser) return;
     port = await freePorts(8);
-    await up(parseSpec({ delay: '0-400', port: port + 1 }), { home: home.path });
+    await up(parseSpec({ delay: '0-400', port: port + 1 }), { engines, home: home.path });
     client = new KvClient({ token: loadState('default', home.path).token });
     dashboard = await openDashboard();
     browser = await chromium.launch({ executablePath: CHROME, args: ['--no-sandbox'] });

@@ -1,4 +1,5 @@
 /** The dashboard before, at and after a real loss of acknowledged writes. */
+
 import type { Page } from 'playwright-core';
 import { expect, test } from 'vitest';
 import { up } from '../../../../../src/cluster/lifecycle/up.ts';
@@ -6,6 +7,7 @@ import { parseSpec } from '../../../../../src/cluster/spec/spec.ts';
 import { runHere } from '../../../../cli/here.ts';
 import { freePorts } from '../../../../cluster/sandbox.ts';
 import { homeOfTest } from '../../../../e2e/home-per-test.ts';
+import { engines } from '../../../../support/engines.ts';
 import { button, expectLossCounted, findNews, followAgain, says, untilOlderThan, useBrowser } from './browser.ts';
 import { startDashboard } from './dashboard-process.ts';
 
@@ -15,7 +17,7 @@ const { newPage } = useBrowser();
 async function watchCluster() {
   const home = homeOfTest();
   const port = await freePorts(6);
-  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: port + 1 }), { home: home.path });
+  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: port + 1 }), { engines, home: home.path });
   const run = async (...words: string[]) => expect(await runHere(home, words)).toMatchObject({ exitCode: 0 });
   await run('network', '--delay', '3000,n2=0');
   const page = await newPage();
@@ -49,7 +51,7 @@ test('a restart of the leader does not announce an earlier loss again', async ()
 test('at 0 writes/s, no filled square stands where a node lacks the write', { timeout: 300_000 }, async () => {
   const home = homeOfTest();
   const port = await freePorts(6);
-  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: port + 1 }), { home: home.path });
+  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: port + 1 }), { engines, home: home.path });
   const run = async (line: string) => expect(await runHere(home, line.split(' '))).toMatchObject({ exitCode: 0 });
   const page = await newPage();
   await page.goto((await startDashboard(home, ['--port', `${port}`])).url);

@@ -1,4 +1,5 @@
 /** `kvctl dashboard` without a browser: its stream and its actions, on real clusters. */
+
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,6 +21,7 @@ import { KvClient } from '../../../../../src/store/client/kv-client.ts';
 import { finished, Home } from '../../../../cli/kvctl.ts';
 import { freePorts, stateOf, until } from '../../../../cluster/sandbox.ts';
 import { homeOfTest, sharedHome } from '../../../../e2e/home-per-test.ts';
+import { engines } from '../../../../support/engines.ts';
 import { urlOf } from '../browser/dashboard-process.ts';
 
 /** Longer than a busy machine needs to start a node and to tell of it. */
@@ -117,7 +119,7 @@ test('beside a cluster that is stopped it makes one, which others can use, write
 
 test('after a forced promotion it reports that none of its writes is lost, and Ctrl-C leaves the cluster as it is and says so', async () => {
   const home = homeOfTest();
-  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: await freePorts(5) }), { home: home.path });
+  await up(parseSpec({ followers: 4, quorum: 1, delay: '0', port: await freePorts(5) }), { engines, home: home.path });
   const dashboard = await Dashboard.start(home);
   // Its first poll may have timed out, and it sends no write before it has seen a leader.
   await until('n1 leads', () => dashboard.cluster?.leader === 'n1', TIMEOUT_MS);
@@ -140,7 +142,7 @@ test('it knows the last leader and the quorum without a leader, and blames a new
   const home = homeOfTest();
   const spec = parseSpec({ followers: 2, quorum: 2, delay: '0', port: await freePorts(3) });
   const run = async (...words: string[]) => expect(await home.kvctl(words)).toMatchObject({ exitCode: 0 });
-  await up(spec, { home: home.path });
+  await up(spec, { engines, home: home.path });
   await run('kill', 'n1');
   const dashboard = await Dashboard.start(home);
   const untilShown = (wanted: Partial<ShownCluster>) => expect.poll(() => dashboard.cluster, { timeout: TIMEOUT_MS }).toMatchObject(wanted);
@@ -150,7 +152,7 @@ test('it knows the last leader and the quorum without a leader, and blames a new
   expect(await dashboard.act({ command: 'put' })).toMatchObject({ ok: true });
 
   await run('down', '--purge');
-  await up(spec, { home: home.path });
+  await up(spec, { engines, home: home.path });
   await untilShown({ leader: 'n1', replacedMs: expect.any(Number) });
   await dashboard.act({ command: 'put' });
   await run('promote', 'n2');
@@ -162,7 +164,7 @@ test('it knows the last leader and the quorum without a leader, and blames a new
 
 test('a restart without a leader fails with not_ready, and says whether only the leader is missing', async () => {
   const home = homeOfTest();
-  await up(parseSpec({ followers: 2, quorum: 2, delay: '0', port: await freePorts(3) }), { home: home.path });
+  await up(parseSpec({ followers: 2, quorum: 2, delay: '0', port: await freePorts(3) }), { engines, home: home.path });
   const dashboard = await Dashboard.start(home);
   const failure = { ok: false, error: 'not_ready', message: expect.any(String) };
   expect(await home.kvctl(['put', 'a', '1'])).toMatchObject({ exitCode: 0 });
@@ -182,7 +184,7 @@ describe('on a cluster that runs', () => {
 
   beforeAll(async () => {
     const settings = { FAULT_INJECTION: 'on' };
-    await up(parseSpec({ followers: 2, delay: '0-50', port: await freePorts(3), settings }), { home: home.path });
+    await up(parseSpec({ followers: 2, delay: '0-50', port: await freePorts(3), settings }), { engines, home: home.path });
     dashboard = await Dashboard.start(home);
   });
   afterAll(() => dashboard.interrupt());

@@ -1,32 +1,25 @@
 /**
  * Reports the old data that the nodes of a database have set aside. A node that rejoins with the leader's data, such as an old primary, may
- * have had writes that the leader lacks. So its data directory is kept as a copy (databases/replaced-data.ts) until the user deletes it.
+ * have had writes that the leader lacks. So its data directory is kept as a copy (replaced-data.ts) until the user deletes it.
  */
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bytesIn, listCopies } from '../../databases/replaced-data.ts';
-import { traitsOf } from '../../traits/traits.ts';
-import { clusterPaths } from '../state/paths.ts';
-import type { Cluster } from './cluster-ref.ts';
+import { bytesIn, listCopies } from '../../../databases/replaced-data.ts';
+import { traitsOf } from '../../../traits/traits.ts';
+import type { ClusterState } from '../../state/cluster-state.ts';
+import { clusterPaths } from '../../state/paths.ts';
+import type { DataCopy } from '../engines.ts';
 
 /** The name of an empty file that is created in a copy once a command has warned of that copy. */
 const REPORTED = '.reported';
 
-export interface DataCopy {
-  readonly node: string;
-  readonly directory: string;
-  /** Null if the files cannot be read. */
-  readonly bytes: number | null;
-}
-
 /** Returns the directories of a node's copies, the oldest first. */
-export function copyDirectories(cluster: Cluster, node: string): string[] {
-  if (cluster.target === 'remote' || !traitsOf(cluster.spec.store).hasGateway) return [];
+function copyDirectories(cluster: ClusterState, node: string): string[] {
   return listCopies(join(clusterPaths(cluster.name).dataRoot, node));
 }
 
-export function findCopies(cluster: Cluster): Promise<DataCopy[]> {
+export function findCopies(cluster: ClusterState): Promise<DataCopy[]> {
   const copies = cluster.nodes.flatMap(({ id: node }) => copyDirectories(cluster, node).map((directory) => ({ node, directory })));
   return Promise.all(copies.map(async (copy) => ({ ...copy, bytes: await bytesIn(copy.directory).catch(() => null) })));
 }
@@ -41,7 +34,7 @@ export function formatCopies(copies: readonly DataCopy[]): string[] {
 }
 
 /** Returns a warning for each copy, once. */
-export function replacedDataWarnings(cluster: Cluster): string[] {
+export function replacedDataWarnings(cluster: ClusterState): string[] {
   const warnings: string[] = [];
   for (const { id } of cluster.nodes) {
     for (const directory of copyDirectories(cluster, id)) {
@@ -58,11 +51,11 @@ export function replacedDataWarnings(cluster: Cluster): string[] {
 }
 
 /** Returns the warning that precedes a command after which a node may rejoin; null if such a node would keep a copy. */
-export function noCopyWarning(cluster: Cluster): string | null {
+export function noCopyWarning(cluster: ClusterState): string | null {
   if (cluster.target !== 'compose') return null;
-  const { title, hasGateway, successor, copiesOldLeader } = traitsOf(cluster.spec.store);
-  // Only the containers of a database can lose data in this way. etcd (`elected`) protects its logs itself, and PostgreSQL
+  const { title, successor, copiesOldLeader } = traitsOf(cluster.spec.store);
+  // Only containers can lose data in this way. etcd (`elected`) protects its logs itself, and PostgreSQL
   // (`copiesOldLeader`) keeps a copy in its volume.
-  if (!hasGateway || successor === 'elected' || copiesOldLeader) return null;
+  if (successor === 'elected' || copiesOldLeader) return null;
   return `kvctl makes no copy when a container of ${title} rejoins, so that node loses any writes that the leader lacks`;
 }

@@ -1,10 +1,10 @@
 /** Finds the tablespaces of PostgreSQL that are outside of a data directory. A standby replays their path, so all servers share the files. */
 import { readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Cluster } from './cluster-ref.ts';
+import type { ClusterState } from '../../state/cluster-state.ts';
 
 /** Returns a warning for each such directory. Containers share no files. */
-export function tablespaceWarnings(cluster: Cluster): string[] {
+export function tablespaceWarnings(cluster: ClusterState): string[] {
   if (cluster.target !== 'local' || cluster.spec.store !== 'postgres' || cluster.nodes.length === 1) return [];
   const locations = cluster.nodes.flatMap(({ data_dir: dataDir }) => (dataDir === null ? [] : locationsOf(dataDir)));
   return [...new Set(locations)].map(

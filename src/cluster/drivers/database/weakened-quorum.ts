@@ -2,16 +2,18 @@
  * While a database's quorum is weakened, its success does not show that a write has its copies. Only the gateway can tell that, so for
  * that time the writes of a load go through the gateway.
  */
-import type { Ms } from '../../lib/units.ts';
-import { KvClient } from '../../store/client/kv-client.ts';
-import type { LoadClient } from '../../store/client/load-client.ts';
-import type { ExperimentCluster } from '../testbeds/cluster/open-cluster.ts';
+import type { Ms } from '../../../lib/units.ts';
+import { KvClient } from '../../../store/client/kv-client.ts';
+import type { LoadClient } from '../../../store/client/load-client.ts';
+import type { NodeAddress } from '../../state/cluster-state.ts';
+import type { ConnectedCluster } from '../engines.ts';
 
 /** How often a load asks the gateway whether the quorum is weakened. The gateway responds without a request to the database. */
 const POLL_MS: Ms = 1_000;
 
 export async function viaGatewayIfWeakened(
-  { access, leader }: Pick<ExperimentCluster, 'access' | 'leader'>,
+  { access }: ConnectedCluster,
+  leader: NodeAddress,
   toDatabase: () => LoadClient,
   toGateway: () => LoadClient,
 ): Promise<() => LoadClient> {
