@@ -11,6 +11,6 @@ export const PROGRAMS = {
   'cluster/watchdog': 'cluster/lifecycle/watchdog-main',
   'io/exec-alone': 'io/host/linux-exec-alone',
   'io/open-browser': 'io/open-browser',
-  'cluster/engine/exec': 'databases/exec',
-  'databases/gateway/main': 'databases/gateway/main',
+  'cluster/engine/exec': 'extensions/databases/engines/exec',
+  'databases/gateway/main': 'extensions/databases/engines/gateway/main',
 };

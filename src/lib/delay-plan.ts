@@ -68,7 +68,7 @@ export function delaysByNode(plan: DelayPlan, ids: readonly string[]): ReadonlyM
   return delays;
 }
 
-/** Returns the constant delay of a database's follower, in ms. src/databases/gateway/network.ts explains the ranks. */
+/** Returns the constant delay of a database's follower, in ms. src/extensions/databases/engines/gateway/network.ts explains the ranks. */
 export function delayAtRank(delay: Distribution, rank: number, nodes: number): number {
   return Math.round(quantileOf(delay, rank / nodes) * 1000) / 1000;
 }

@@ -1,6 +1,6 @@
 /**
  * Starts a primary and replicas of a real database for a benchmark. They are configured as `kvctl up --engine` does it, but replicate directly:
- * there is neither a gateway nor a link (src/databases/gateway), whose work would be counted as the database's.
+ * there is neither a gateway nor a link (src/extensions/databases/engines/gateway), whose work would be counted as the database's.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,9 +9,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { resolveEntry } from '#entry';
 import { choosePorts } from '../../src/cluster/drivers/ports.ts';
 import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
-import { DATABASES } from '../../src/databases/databases.ts';
-import type { Engine } from '../../src/databases/engine.ts';
-import { EXEC_VARIABLE } from '../../src/databases/exec.ts';
+import { DATABASES } from '../../src/extensions/databases/databases.ts';
+import type { Engine } from '../../src/extensions/databases/engines/engine.ts';
+import { EXEC_VARIABLE } from '../../src/extensions/databases/engines/exec.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 
 const READY_MS = 30_000;

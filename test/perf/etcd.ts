@@ -1,8 +1,8 @@
 /** `npm run bench etcd` measures how the CPU time of etcd grows with the number of keys: for a dump, `list` and `bench --database`. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { EtcdClient, encode } from '../../src/databases/etcd/client.ts';
-import { putKeys } from '../databases/etcd-keys.ts';
+import { EtcdClient, encode } from '../../src/extensions/databases/etcd/client.ts';
+import { putKeys } from '../extensions/databases/etcd-keys.ts';
 import { type BenchmarkCluster, median, withCluster } from './cluster.ts';
 import { kvctl } from './command.ts';
 

@@ -13,8 +13,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Prng } from '../../src/lib/prng.ts';
 import { Home } from '../cli/kvctl.ts';
-import { printedRows } from '../databases/printed-settings.ts';
-import { twoWayLink } from '../databases/two-way-link.ts';
+import { printedRows } from '../extensions/databases/printed-settings.ts';
+import { twoWayLink } from '../extensions/databases/two-way-link.ts';
 import { type Load, timeWrites } from './existing-client.ts';
 import {
   type Installation,

@@ -16,7 +16,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Agent, request } from 'undici';
 import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
-import { etcdOptions } from '../../src/databases/etcd/server.ts';
+import { etcdOptions } from '../../src/extensions/databases/etcd/server.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts, until } from '../cluster/sandbox.ts';
 import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';

@@ -16,7 +16,7 @@ import { loadState } from '../../src/cluster/state/state-file.ts';
 import { KvctlError } from '../../src/lib/errors.ts';
 import { KvClient } from '../../src/store/client/kv-client.ts';
 import { freePorts } from '../cluster/sandbox.ts';
-import { sendPast } from '../databases/other-client.ts';
+import { sendPast } from '../extensions/databases/other-client.ts';
 import { median, withCleanup, withRange } from './cluster.ts';
 
 /** Each adds keys in one statement, which is much faster than a load. */

@@ -1,6 +1,6 @@
-/** test/e2e/databases/tutorials.slow.test.ts has MariaDB. */
+/** test/extensions/databases/e2e/databases/tutorials.slow.test.ts has MariaDB. */
 import { describe, test } from 'vitest';
-import { followTutorial, TUTORIALS } from '../e2e/databases/tutorials.ts';
+import { followTutorial, TUTORIALS } from '../extensions/databases/e2e/databases/tutorials.ts';
 import { requireEngine } from '../support/require.ts';
 
 describe.each(['postgres', 'redis', 'etcd'] as const)('%s', (engine) => {

@@ -1,6 +1,6 @@
 /**
  * What a release has stored is whole after today's `down` and `up`. Each commit is the first with its shape.
- * test/e2e/databases/upgrade.slow.test.ts has the databases of the latest release.
+ * test/extensions/databases/e2e/databases/upgrade.slow.test.ts has the databases of the latest release.
  */
 import { execa } from 'execa';
 import { expect, onTestFinished, test } from 'vitest';

@@ -4,7 +4,7 @@ import { isWindows } from './windows.ts';
 
 /** For each reason, patterns for `PATH > TITLE`, with the path below test/. */
 const POSIX_ONLY: Readonly<Record<string, readonly RegExp[]>> = {
-  'databases need WSL 2': [/^databases\/\S+\.integration/, /^cli\/used-options.*(?:bench\.txt|--database)/],
+  'databases need WSL 2': [/^extensions\/databases\/\S+\.integration/, /^cli\/used-options.*(?:bench\.txt|--database)/],
   "users' programs need WSL 2": [
     /^(?:grader|labs|bench\/testbeds\/program)\/\S+\.integration/,
     /^(?:labs\/(?:compose\/sandbox|source-files|submission\/plan)|grader\/report\/(?:course-pages|stored-results))/,

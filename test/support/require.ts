@@ -1,7 +1,7 @@
 // For tests that need something which a machine may lack, such as Docker or a browser. They are skipped, and the summary lists the
 // reason, unless KVCTL_TEST_REQUIRE (a comma list, e.g. `docker,browser`) names it: then the test fails.
 import type { TestContext } from 'vitest';
-import { findProgram } from '../../src/databases/programs.ts';
+import { findProgram } from '../../src/extensions/databases/engines/programs.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { CHROME, hasBrowser } from './browser-path.ts';
 import { whyNoDocker } from './docker.ts';

@@ -19,7 +19,7 @@ export const databases: Extension = {
       isLocal: true,
       cleansUp: true,
       hasNoCluster: true,
-      load: () => import('../../cli/commands/exec.ts'),
+      load: () => import('./applications/exec-command.ts'),
     },
     env: {
       group: APPLICATIONS,
@@ -27,7 +27,7 @@ export const databases: Extension = {
       summary: 'print connection strings for an application',
       isEvaluated: true,
       isLocal: true,
-      load: () => import('../../cli/commands/env.ts'),
+      load: () => import('./applications/env-command.ts'),
     },
   },
   benchMode: async () => (await import('./existing/bench.ts')).DATABASE_MODE,

@@ -1,8 +1,8 @@
 /** The check of `kvctl doctor` for the databases that `--engine` can use. It is not a fault to have none. */
 import type { DoctorCheck } from '../../../cluster/doctor.ts';
-import { versionOf } from '../../../databases/programs.ts';
 import { hasFeature } from '../../../io/host/features.ts';
 import { ENGINES } from '../../../store/api/store.ts';
+import { versionOf } from './programs.ts';
 
 export function checkEngines(): DoctorCheck[] {
   if (!hasFeature('databases')) return [];

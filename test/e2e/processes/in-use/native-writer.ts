@@ -1,7 +1,7 @@
 /** A client that changes one of kvctl's keys in the database itself. Only etcd gives the key a new version then. */
 import type { ClusterState } from '../../../../src/cluster/state/cluster-state.ts';
 import type { EngineName } from '../../../../src/store/api/store.ts';
-import { connectPast, type OtherClient } from '../../../databases/other-client.ts';
+import { connectPast, type OtherClient } from '../../../extensions/databases/other-client.ts';
 import { atRate } from './writer.ts';
 
 /** Write the key `counter` with kvctl first. Returns the function that stops the client, and returns its number of successes. */

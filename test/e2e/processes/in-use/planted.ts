@@ -7,7 +7,7 @@ import type { ClusterState } from '../../../../src/cluster/state/cluster-state.t
 import { KvClient } from '../../../../src/store/client/kv-client.ts';
 import type { KvRecord } from '../../../../src/store/core/record.ts';
 import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
-import { sendPast } from '../../../databases/other-client.ts';
+import { sendPast } from '../../../extensions/databases/other-client.ts';
 import { engines } from '../../../support/engines.ts';
 
 /** Write these keys, and wait until n2 has them, before `plantDifferences`. */

@@ -1,4 +1,4 @@
-/** Random scenarios that lose writes, on kvctl's own stores. test/e2e/databases has the same for the databases. */
+/** Random scenarios that lose writes, on kvctl's own stores. test/extensions/databases/e2e/databases has the same for the databases. */
 import { test } from 'vitest';
 import { selectedSeeds } from '../../../support/seeds.ts';
 import { checkLosses } from './check-losses.ts';

@@ -19,12 +19,24 @@ import type { Ms } from '../../../../src/lib/units.ts';
 import { finished, type Ran } from '../../../cli/kvctl.ts';
 import { FOLLOWS } from '../../../cluster/answers.ts';
 import { freePorts, until } from '../../../cluster/sandbox.ts';
-import { client, cutOff, healAll, home, pidOf, put, run, sendTo, start, urlOf, useHome } from '../../../e2e/databases/engine-cluster.ts';
 import { homePerTest } from '../../../e2e/home-per-test.ts';
 import { answerJson, scriptedPeer } from '../../../store/client/scripted-peer.ts';
 import { needs } from '../../../support/capabilities.ts';
 import { whileFrozen } from '../../../support/gate.ts';
 import { requireEngine } from '../../../support/require.ts';
+import {
+  client,
+  cutOff,
+  healAll,
+  home,
+  pidOf,
+  put,
+  run,
+  sendTo,
+  start,
+  urlOf,
+  useHome,
+} from '../../databases/e2e/databases/engine-cluster.ts';
 import { directoryWith } from '../../programs/labs/directory.ts';
 import { type Answer, member, startStore, usual } from '../../programs/labs/small-store.ts';
 

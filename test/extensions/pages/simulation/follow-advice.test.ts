@@ -1,5 +1,5 @@
 /**
- * Follows the advice for seeded bad states, on the real protocol in simulated time. test/e2e/databases/follow-advice.slow.test.ts does the same with the
+ * Follows the advice for seeded bad states, on the real protocol in simulated time. test/extensions/databases/e2e/databases/follow-advice.slow.test.ts does the same with the
  * command line and processes.
  */
 

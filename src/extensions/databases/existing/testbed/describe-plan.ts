@@ -2,8 +2,8 @@
 
 import { describeLoad } from '../../../../bench/plan/load.ts';
 import { describeThresholds, formatEstimate } from '../../../../bench/plan/plan.ts';
-import type { FoundDatabase } from '../../../../databases/existing.ts';
 import { count, visible } from '../../../../lib/text.ts';
+import type { FoundDatabase } from '../existing.ts';
 import { type DatabasePlan, forecastsFromLag, OBSERVED_WRITES } from './plan.ts';
 
 /** Returns sentences on what the run cannot do, because of the server (`limits`) or of the plan. */

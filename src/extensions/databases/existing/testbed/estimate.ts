@@ -9,10 +9,10 @@
 import { NO_PERCENTILES } from '../../../../bench/analysis/rows/row-reliability.ts';
 import type { RowValues } from '../../../../bench/analysis/schemas/result-schema.ts';
 import { mean } from '../../../../bench/stats/statistics.ts';
-import type { ExternalDatabase, FoundDatabase } from '../../../../databases/existing.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import { latencyOf } from '../../../../store/client/sample.ts';
 import type { Setting, SettingLatency } from '../../../../traits/advice/topology.ts';
+import type { ExternalDatabase, FoundDatabase } from '../existing.ts';
 import { ackLags, type ObservedWrite, waitFor } from './forecast-from-lag.ts';
 
 export interface EstimateInput {

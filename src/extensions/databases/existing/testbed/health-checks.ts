@@ -1,9 +1,10 @@
 /**
  * Protects an existing database during a load: stops the load if replicas disconnect or fall far behind, or if the free space shrinks.
  */
-import type { ExternalDatabase, ServerStatus } from '../../../../databases/existing.ts';
+
 import { KvctlError } from '../../../../lib/errors.ts';
 import { count } from '../../../../lib/text.ts';
+import type { ExternalDatabase, ServerStatus } from '../existing.ts';
 import { MAX_SPACE } from './space.ts';
 
 /** How much further a replica may fall behind during a load, because other clients need it, too. */

@@ -1,7 +1,7 @@
 /** Estimates whether the writes of `bench --database` fit into the free space of the server. */
 
 import type { LoadOptions } from '../../../../bench/plan/load.ts';
-import type { FoundDatabase } from '../../../../databases/existing.ts';
+import type { FoundDatabase } from '../existing.ts';
 import type { DatabasePlan } from './plan.ts';
 
 /** The largest fraction of the free space that a run may use. */

@@ -2,8 +2,8 @@
 
 import { ROW_METRICS } from '../../../../bench/analysis/metrics/row-metrics.ts';
 import { type Threshold, termsIn } from '../../../../bench/analysis/metrics/threshold.ts';
-import type { FoundDatabase } from '../../../../databases/existing.ts';
 import { measuredLevelOf } from '../../../../traits/advice/evaluate.ts';
+import type { FoundDatabase } from '../existing.ts';
 import { type DatabasePlan, type DatabaseStep, latencyBasisOf } from './plan.ts';
 
 /**

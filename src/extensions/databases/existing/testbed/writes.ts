@@ -8,11 +8,11 @@ import { RequestMix } from '../../../../bench/plan/mix.ts';
 import { requestLimitOf } from '../../../../bench/plan/request-limit.ts';
 import { summarise } from '../../../../bench/stats/statistics.ts';
 import { type LoadOutcome, runLoad } from '../../../../bench/workload/load-generator.ts';
-import type { ExternalDatabase } from '../../../../databases/existing.ts';
 import { Prng } from '../../../../lib/prng.ts';
 import type { Ms } from '../../../../lib/units.ts';
 import type { LoadClient } from '../../../../store/client/load-client.ts';
 import { latencyOf, type Sample } from '../../../../store/client/sample.ts';
+import type { ExternalDatabase } from '../existing.ts';
 import { withHealthChecks } from './health-checks.ts';
 import type { DatabasePlan, DatabaseStep } from './plan.ts';
 

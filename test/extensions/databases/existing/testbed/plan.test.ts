@@ -1,5 +1,5 @@
 import { executorOf, LAB_LOAD, type LoadOptions } from '../../../../../src/bench/plan/load.ts';
-import type { FoundDatabase } from '../../../../../src/databases/existing.ts';
+import type { FoundDatabase } from '../../../../../src/extensions/databases/existing/existing.ts';
 import { describeDatabase } from '../../../../../src/extensions/databases/existing/testbed/describe-plan.ts';
 import { planDatabase } from '../../../../../src/extensions/databases/existing/testbed/plan.ts';
 import { spaceProblem } from '../../../../../src/extensions/databases/existing/testbed/space.ts';

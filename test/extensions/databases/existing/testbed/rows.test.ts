@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { LAB_LOAD } from '../../../../../src/bench/plan/load.ts';
-import { type ExternalDatabase, timed } from '../../../../../src/databases/existing.ts';
+import { type ExternalDatabase, timed } from '../../../../../src/extensions/databases/existing/existing.ts';
 import { type DatabaseStep, planDatabase } from '../../../../../src/extensions/databases/existing/testbed/plan.ts';
 import { forecastRow, summarizeDatabaseRow } from '../../../../../src/extensions/databases/existing/testbed/rows.ts';
 
