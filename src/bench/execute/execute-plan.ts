@@ -22,7 +22,7 @@ import type { Audit } from '../analysis/writes/loss-total.ts';
 import type { ExperimentPlan, Step } from '../plan/plan.ts';
 import { Recorder } from './recorder.ts';
 
-/** What the steps run on: a cluster of kvctl, an existing database or a user's program. testbeds/ has a directory for each. */
+/** What the steps run on: a cluster of kvctl, an existing database or a user's program. Extensions have the last two. */
 export interface Testbed {
   /** True if the testbed may be closed while a step still uses it, as a temporary cluster may. */
   readonly isDisposable: boolean;

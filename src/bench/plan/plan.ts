@@ -46,7 +46,7 @@ export interface ClusterView {
 export type ClusterChoice =
   { readonly kind: 'temporary'; readonly spec: ClusterSpec } | { readonly kind: 'running'; readonly view: ClusterView };
 
-/** What the steps run on. Each kind has a directory in testbeds/. */
+/** What the steps run on. `spec.json` stores it, so the kinds of the extensions are named here too. */
 export type TestbedChoice =
   | ClusterChoice
   /** An existing database, which kvctl neither starts nor configures. */

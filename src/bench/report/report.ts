@@ -1,5 +1,5 @@
 /**
- * Makes the document of a run: classifies it, lets its kind build the body, and adds what every report has.
+ * Makes the document of a run: lets its kind build the body, and adds what every report has.
  *
  * The *kind* is the command that made the run, such as `chaos`. The stored field `answer` has two meanings: that of a run is its headline,
  * and that of a sweep is what each quorum costs and protects.

@@ -35,7 +35,7 @@ export const labSchema = z.object({
       writes: z.array(z.object({ ok: z.boolean(), latency_ms: number, stored_on: z.array(z.string()).nullable() })),
     })
     .optional(),
-  /** Writes that looked for the cause of `differences` (testbeds/program/cause-experiment.ts); absent if there were none. */
+  /** Writes that looked for the cause of `differences` (testbed/cause-experiment.ts); absent if there were none. */
   experiments: z
     .array(
       z.object({

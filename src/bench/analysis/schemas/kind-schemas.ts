@@ -1,6 +1,6 @@
 /**
- * What only one kind of run measures: stale reads, durability, chaos, an existing database, and the user's own program. See
- * result-schema.ts.
+ * What only one kind of run measures: stale reads, durability and chaos. Of the fields that belong to extensions, this file has only what the
+ * core reads, and keeps the rest unchanged. See result-schema.ts.
  *
  * `still_ms` is the time for which kvctl was suspended.
  */

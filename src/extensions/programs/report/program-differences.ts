@@ -1,6 +1,6 @@
 /**
  * Explains why followers of the user's own program stay different from its leader. A cause is named only if an experiment observed it
- * (testbeds/program/cause-experiment.ts). Otherwise the possible causes are listed.
+ * (testbed/cause-experiment.ts). Otherwise the possible causes are listed.
  *
  * The experiment writes keys in three ways. For each way, it stores the number of `keys`, and how many of them were `found` to be affected:
  * - `missing_spaced`: keys that were written once, one at a time, and that a follower lacks

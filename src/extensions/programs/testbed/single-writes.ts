@@ -1,6 +1,6 @@
 /**
  * Writes to the user's own program with a single client, and reads each write at all followers after its acknowledgement. Several ways of
- * sending give similar latencies under load, and these writes tell them apart (analysis/programs/infer-fan-out.ts).
+ * sending give similar latencies under load, and these writes tell them apart (analysis/infer-fan-out.ts).
  */
 
 import type { SingleWrites } from '../analysis/infer-fan-out.ts';

@@ -1,4 +1,7 @@
-/** The mistakes that single writes with a minimum delay of 0 do not show. test/extensions/programs/e2e/containers/grading/check-mistakes.slow.test.ts has them in containers. */
+/**
+ * The mistakes that single writes with a minimum delay of 0 do not show.
+ * test/extensions/programs/e2e/containers/grading/check-mistakes.slow.test.ts has them in containers.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { checkMinimum } from '../../../../src/extensions/programs/grader/checks/minimum-delay.ts';

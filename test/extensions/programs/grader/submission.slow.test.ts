@@ -1,4 +1,7 @@
-/** The grading of submissions from their Compose files to the table, with a stand-in for Docker. test/extensions/programs/e2e/containers/grading/check-course.slow.test.ts has the real one. */
+/**
+ * The grading of submissions from their Compose files to the table, with a stand-in for Docker.
+ * test/extensions/programs/e2e/containers/grading/check-course.slow.test.ts has the real one.
+ */
 
 import { cpSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';

@@ -12,8 +12,9 @@
  * A leader that sends one after the other in a random order is not recognised here, but the sums of its
  * delays are outside of a stated range (delay-range.ts).
  *
- * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): by chance, the order is the same in all n writes that show one with probability 2^(1-n),
- * which is 6e-5 for MIN_ORDERED. For slopes of independent delays to reach MAX_SLOPE takes more than four standard errors.
+ * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): by chance, the order is the same in all n writes that show one
+ * with probability 2^(1-n), which is 6e-5 for MIN_ORDERED. For slopes of independent delays to reach MAX_SLOPE takes more than four
+ * standard errors.
  */
 
 import { mean } from '../../../../bench/stats/statistics.ts';

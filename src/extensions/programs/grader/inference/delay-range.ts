@@ -5,9 +5,9 @@
  * A Kolmogorov-Smirnov test decides. It fails only if no overhead and no inaccuracy of the observation can explain the distance,
  * and passes only if the distance is small for one constant overhead.
  *
- * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): writes are counted and not arrivals, because a server's delays may be shared.
- * With n writes, a correct server fails with probability at most 2 exp(-2 * 2.3^2) = 5e-5. Delays of twice or half the range, or
- * constant ones, never pass.
+ * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): writes are counted and not arrivals, because a server's delays
+ * may be shared. With n writes, a correct server fails with probability at most 2 exp(-2 * 2.3^2) = 5e-5. Delays of twice or half the
+ * range, or constant ones, never pass.
  *
  * Source: the bound is that of Dvoretzky, Kiefer and Wolfowitz (1956) with Massart's constant.
  */

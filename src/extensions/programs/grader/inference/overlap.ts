@@ -5,8 +5,8 @@
  * to some follower by then, because the first answer waits for the slowest follower of the quorum. This holds only if the leader
  * mostly waits: if it computes longer, or waits for a single follower, the result is unclear.
  *
- * Reliability (test/extensions/programs/grader/overlap-odds.slow.test.ts): with 16 pairs and a quorum of all followers, 99 % of the leaders that take one
- * write at a time are found. Of the others, fewer than 1 in 100 are accused, however long they compute.
+ * Reliability (test/extensions/programs/grader/overlap-odds.slow.test.ts): with 16 pairs and a quorum of all followers, 99 % of the leaders
+ * that take one write at a time are found. Of the others, fewer than 1 in 100 are accused, however long they compute.
  */
 import { percentile } from '../../../../lib/quantile.ts';
 import { medianOf } from './robust-stats.ts';

@@ -14,9 +14,10 @@
  * the correct rule must fit best, but that is not enough: slow reads are compatible with every rule, and a busy machine delays responses
  * and reads alike. So the data must also show that responses at random times would often have been too early, and that these were not.
  *
- * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): `same-followers`, `ignores-switch`, and `late` with a rule, need the correct rule to lose with
- * p < 1e-6, and no noise of a correct leader makes a wrong rule fit better in more than half of the writes. `early` rests on the direct
- * proofs, and `slow-answer`, `slow-acks` and `late` without a rule on the thresholds below, so that p does not apply to them.
+ * Reliability (test/extensions/programs/grader/timing-odds.slow.test.ts): `same-followers`, `ignores-switch`, and `late` with a rule, need
+ * the correct rule to lose with p < 1e-6, and no noise of a correct leader makes a wrong rule fit better in more than half of the writes.
+ * `early` rests on the direct proofs, and `slow-answer`, `slow-acks` and `late` without a rule on the thresholds below, so that p does not
+ * apply to them.
  *
  * Source of the sign test: J. Arbuthnot (1710); p is the upper tail of a binomial distribution with probability 1/2.
  */

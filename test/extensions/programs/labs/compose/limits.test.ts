@@ -1,4 +1,7 @@
-/** What a submission may use of this machine, whatever its Compose file asks for. test/extensions/programs/e2e/containers/grading/check-guards.slow.test.ts has containers that reach the limits. */
+/**
+ * What a submission may use of this machine, whatever its Compose file asks for.
+ * test/extensions/programs/e2e/containers/grading/check-guards.slow.test.ts has containers that reach the limits.
+ */
 import { expect, test } from 'vitest';
 import { limited, limitsFor, limitsReached, tooManyContainers } from '../../../../../src/extensions/programs/labs/compose/limits.ts';
 

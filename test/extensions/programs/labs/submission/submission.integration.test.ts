@@ -1,4 +1,7 @@
-/** Submissions that are read, started and measured, with a stand-in for Docker. test/extensions/programs/e2e/containers/grading has the real one. */
+/**
+ * Submissions that are read, started and measured, with a stand-in for Docker. test/extensions/programs/e2e/containers/grading has the real
+ * one.
+ */
 
 import { realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
