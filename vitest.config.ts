@@ -9,7 +9,7 @@ import SummaryReporter from './test/support/summary-reporter.ts';
 // The directory of a test says what it needs, and `.slow` in its name that only `.ci/run --full` runs it. CONTRIBUTING.md has the table.
 export const END_TO_END = 'test/**/e2e/**';
 export const SLOW = 'test/**/*.slow.test.ts';
-const PRERELEASE = 'test/prerelease/**';
+const PRERELEASE = 'test/**/prerelease/**';
 const INTEGRATION = 'test/**/*.integration.test.ts';
 const testsIn = (directory: string): string[] => [`test/**/e2e/${directory}/**/*.test.ts`];
 

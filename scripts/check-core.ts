@@ -2,12 +2,13 @@
  * `npm run check:core`: shows that the core of kvctl is complete without its extensions.
  *
  * It copies the project without src/extensions, test/extensions and the lines that name them. In the copy it checks the types, builds, and
- * runs the main commands on real nodes. The working tree is not changed.
+ * runs the main commands on real nodes. With `--tests`, it then runs the tests of the core that need only Node. The working tree is not changed.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { packageRoot } from '#entry';
 import { EXIT } from '../src/lib/errors.ts';
 
@@ -16,6 +17,11 @@ const OF_EXTENSION = /^(?:src|test)\/extensions\//;
 const LISTS = ['src/commands.ts', 'bin/programs.mjs'];
 /** A busy machine makes a measurement inconclusive. */
 const MEASURED = [EXIT.ok, EXIT.inconclusive];
+
+/** These test the help and the manual of the whole program. */
+const OF_WHOLE_PROGRAM = ['test/docs/**'];
+
+const { values: options } = parseArgs({ options: { tests: { type: 'boolean', default: false } } });
 
 function copyCore(copy: string): void {
   const files = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
@@ -38,7 +44,7 @@ function copyCore(copy: string): void {
 function run(copy: string, words: string, exitCodes: readonly number[] = [EXIT.ok]): void {
   process.stdout.write(`\n=== node ${words}\n`);
   // The variables of the user would select another cluster, or change its settings.
-  const env = { PATH: process.env['PATH'], KVCTL_HOME: join(copy, 'home') };
+  const env = { PATH: process.env['PATH'], KVCTL_HOME: join(copy, 'home'), KVCTL_TEST_PORTS: process.env['KVCTL_TEST_PORTS'] };
   const { status, signal, error } = spawnSync(process.execPath, words.split(' '), { cwd: copy, env, stdio: 'inherit' });
   if (status === null || !exitCodes.includes(status))
     throw new Error(`without the extensions, \`node ${words}\` ended with ${error?.message ?? signal ?? status}`);
@@ -57,6 +63,9 @@ function checkCore(copy: string): void {
   } finally {
     run(copy, 'bin/kvctl down --purge');
   }
+  if (!options.tests) return;
+  const excluded = OF_WHOLE_PROGRAM.map((pattern) => `--exclude ${pattern}`).join(' ');
+  run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${excluded}`);
 }
 
 const copy = mkdtempSync(join(tmpdir(), 'kvctl-core-'));

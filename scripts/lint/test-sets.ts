@@ -16,7 +16,7 @@ export function testsThatNeverRun(): string[] {
   const tests = filesLike('{bin,scripts,src,test}/**/*.{test,tests,spec}.*', 'tools/*/*.{test,tests,spec}.*');
   const filters = (textOf('.ci/run').match(PRERELEASE_FILTERS) ?? []).flatMap((words) => words.split(' '));
   const isOfRelease = (file: string): boolean =>
-    matchesGlob(file, 'test/prerelease/*.test.ts') && filters.some((filter) => basename(file).includes(filter));
+    matchesGlob(file, 'test/**/prerelease/*.test.ts') && filters.some((filter) => basename(file).includes(filter));
   const neverRun = tests.filter((file) => !file.endsWith('.snap') && !isOfProject(file) && !isOfRelease(file));
   // A file that was renamed would return to `npm test` unnoticed.
   const missing = EXTENDED_TESTS.filter((file) => !tests.includes(file));

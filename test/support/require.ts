@@ -1,7 +1,7 @@
 // For tests that need something which a machine may lack, such as Docker or a browser. They are skipped, and the summary lists the
 // reason, unless KVCTL_TEST_REQUIRE (a comma list, e.g. `docker,browser`) names it: then the test fails.
+import { existsSync } from 'node:fs';
 import type { TestContext } from 'vitest';
-import { findProgram } from '../../src/extensions/databases/engines/programs.ts';
 import type { EngineName } from '../../src/store/api/store.ts';
 import { CHROME, hasBrowser } from './browser-path.ts';
 import { whyNoDocker } from './docker.ts';
@@ -34,10 +34,15 @@ export function requireOrSkip(ctx: Pick<TestContext, 'skip'>, what: Requirement,
   ctx.skip(`needs ${what}: ${why}`);
 }
 
+/** `npm run check:core` removes this file with its extension, so it is not imported by name. */
+const PROGRAMS = new URL('../../src/extensions/databases/engines/programs.ts', import.meta.url);
+const programs: { findProgram(engine: EngineName): unknown } | null = existsSync(PROGRAMS) ? await import(PROGRAMS.href) : null;
+
 /** Returns why this database cannot run here, or an empty text. */
 export function whyNoEngine(engine: EngineName): string {
+  if (programs === null) return 'kvctl has no extension for databases';
   try {
-    findProgram(engine);
+    programs.findProgram(engine);
     return '';
   } catch (error) {
     return (error as Error).message;

@@ -3,7 +3,7 @@
  * that delays what it gets, as another data centre does.
  */
 
-import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { appendFileSync, chownSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -12,6 +12,7 @@ import { SERVER_LOCALE } from '../../../src/extensions/databases/engines/exec.ts
 import { ProxyLink } from '../../../src/extensions/databases/engines/gateway/link.ts';
 import { findProgram } from '../../../src/extensions/databases/engines/programs.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { makeCertificate } from '../../support/certificate.ts';
 import { killAtExit } from '../../support/kill-at-exit.ts';
 import { end as endWith } from './existing-redis.ts';
 
@@ -24,14 +25,6 @@ interface Options {
   readonly standbys: Readonly<Record<string, number>>;
   /** Lines of the primary's configuration. */
   readonly settings?: readonly string[];
-}
-
-/** Makes `server.key` and `server.crt`, a certificate of this machine that is its own authority. Returns false without `openssl`. */
-export function makeCertificate(directory: string): boolean {
-  const files = ['-keyout', join(directory, 'server.key'), '-out', join(directory, 'server.crt')];
-  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-pkeyopt', 'ec_param_enc:named_curve', '-nodes'];
-  const names = ['-subj', '/CN=own', '-addext', 'subjectAltName=IP:127.0.0.1,DNS:own.invalid'];
-  return spawnSync('openssl', ['req', '-x509', '-days', '2', ...key, ...names, ...files], { stdio: 'ignore' }).status === 0;
 }
 
 const SETTINGS = [

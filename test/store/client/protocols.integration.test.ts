@@ -10,8 +10,8 @@ import { inspect } from 'node:util';
 import { describe, expect, onTestFinished, type TestContext, test } from 'vitest';
 import { KvClient } from '../../../src/store/client/kv-client.ts';
 import { Home } from '../../cli/kvctl.ts';
-import { makeCertificate } from '../../extensions/databases/existing-postgres.ts';
 import { needs } from '../../support/capabilities.ts';
+import { makeCertificate } from '../../support/certificate.ts';
 import { failureOf } from '../../support/failure-of.ts';
 import { answerJson, knowing, type Script, type SeenRequest, scriptedPeer } from './scripted-peer.ts';
 

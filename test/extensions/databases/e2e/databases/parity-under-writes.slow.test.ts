@@ -10,11 +10,11 @@ import { runHere } from '../../../../cli/here.ts';
 import { MEASURED } from '../../../../cli/kvctl.ts';
 import { freePorts, until } from '../../../../cluster/sandbox.ts';
 import { homePerTest } from '../../../../e2e/home-per-test.ts';
-import { writeNatively } from '../../../../e2e/processes/in-use/native-writer.ts';
-import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../../../../e2e/processes/in-use/planted.ts';
 import { Writer } from '../../../../e2e/processes/in-use/writer.ts';
 import { HELD } from '../../../../support/gate.ts';
 import { requireEngine } from '../../../../support/require.ts';
+import { writeNatively } from '../../native-writer.ts';
+import { PLANTED_KEYS, PLANTED_REASONS, plantDifferences, reasonsOf } from '../../planted.ts';
 import { home, killNode, put, restartNodes, run, sendTo, start, urlOf, useHome } from './engine-cluster.ts';
 
 homePerTest(useHome);

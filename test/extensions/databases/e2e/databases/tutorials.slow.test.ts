@@ -1,4 +1,4 @@
-/** test/prerelease/tutorials.test.ts has the other databases. */
+/** test/extensions/databases/prerelease/tutorials.test.ts has the other databases. */
 import { expect, test } from 'vitest';
 import { homePerTest } from '../../../../e2e/home-per-test.ts';
 import { requireEngine } from '../../../../support/require.ts';

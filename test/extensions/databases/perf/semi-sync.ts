@@ -1,7 +1,7 @@
 /** `npm run bench semi-sync [mysql]`: times ten writers at both wait points, with replicas 200 ms away. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { mean } from '../../src/bench/stats/statistics.ts';
-import { adminOf, startMariadb } from '../extensions/databases/existing-mariadb.ts';
+import { mean } from '../../../../src/bench/stats/statistics.ts';
+import { adminOf, startMariadb } from '../existing-mariadb.ts';
 
 const kind = process.argv[2] === 'mysql' ? 'mysql' : 'mariadb';
 const server = await startMariadb(kind, [0, 0]);

@@ -6,9 +6,9 @@ import { delimiter, join } from 'node:path';
 import { execa } from 'execa';
 import { expect, type TestContext, test } from 'vitest';
 import { packageRoot } from '#entry';
-import { SHELL_GUARDS } from '../docs/guarded-shell.ts';
-import { home, homePerTest } from '../e2e/home-per-test.ts';
-import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { SHELL_GUARDS } from '../../../docs/guarded-shell.ts';
+import { home, homePerTest } from '../../../e2e/home-per-test.ts';
+import { requireEngine, requireOrSkip } from '../../../support/require.ts';
 
 homePerTest();
 

@@ -1,14 +1,14 @@
 /** Makes a follower differ from its leader, as a fault of replication would. */
 
-import { kill } from '../../../../src/cluster/faults/process-faults.ts';
-import { restart } from '../../../../src/cluster/lifecycle/restart.ts';
-import type { ParityRow } from '../../../../src/cluster/model/parity-schema.ts';
-import type { ClusterState } from '../../../../src/cluster/state/cluster-state.ts';
-import { KvClient } from '../../../../src/store/client/kv-client.ts';
-import type { KvRecord } from '../../../../src/store/core/record.ts';
-import { openSqliteStore } from '../../../../src/store/node/store/sqlite.ts';
-import { sendPast } from '../../../extensions/databases/other-client.ts';
-import { engines } from '../../../support/engines.ts';
+import { kill } from '../../../src/cluster/faults/process-faults.ts';
+import { restart } from '../../../src/cluster/lifecycle/restart.ts';
+import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
+import type { ClusterState } from '../../../src/cluster/state/cluster-state.ts';
+import { KvClient } from '../../../src/store/client/kv-client.ts';
+import type { KvRecord } from '../../../src/store/core/record.ts';
+import { openSqliteStore } from '../../../src/store/node/store/sqlite.ts';
+import { engines } from '../../support/engines.ts';
+import { sendPast } from './other-client.ts';
 
 /** Write these keys, and wait until n2 has them, before `plantDifferences`. */
 export const PLANTED_KEYS = ['altered', 'missing'];

@@ -5,15 +5,15 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Client } from 'pg';
 import { expect, onTestFinished, test } from 'vitest';
-import { findProgram } from '../../src/extensions/databases/engines/programs.ts';
-import { runHere } from '../cli/here.ts';
-import { MEASURED } from '../cli/kvctl.ts';
-import { freePorts, until } from '../cluster/sandbox.ts';
-import { home, homePerTest } from '../e2e/home-per-test.ts';
-import { adminOf, postgresUser } from '../extensions/databases/existing-postgres.ts';
-import { end } from '../extensions/databases/existing-redis.ts';
-import { killAtExit } from '../support/kill-at-exit.ts';
-import { requireEngine, requireOrSkip } from '../support/require.ts';
+import { findProgram } from '../../../../src/extensions/databases/engines/programs.ts';
+import { runHere } from '../../../cli/here.ts';
+import { MEASURED } from '../../../cli/kvctl.ts';
+import { freePorts, until } from '../../../cluster/sandbox.ts';
+import { home, homePerTest } from '../../../e2e/home-per-test.ts';
+import { killAtExit } from '../../../support/kill-at-exit.ts';
+import { requireEngine, requireOrSkip } from '../../../support/require.ts';
+import { adminOf, postgresUser } from '../existing-postgres.ts';
+import { end } from '../existing-redis.ts';
 
 homePerTest();
 

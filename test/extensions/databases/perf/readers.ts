@@ -2,11 +2,11 @@
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa, execaNode } from 'execa';
-import { FOLLOWERS, QUORUM } from './checkout.ts';
+import { FOLLOWERS, QUORUM } from '../../../perf/checkout.ts';
+import { getRequest, httpLoad, KEYS, type Load, MISSING_KEYS, numberIn, VALUE } from '../../../perf/wrk.ts';
 import { type Database, startDatabase } from './databases.ts';
 import { grpcLoad, openEtcd, textField, trueField } from './etcd-grpc.ts';
 import { requirePrograms } from './writers.ts';
-import { getRequest, httpLoad, KEYS, type Load, MISSING_KEYS, numberIn, VALUE } from './wrk.ts';
 
 const HOST = '127.0.0.1';
 const [KEY = '', MISSING_KEY = ''] = [KEYS[0], MISSING_KEYS[0]];
@@ -28,7 +28,11 @@ export interface Place {
 export const READERS = { koa: startKoa, etcd: startEtcd, redis: startRedis };
 
 async function startKoa({ home, port, onStarted }: Place): Promise<Reader> {
-  const server = execaNode(join(import.meta.dirname, 'minimal-koa.ts'), [`${port}`], { ipc: true, stdio: 'inherit', reject: false });
+  const server = execaNode(join(import.meta.dirname, '../../../perf/minimal-koa.ts'), [`${port}`], {
+    ipc: true,
+    stdio: 'inherit',
+    reject: false,
+  });
   onStarted(() => {
     server.kill();
     return server;

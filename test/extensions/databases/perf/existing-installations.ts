@@ -1,13 +1,13 @@
 /** Random installations for existing.ts: real servers, their links, and a present setting. */
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ProxyLink } from '../../src/extensions/databases/engines/gateway/link.ts';
-import type { Prng } from '../../src/lib/prng.ts';
-import { until } from '../cluster/sandbox.ts';
-import { startMariadb } from '../extensions/databases/existing-mariadb.ts';
-import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from '../extensions/databases/existing-postgres.ts';
-import { PASSWORD, startRedis } from '../extensions/databases/existing-redis.ts';
-import type { Instruction } from '../extensions/databases/printed-settings.ts';
-import { twoWayLink } from '../extensions/databases/two-way-link.ts';
+import type { ProxyLink } from '../../../../src/extensions/databases/engines/gateway/link.ts';
+import type { Prng } from '../../../../src/lib/prng.ts';
+import { until } from '../../../cluster/sandbox.ts';
+import { startMariadb } from '../existing-mariadb.ts';
+import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from '../existing-postgres.ts';
+import { PASSWORD, startRedis } from '../existing-redis.ts';
+import type { Instruction } from '../printed-settings.ts';
+import { twoWayLink } from '../two-way-link.ts';
 import { mariadb, psql, redis, type Session } from './existing-client.ts';
 
 export const pick = <T>(prng: Prng, values: readonly T[]): T => values[prng.int(values.length)] as T;

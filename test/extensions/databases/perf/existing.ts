@@ -11,10 +11,10 @@
 import { loadavg } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Prng } from '../../src/lib/prng.ts';
-import { Home } from '../cli/kvctl.ts';
-import { printedRows } from '../extensions/databases/printed-settings.ts';
-import { twoWayLink } from '../extensions/databases/two-way-link.ts';
+import { Prng } from '../../../../src/lib/prng.ts';
+import { Home } from '../../../cli/kvctl.ts';
+import { printedRows } from '../printed-settings.ts';
+import { twoWayLink } from '../two-way-link.ts';
 import { type Load, timeWrites } from './existing-client.ts';
 import {
   type Installation,

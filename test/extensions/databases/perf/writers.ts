@@ -10,9 +10,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { httpLoad, KEYS, type Load, numberIn, putRequest, VALUE } from '../../../perf/wrk.ts';
 import type { Database } from './databases.ts';
 import { grpcLoad, openEtcd, textField } from './etcd-grpc.ts';
-import { httpLoad, KEYS, type Load, numberIn, putRequest, VALUE } from './wrk.ts';
 
 const run = promisify(execFile);
 

@@ -3,8 +3,8 @@
  * keys, and without it, as released versions have left their data.
  */
 import { createClient } from '@redis/client';
-import { median, withCluster } from './cluster.ts';
-import { kvctl } from './command.ts';
+import { median, withCluster } from '../../../perf/cluster.ts';
+import { kvctl } from '../../../perf/command.ts';
 
 const SIZES = [6_000, 60_000] as const;
 const ROUNDS = 5;

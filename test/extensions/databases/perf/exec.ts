@@ -6,8 +6,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { median, withRange } from './cluster.ts';
-import { kvctl } from './command.ts';
+import { median, withRange } from '../../../perf/cluster.ts';
+import { kvctl } from '../../../perf/command.ts';
 
 const ROUNDS = 7;
 const WRITES = 200;

@@ -7,12 +7,12 @@ import { closeSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { resolveEntry } from '#entry';
-import { choosePorts } from '../../src/cluster/drivers/ports.ts';
-import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
-import { DATABASES } from '../../src/extensions/databases/databases.ts';
-import type { Engine } from '../../src/extensions/databases/engines/engine.ts';
-import { EXEC_VARIABLE } from '../../src/extensions/databases/engines/exec.ts';
-import type { EngineName } from '../../src/store/api/store.ts';
+import { choosePorts } from '../../../../src/cluster/drivers/ports.ts';
+import type { NodePlan } from '../../../../src/cluster/spec/node-plan.ts';
+import { DATABASES } from '../../../../src/extensions/databases/databases.ts';
+import type { Engine } from '../../../../src/extensions/databases/engines/engine.ts';
+import { EXEC_VARIABLE } from '../../../../src/extensions/databases/engines/exec.ts';
+import type { EngineName } from '../../../../src/store/api/store.ts';
 
 const READY_MS = 30_000;
 const POLL_MS = 50;

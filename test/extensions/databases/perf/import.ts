@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import { packageRoot } from '#entry';
-import { clusterPaths } from '../../src/cluster/state/paths.ts';
-import { WRITE_CONNECTIONS, withCluster, withRange } from './cluster.ts';
+import { clusterPaths } from '../../../../src/cluster/state/paths.ts';
+import { WRITE_CONNECTIONS, withCluster, withRange } from '../../../perf/cluster.ts';
 import { kvctlWriter, requirePrograms } from './writers.ts';
 
 const WARM_SECONDS = 10;

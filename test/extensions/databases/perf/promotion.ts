@@ -10,14 +10,14 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import { packageRoot } from '#entry';
-import { databasePortOf } from '../../src/cluster/spec/node-plan.ts';
-import type { NodeAddress } from '../../src/cluster/state/cluster-state.ts';
-import { loadState } from '../../src/cluster/state/state-file.ts';
-import { KvctlError } from '../../src/lib/errors.ts';
-import { KvClient } from '../../src/store/client/kv-client.ts';
-import { freePorts } from '../cluster/sandbox.ts';
-import { sendPast } from '../extensions/databases/other-client.ts';
-import { median, withCleanup, withRange } from './cluster.ts';
+import { databasePortOf } from '../../../../src/cluster/spec/node-plan.ts';
+import type { NodeAddress } from '../../../../src/cluster/state/cluster-state.ts';
+import { loadState } from '../../../../src/cluster/state/state-file.ts';
+import { KvctlError } from '../../../../src/lib/errors.ts';
+import { KvClient } from '../../../../src/store/client/kv-client.ts';
+import { freePorts } from '../../../cluster/sandbox.ts';
+import { median, withCleanup, withRange } from '../../../perf/cluster.ts';
+import { sendPast } from '../other-client.ts';
 
 /** Each adds keys in one statement, which is much faster than a load. */
 const FILL_STATEMENTS = {

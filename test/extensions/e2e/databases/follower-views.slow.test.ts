@@ -4,23 +4,23 @@
  */
 
 import { expect, test } from 'vitest';
-import { waitMetricsOf } from '../../../../../src/bench/testbeds/cluster/data-steps.ts';
-import { accessTo } from '../../../../../src/cluster/inspect/cluster-ref.ts';
-import type { NodeRow } from '../../../../../src/cluster/inspect/status.ts';
-import { loadState } from '../../../../../src/cluster/state/state-file.ts';
-import { EtcdEngine } from '../../../../../src/extensions/databases/etcd/engine.ts';
-import { Observer } from '../../../../../src/extensions/pages/dashboard/observer.ts';
-import { DashboardFeed } from '../../../../../src/extensions/pages/model/dashboard-feed.ts';
-import type { ReplicaStatus } from '../../../../../src/store/api/api.ts';
-import { ENGINES, type EngineName } from '../../../../../src/store/api/store.ts';
-import { KvClient } from '../../../../../src/store/client/kv-client.ts';
-import { runHere } from '../../../../cli/here.ts';
-import { freePorts } from '../../../../cluster/sandbox.ts';
-import { homePerTest } from '../../../../e2e/home-per-test.ts';
-import { requireEngine } from '../../../../support/require.ts';
-import { home, portsOf, run, urlOf, useHome } from '../../../databases/e2e/databases/engine-cluster.ts';
-import { BEAT_MS, Heartbeat, type Range } from '../../../databases/e2e/databases/heartbeat.ts';
-import { connectPast } from '../../../databases/other-client.ts';
+import { waitMetricsOf } from '../../../../src/bench/testbeds/cluster/data-steps.ts';
+import { accessTo } from '../../../../src/cluster/inspect/cluster-ref.ts';
+import type { NodeRow } from '../../../../src/cluster/inspect/status.ts';
+import { loadState } from '../../../../src/cluster/state/state-file.ts';
+import { EtcdEngine } from '../../../../src/extensions/databases/etcd/engine.ts';
+import { Observer } from '../../../../src/extensions/pages/dashboard/observer.ts';
+import { DashboardFeed } from '../../../../src/extensions/pages/model/dashboard-feed.ts';
+import type { ReplicaStatus } from '../../../../src/store/api/api.ts';
+import { ENGINES, type EngineName } from '../../../../src/store/api/store.ts';
+import { KvClient } from '../../../../src/store/client/kv-client.ts';
+import { runHere } from '../../../cli/here.ts';
+import { freePorts } from '../../../cluster/sandbox.ts';
+import { homePerTest } from '../../../e2e/home-per-test.ts';
+import { requireEngine } from '../../../support/require.ts';
+import { home, portsOf, run, urlOf, useHome } from '../../databases/e2e/databases/engine-cluster.ts';
+import { BEAT_MS, Heartbeat, type Range } from '../../databases/e2e/databases/heartbeat.ts';
+import { connectPast } from '../../databases/other-client.ts';
 
 homePerTest(useHome);
 

@@ -15,12 +15,12 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Agent, request } from 'undici';
-import type { NodePlan } from '../../src/cluster/spec/node-plan.ts';
-import { etcdOptions } from '../../src/extensions/databases/etcd/server.ts';
-import { KvClient } from '../../src/store/client/kv-client.ts';
-import { freePorts, until } from '../cluster/sandbox.ts';
-import { RealCluster, type RealNode, TOKEN } from '../support/real-node.ts';
-import { median } from './cluster.ts';
+import type { NodePlan } from '../../../../src/cluster/spec/node-plan.ts';
+import { etcdOptions } from '../../../../src/extensions/databases/etcd/server.ts';
+import { KvClient } from '../../../../src/store/client/kv-client.ts';
+import { freePorts, until } from '../../../cluster/sandbox.ts';
+import { median } from '../../../perf/cluster.ts';
+import { RealCluster, type RealNode, TOKEN } from '../../../support/real-node.ts';
 
 const SILENCE_MS = 1_000;
 const NODES = 6;

@@ -11,18 +11,18 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { packageRoot } from '#entry';
-import { seldomUsedPort } from '../../src/cluster/drivers/ports.ts';
-import { DIALECT_HEADER, NATIVE } from '../../src/store/api/dialect-header.ts';
-import { DIALECTS } from '../../src/store/api/labs/all.ts';
-import { type RenderedRequest, renderRequest } from '../../src/store/api/labs/call.ts';
-import type { Dialect } from '../../src/store/api/labs/dialect.ts';
-import { wordParameter } from '../../src/store/api/query.ts';
-import { FOLLOWERS, startCheckout } from './checkout.ts';
-import { median, withCleanup } from './cluster.ts';
+import { seldomUsedPort } from '../../../../src/cluster/drivers/ports.ts';
+import { DIALECT_HEADER, NATIVE } from '../../../../src/store/api/dialect-header.ts';
+import { DIALECTS } from '../../../../src/store/api/labs/all.ts';
+import { type RenderedRequest, renderRequest } from '../../../../src/store/api/labs/call.ts';
+import type { Dialect } from '../../../../src/store/api/labs/dialect.ts';
+import { wordParameter } from '../../../../src/store/api/query.ts';
+import { FOLLOWERS, startCheckout } from '../../../perf/checkout.ts';
+import { median, withCleanup } from '../../../perf/cluster.ts';
+import { usage } from '../../../perf/usage.ts';
+import { getRequest, headersOf, httpLoad, KEYS, type Load, MISSING_KEYS, putRequest, VALUE } from '../../../perf/wrk.ts';
 import { type Place, READERS } from './readers.ts';
-import { usage } from './usage.ts';
 import { requirePrograms } from './writers.ts';
-import { getRequest, headersOf, httpLoad, KEYS, type Load, MISSING_KEYS, putRequest, VALUE } from './wrk.ts';
 
 const WARM_CONNECTIONS = 64;
 /** A database needs two ports for each node. */

@@ -1,8 +1,8 @@
 /** A client that changes one of kvctl's keys in the database itself. Only etcd gives the key a new version then. */
-import type { ClusterState } from '../../../../src/cluster/state/cluster-state.ts';
-import type { EngineName } from '../../../../src/store/api/store.ts';
-import { connectPast, type OtherClient } from '../../../extensions/databases/other-client.ts';
-import { atRate } from './writer.ts';
+import type { ClusterState } from '../../../src/cluster/state/cluster-state.ts';
+import type { EngineName } from '../../../src/store/api/store.ts';
+import { atRate } from '../../e2e/processes/in-use/writer.ts';
+import { connectPast, type OtherClient } from './other-client.ts';
 
 /** Write the key `counter` with kvctl first. Returns the function that stops the client, and returns its number of successes. */
 export function writeNatively({ spec, nodes, token }: ClusterState, perSecond: number): () => Promise<number> {

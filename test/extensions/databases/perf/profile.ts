@@ -11,12 +11,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs, promisify } from 'node:util';
-import { down } from '../../src/cluster/lifecycle/down.ts';
-import { up } from '../../src/cluster/lifecycle/up.ts';
-import { parseSpec } from '../../src/cluster/spec/spec.ts';
-import { engines } from '../support/engines.ts';
-import { startBareCluster } from './bare.ts';
-import { withCleanup } from './cluster.ts';
+import { down } from '../../../../src/cluster/lifecycle/down.ts';
+import { up } from '../../../../src/cluster/lifecycle/up.ts';
+import { parseSpec } from '../../../../src/cluster/spec/spec.ts';
+import { startBareCluster } from '../../../perf/bare.ts';
+import { withCleanup } from '../../../perf/cluster.ts';
+import { engines } from '../../../support/engines.ts';
 import { kvctlWriter, requirePrograms } from './writers.ts';
 
 const run = promisify(execFile);

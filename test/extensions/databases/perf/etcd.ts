@@ -1,10 +1,10 @@
 /** `npm run bench etcd` measures how the CPU time of etcd grows with the number of keys: for a dump, `list` and `bench --database`. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { EtcdClient, encode } from '../../src/extensions/databases/etcd/client.ts';
-import { putKeys } from '../extensions/databases/etcd-keys.ts';
-import { type BenchmarkCluster, median, withCluster } from './cluster.ts';
-import { kvctl } from './command.ts';
+import { EtcdClient, encode } from '../../../../src/extensions/databases/etcd/client.ts';
+import { type BenchmarkCluster, median, withCluster } from '../../../perf/cluster.ts';
+import { kvctl } from '../../../perf/command.ts';
+import { putKeys } from '../etcd-keys.ts';
 
 const ROUNDS = 3;
 const READ = { sizes: [10_000, 100_000], goal: 15 } as const;

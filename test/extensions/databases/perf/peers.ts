@@ -10,15 +10,15 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { down } from '../../src/cluster/lifecycle/down.ts';
-import { up } from '../../src/cluster/lifecycle/up.ts';
-import { parseSpec } from '../../src/cluster/spec/spec.ts';
-import { engines } from '../support/engines.ts';
-import { FOLLOWERS, QUORUM } from './checkout.ts';
-import { withCleanup, withRange } from './cluster.ts';
+import { down } from '../../../../src/cluster/lifecycle/down.ts';
+import { up } from '../../../../src/cluster/lifecycle/up.ts';
+import { parseSpec } from '../../../../src/cluster/spec/spec.ts';
+import { FOLLOWERS, QUORUM } from '../../../perf/checkout.ts';
+import { withCleanup, withRange } from '../../../perf/cluster.ts';
+import type { Load } from '../../../perf/wrk.ts';
+import { engines } from '../../../support/engines.ts';
 import { startDatabase } from './databases.ts';
 import { etcdWriter, kvctlWriter, postgresWriter, redisWriter, requirePrograms } from './writers.ts';
-import type { Load } from './wrk.ts';
 
 const WARM_CONNECTIONS = 64;
 /** V8 compiles a function well only after tens of thousands of calls, so kvctl is under load this long before it is measured. */

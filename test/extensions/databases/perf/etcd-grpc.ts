@@ -2,8 +2,8 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
+import { numberIn } from '../../../perf/wrk.ts';
 import type { Database } from './databases.ts';
-import { numberIn } from './wrk.ts';
 
 interface EtcdResponse {
   readonly token?: string;

@@ -10,11 +10,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execaNode } from 'execa';
 import { packageRoot } from '#entry';
-import { mean } from '../../src/bench/stats/statistics.ts';
-import { ENGINES } from '../../src/store/api/store.ts';
-import { KvClient } from '../../src/store/client/kv-client.ts';
-import { freePorts } from '../cluster/sandbox.ts';
-import { median } from './cluster.ts';
+import { mean } from '../../../../src/bench/stats/statistics.ts';
+import { ENGINES } from '../../../../src/store/api/store.ts';
+import { KvClient } from '../../../../src/store/client/kv-client.ts';
+import { freePorts } from '../../../cluster/sandbox.ts';
+import { median } from '../../../perf/cluster.ts';
 
 /** The gateway polls more often after its start. */
 const SETTLE_MS = 10_000;
