@@ -381,6 +381,13 @@ export default {
       to: { path: '^src/extensions/', pathNot: '^src/extensions/$1/' },
     },
     {
+      name: 'engines-import-no-existing-database',
+      comment: 'The databases that kvctl starts need nothing of `bench --database`',
+      severity,
+      from: { path: '^src/extensions/databases/(?:engines/|[^/]+/module[.]ts$|(?:databases|modules?)[.]ts$)' },
+      to: { path: '^src/extensions/databases/(?:[^/]+/)?existing[./]' },
+    },
+    {
       name: 'nothing-imports-the-program',
       comment: 'src/commands.ts is above every module: pass in what a module needs of it',
       severity,

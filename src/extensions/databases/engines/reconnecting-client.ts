@@ -2,7 +2,7 @@
 
 import { within } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { WRITE_MS } from '../existing/existing.ts';
+import { WRITE_MS } from './client-timeouts.ts';
 
 export class LateError extends Error {}
 

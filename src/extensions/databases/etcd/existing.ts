@@ -9,8 +9,8 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import type { Address } from '../../../traits/address.ts';
 import { etcd } from '../../../traits/descriptors/etcd.ts';
+import { CONNECT_MS, WRITE_MS } from '../engines/client-timeouts.ts';
 import {
-  CONNECT_MS,
   ConnectFailure,
   type ExternalDatabase,
   type FoundDatabase,
@@ -20,7 +20,6 @@ import {
   removeKeys,
   type ServerStatus,
   timed,
-  WRITE_MS,
 } from '../existing/existing.ts';
 import { EtcdClient, EtcdError, encode } from './client.ts';
 import { Leases } from './leases.ts';

@@ -4,5 +4,4 @@ import { etcdServer } from './server.ts';
 export const etcd: DatabaseModule = {
   server: etcdServer,
   engine: async () => (await import('./engine.ts')).EtcdEngine,
-  open: async (address) => (await import('./existing.ts')).EtcdDatabase.open(address),
 };

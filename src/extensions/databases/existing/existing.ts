@@ -138,10 +138,6 @@ export function managedObstacle(sign: string): string {
 
 /** A commit that waits longer counts as hanging. A replica on another continent takes less. */
 export const HANG_MS = 3_000;
-/** How long the server may take to accept a connection. */
-export const CONNECT_MS = 10_000;
-/** How long a write may wait for its replicas. */
-export const WRITE_MS = 5_000;
 
 /** Polling over a longer round trip cannot time a replica. */
 export const NEAR_MS: Ms = 3;

@@ -7,7 +7,8 @@
 import { awakeNow } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { type Lags, WRITE_MS } from './existing.ts';
+import { WRITE_MS } from '../engines/client-timeouts.ts';
+import type { Lags } from './existing.ts';
 
 /** Whether a replica has the write: the time that the server reports for it, or only that it has it. `gone`: it is not connected. */
 export type Arrival = Ms | 'there' | 'not yet' | 'gone';

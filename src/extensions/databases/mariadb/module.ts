@@ -21,5 +21,4 @@ export const mariadb: DatabaseModule = {
     client: `mariadb -u ${APPLICATION} ${APPLICATION}`,
   },
   engine: async () => (await import('./engine.ts')).MariadbEngine,
-  open: async (address) => (await import('./existing/database.ts')).MariadbDatabase.open(address),
 };

@@ -20,7 +20,7 @@ import { KvctlError } from '../../../lib/errors.ts';
 import type { Ms } from '../../../lib/units.ts';
 import { type Address, ONE_HOST } from '../../../traits/address.ts';
 import { postgres } from '../../../traits/descriptors/postgres.ts';
-import { CONNECT_MS } from '../existing/existing.ts';
+import { CONNECT_MS } from '../engines/client-timeouts.ts';
 import { passwordIn } from './password-file.ts';
 
 /** The name by which the server's administrator recognises the connections. */

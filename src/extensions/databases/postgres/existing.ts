@@ -11,6 +11,7 @@ import { sleep, until, within } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import type { Address } from '../../../traits/address.ts';
 import { LOCAL_LEVELS } from '../../../traits/advice/evaluate.ts';
+import { WRITE_MS } from '../engines/client-timeouts.ts';
 import { SingleFlight } from '../engines/single-flight.ts';
 import {
   ConnectFailure,
@@ -23,7 +24,6 @@ import {
   type Review,
   type ServerStatus,
   untimedIfDistant,
-  WRITE_MS,
 } from '../existing/existing.ts';
 import { type Arrival, LagWatch } from '../existing/lag-watch.ts';
 import { APPLICATION_NAME, backendPidOf, connectPostgres, disconnect, reconnectIfBroken } from './client.ts';

@@ -30,5 +30,4 @@ export const postgres: DatabaseModule = {
     create: async (port, token) => (await import('./application.ts')).createApplication(port, token),
   },
   engine: async () => (await import('./engine.ts')).PostgresEngine,
-  open: async (address) => (await import('./existing.ts')).PostgresDatabase.open(address),
 };

@@ -5,7 +5,8 @@ import { afterAwake } from '../../../io/suspension.ts';
 import { sleep } from '../../../io/wait.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import type { Address } from '../../../traits/address.ts';
-import { type ConnectFailure, timed, WRITE_MS } from '../existing/existing.ts';
+import { WRITE_MS } from '../engines/client-timeouts.ts';
+import { type ConnectFailure, timed } from '../existing/existing.ts';
 import { backendPidOf, connectPostgres, disconnect } from './client.ts';
 
 /** The prefix of the messages, by which consumers of a logical replication slot can recognise them. */

@@ -10,9 +10,9 @@ import { list } from '../../../lib/text.ts';
 import type { LoadClient, LoadResponse } from '../../../store/client/load-client.ts';
 import type { Address } from '../../../traits/address.ts';
 import { redis } from '../../../traits/descriptors/redis.ts';
+import { CONNECT_MS, WRITE_MS } from '../engines/client-timeouts.ts';
 import { ReconnectingClient } from '../engines/reconnecting-client.ts';
 import {
-  CONNECT_MS,
   ConnectFailure,
   EXPIRE_S,
   type ExistingReplica,
@@ -27,7 +27,6 @@ import {
   type ServerStatus,
   timed,
   untimedIfDistant,
-  WRITE_MS,
 } from '../existing/existing.ts';
 import { type Arrival, LagWatch } from '../existing/lag-watch.ts';
 import { type Client, clientOf, infoOf, versionIn } from './client.ts';

@@ -24,5 +24,4 @@ export const redis: DatabaseModule = {
     client: 'redis-cli -u "$DATABASE_URL"',
   },
   engine: async () => (await import('./engine.ts')).RedisEngine,
-  open: async (address) => (await import('./existing.ts')).RedisDatabase.open(address),
 };

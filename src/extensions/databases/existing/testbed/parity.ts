@@ -14,7 +14,8 @@ import type { Row } from '../../../../bench/analysis/schemas/result-schema.ts';
 import type { ParityRow, ParityTotals } from '../../../../cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../../cluster/model/replica-diff.ts';
 import type { Ms } from '../../../../lib/units.ts';
-import { type ExistingReplica, type Lags, WRITE_MS } from '../existing.ts';
+import { WRITE_MS } from '../../engines/client-timeouts.ts';
+import type { ExistingReplica, Lags } from '../existing.ts';
 import { type ObservedWrite, storedAndAckedAt, waitFor } from './forecast-from-lag.ts';
 
 export interface DatabaseParity {

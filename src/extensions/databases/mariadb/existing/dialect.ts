@@ -5,7 +5,7 @@
  */
 import { isAtLeast } from '../../../../lib/program-version.ts';
 import type { Ms } from '../../../../lib/units.ts';
-import { WRITE_MS } from '../../existing/existing.ts';
+import { WRITE_MS } from '../../engines/client-timeouts.ts';
 import type { Connection, Value } from '../connection.ts';
 
 /** A row of `show replica status`, with the older words master and slave in its names. */

@@ -10,7 +10,8 @@ import type { SslOptions } from 'mysql2';
 import { KvctlError } from '../../../../lib/errors.ts';
 import type { Address } from '../../../../traits/address.ts';
 import { mariadb } from '../../../../traits/descriptors/mariadb.ts';
-import { CONNECT_MS, readNamed } from '../../existing/existing.ts';
+import { CONNECT_MS } from '../../engines/client-timeouts.ts';
+import { readNamed } from '../../existing/existing.ts';
 import { Connection, hasErrno, type Target } from '../connection.ts';
 import { readOptionFile } from './option-file.ts';
 

@@ -5,9 +5,10 @@
  */
 import { sleep, until, within } from '../../../../io/wait.ts';
 import type { Ms } from '../../../../lib/units.ts';
+import { WRITE_MS } from '../../engines/client-timeouts.ts';
 import { ReconnectingClient } from '../../engines/reconnecting-client.ts';
 import { SingleFlight } from '../../engines/single-flight.ts';
-import { NEAR_MS, roundTripOf, WRITE_MS } from '../../existing/existing.ts';
+import { NEAR_MS, roundTripOf } from '../../existing/existing.ts';
 import type { Connection } from '../connection.ts';
 import { type CommitPosition, type SqlDialect, type SqlReplicaStatus, withOldNames } from './dialect.ts';
 

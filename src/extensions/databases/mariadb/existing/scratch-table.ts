@@ -5,8 +5,9 @@
  */
 import { randomBytes } from 'node:crypto';
 import { retryUntilSuccess, within } from '../../../../io/wait.ts';
+import { WRITE_MS } from '../../engines/client-timeouts.ts';
 import { ReconnectingClient } from '../../engines/reconnecting-client.ts';
-import { NAME, WRITE_MS } from '../../existing/existing.ts';
+import { NAME } from '../../existing/existing.ts';
 import { type Connection, isRejected } from '../connection.ts';
 import type { SqlDialect } from './dialect.ts';
 import type { Login } from './login.ts';

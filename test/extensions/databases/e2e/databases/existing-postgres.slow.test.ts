@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { openExisting } from '../../../../../src/extensions/databases/databases.ts';
+import { openExisting } from '../../../../../src/extensions/databases/existing/open.ts';
 import type { Sample } from '../../../../../src/store/client/sample.ts';
 import { parseAddress } from '../../../../../src/traits/address.ts';
 import { finished, MEASURED, type Ran } from '../../../../cli/kvctl.ts';

@@ -8,7 +8,7 @@ import { orUsage } from '../../../../../src/cli/options/parsers.ts';
 import { accessTo } from '../../../../../src/cluster/inspect/cluster-ref.ts';
 import type { NodeAddress } from '../../../../../src/cluster/state/cluster-state.ts';
 import { loadState } from '../../../../../src/cluster/state/state-file.ts';
-import { openExisting } from '../../../../../src/extensions/databases/databases.ts';
+import { openExisting } from '../../../../../src/extensions/databases/existing/open.ts';
 import type { LoadClient } from '../../../../../src/store/client/load-client.ts';
 import { parseAddress } from '../../../../../src/traits/address.ts';
 import { homePerTest } from '../../../../e2e/home-per-test.ts';
