@@ -4,7 +4,7 @@ description: >-
   Does it help to read from one fixed follower? The followers lag by 10, 150 and 400 ms, and the reads go to all of them in turn, only to
   the slowest one, or to the leader.
 shows: >-
-  Reads that change between followers go back in time. Reads at one follower never do, although more of them are stale.
+  Reads that change between followers go back in time. Reads at one follower never do, although at the slowest one more of them are stale.
 metrics: [reads_backwards_share, reads_stale_share]
 cluster:
   followers: 3

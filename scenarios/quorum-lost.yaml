@@ -3,6 +3,8 @@ name: quorum-lost
 description: >-
   Which quorums work while followers are down? With d of 5 followers down, a write succeeds if k is at most 5 - d. Otherwise it fails after a quarter of a second, because too
   few followers acked it. The scenario tests every k with all five followers, with one down, and with three down.
+shows: >-
+  With d of 5 followers down, writes succeed up to quorum 5 - d.
 metrics: [failed]
 cluster:
   followers: 5

@@ -7,7 +7,7 @@
  */
 import type { Judgement } from '../../history/judgement.ts';
 import type { Chart } from './charts/chart.ts';
-import type { Table, TitledTable } from './tables/table.ts';
+import type { Matrices, Table, TitledTable } from './tables/table.ts';
 
 export interface ReportDocument {
   /** Says what was run, to a reader who did not run it. */
@@ -87,6 +87,8 @@ interface TableBlock {
   readonly isWhole?: boolean;
   /** The line that a terminal shows in place of the table, unless it has --wide. */
   readonly line?: string;
+  /** A terminal shows these in place of the table if they fit. With --wide, and in the report, they precede it. */
+  readonly matrices?: Matrices | undefined;
 }
 
 export interface ChartBlock {
@@ -102,6 +104,15 @@ export function mainBlocks({ parts, summary }: ReportDocument, isExplained = tru
     if (isExplained) blocks.push(...textBlocks(...part.explanation));
   }
   return [...blocks, ...summary];
+}
+
+/** Puts the matrices of each table before it. */
+export function withMatrices(blocks: readonly Block[]): Block[] {
+  return blocks.flatMap((block) => {
+    if (block.kind !== 'table' || block.matrices === undefined) return block;
+    const { matrices, ...list } = block;
+    return [...titledBlocks(...matrices.tables.map((each) => ({ ...each, table: { ...each.table, notes: [] } }))), list];
+  });
 }
 
 /** Returns all charts that get files, the main one first. */

@@ -12,7 +12,7 @@ import { percent } from '../../lib/units.ts';
 import { describeStore } from '../../store/api/store.ts';
 import type { DurabilityResult, DurabilityRow, LossRow } from '../analysis/schemas/result-schema.ts';
 import { roundUp, ticksTo } from './charts/axes.ts';
-import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, UPRIGHT_TITLE } from './charts/chart.ts';
+import { type Chart, type ChartSpec, COLORS, chart, onAxis, type Panel, TEXT, textColor, UPRIGHT_TITLE } from './charts/chart.ts';
 import { type ChartCurve, curveLayers, intervalBars, labelsBeside, namesBeside } from './charts/curves.ts';
 import { ms } from './format.ts';
 import { type ColumnDefinition, type Table, tableOf } from './tables/table.ts';
@@ -258,7 +258,7 @@ function refusalMarks(rows: readonly AcknowledgedRow[]): ChartSpec {
   );
   return {
     data: { values },
-    mark: { type: 'text', align: 'left', baseline: 'bottom', dx: 2, dy: -5, color: COLORS.kept },
+    mark: { type: 'text', align: 'left', baseline: 'bottom', dx: 2, dy: -5, color: textColor(COLORS.kept) },
     encoding: TEXT,
   };
 }

@@ -1,9 +1,20 @@
 /** Lays out the document of a report for a terminal. */
-import { type Block, type Headline, mainBlocks, type ReportDocument, type TonedLine } from '../../bench/report/document.ts';
+import {
+  type Block,
+  type Headline,
+  mainBlocks,
+  type ReportDocument,
+  type TonedLine,
+  titledBlocks,
+  withMatrices,
+} from '../../bench/report/document.ts';
+import { columnWidths, fits, type Table } from '../../bench/report/tables/table.ts';
 import type { Output } from '../output/output.ts';
 import { judgementText } from './history-check.ts';
 import { wholeTableText } from './parity.ts';
 
+/** Characters between two columns. */
+const GAP = 2;
 const STYLES = { good: 'green', bad: 'red', doubtful: 'yellow' } as const;
 
 /** `files` are the last lines, which say where the results are. */
@@ -20,8 +31,27 @@ export function documentText(out: Output, document: ReportDocument, files: reado
     ...files,
   ];
   const opening = headlineAt === 'top' ? [headlineLines(out, headline).join('\n')] : [];
-  const parts = [...opening, ...textsOf(mainBlocks(document, out.isWide)), ...details, closing.join('\n')];
+  const parts = [
+    ...opening,
+    ...textsOf(mainBlocks(document, out.isWide).flatMap((block) => asShown(out, block))),
+    ...details,
+    closing.join('\n'),
+  ];
   return parts.join('\n\n');
+}
+
+/** Returns the matrices of a table in its place, or with --wide before it. If one does not fit the terminal, the table stays. */
+function asShown(out: Output, block: Block): Block[] {
+  if (block.kind !== 'table' || block.matrices === undefined) return [block];
+  const { tables, otherRows } = block.matrices;
+  if (!tables.every(({ table }) => fits(table, out.width + GAP, GAP))) return [block];
+  if (out.isWide) return withMatrices([block]);
+  return [...titledBlocks(...tables), ...titledBlocks(otherRows).map((others) => ({ ...others, isWhole: block.isWhole ?? false }))];
+}
+
+/** Returns the line that names the parameter of a matrix above its columns; nothing for another table. */
+function columnsTitleLines(table: Table): string[] {
+  return table.columnsTitle === undefined ? [] : [' '.repeat(columnWidths(table, GAP)[0] ?? 0) + table.columnsTitle];
 }
 
 function headlineLines(out: Output, { text, reason, isBad }: Headline): string[] {
@@ -46,7 +76,11 @@ export function blockText(out: Output, block: Block): string | null {
       if (block.line !== undefined && !out.isWide) return block.line;
       return titled(
         block.isTitleShown ? block.title : undefined,
-        [...(block.subtitle ?? []), block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table)].join('\n'),
+        [
+          ...(block.subtitle ?? []),
+          ...columnsTitleLines(block.table),
+          block.isWhole ? wholeTableText(out, block.table) : out.reportTable(block.table),
+        ].join('\n'),
       );
     case 'chart':
     case 'terms':

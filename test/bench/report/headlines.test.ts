@@ -32,7 +32,11 @@ const TABLE: readonly (readonly [sentence: RegExp, isTrue: RunResult, isFalse: R
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10, failShare: () => 1 })] }),
     run({ sweeps: [singleLoad('before'), singleLoad('after', { writes: 10 })] }),
   ],
-  [/^At 10 keys, the mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5\.$/, grid([10, 100]), run({})],
+  [
+    /^Mean latency of a write: lowest \d+ ms at 10 keys and quorum 1 \(and in 1 more row\), highest \d+ ms at 10 keys and quorum 5 \(/,
+    grid([10, 100]),
+    run({}),
+  ],
   [/^A step failed: a \(why\)\.$/, run({ steps: [{ ...steps[0]!, status: 'failed', detail: 'why' }] }), run({ steps })],
 ];
 

@@ -105,7 +105,7 @@ describe('a row in which every write failed', () => {
 
   test('has a cross in the colour of its line', () => {
     const [{ spec, onPage } = { spec: {} }] = chartsOf(reportOf(['p95'], [sweep({ name: 'sound' }), failing]));
-    expect(JSON.stringify(spec).match(/\{[^{]*"text":"×"[^}]*\}/g)).toEqual(['{"x":2,"y":0,"text":"×","color":"#E69F00","dx":0}']);
+    expect(JSON.stringify(spec).match(/\{[^{]*"text":"×"[^}]*\}/g)).toEqual(['{"x":2,"y":0,"text":"×","color":"#9B6900","dx":0}']);
     expect(onPage!.subtitle.join()).toContain('× writes failed');
   });
 });

@@ -66,7 +66,7 @@ test('a run that passes says what it did not check', async () => {
 steps:
   - kill: n3
   - { name: half, load: { writes: 4 } }
-  - { name: reads, stale-reads: { writes: 4, after: [0ms] } }
+  - { name: reads, stale-reads: { writes: 4, after: [0ms], nodes: [n2] } }
   - { name: compared, parity: now }
   - quorum: 2
   - { name: failing, load: { writes: 4 } }
@@ -77,7 +77,6 @@ expect: { half: [replication<60s, lost==0, failed_max<1, reads_failed==0, droppe
     'half: reads_failed==0 is met because the load has no reads',
     'compared: missing==0 leaves out the data of n3, which kvctl could not compare',
     'failing: lost==0 says nothing, because no write was acknowledged',
-    'reads: the results leave out n3, where every read failed',
   ]);
 });
 

@@ -4,6 +4,7 @@ import { onAxis, SIZE, UPRIGHT_TITLE } from './chart.ts';
 
 /** If the highest bar takes more than this fraction of the axis, its label would touch the text above the plot. */
 const MAX_BAR_FRACTION = 0.9;
+const RAISED_TITLE_Y = -22;
 
 /**
  * Returns the width of the bars. Each bar has a *band*, its equal part of the horizontal axis, and fills `bandFraction` of it. Few bars, or
@@ -14,10 +15,13 @@ export function barWidth(rows: readonly SweptRow[], bandFraction: number, width:
 }
 
 /** Returns the same axis as fromZero, with room for a label above the highest bar. */
-export function fromZeroWithLabelRoom(values: readonly number[], title: string, field: string): ZeroBased {
+export function fromZeroWithLabelRoom(values: readonly number[], title: string, field: string, ceiling = Infinity): ZeroBased {
   const highest = Math.max(0, ...values);
   const hasRoom = highest <= MAX_BAR_FRACTION * roundUp(highest);
-  return fromZero(hasRoom ? values : [highest / MAX_BAR_FRACTION], title, field);
+  const withRoom = hasRoom ? highest : highest / MAX_BAR_FRACTION;
+  if (withRoom <= ceiling) return fromZero([withRoom], title, field);
+  // The axis cannot grow, so the label stands above the plot, and the title moves up.
+  return { top: ceiling, encoding: onAxis(field, [0, ceiling], { title, tickCount: 5, ...UPRIGHT_TITLE, titleY: RAISED_TITLE_Y }) };
 }
 
 /** Returns a vertical axis from zero to a round number above the largest value. */

@@ -10,7 +10,7 @@ import { numberText } from '../format.ts';
 import { PARAMETERS, type SweptRow } from '../sweep.ts';
 import type { SweepFacts } from '../sweep-analysis.ts';
 import { barWidth, fromZeroWithLabelRoom } from './axes.ts';
-import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, UPRIGHT_TITLE } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, type Panel, TEXT, textColor, UPRIGHT_TITLE } from './chart.ts';
 import { errorBars, type Plot, pointText } from './curves.ts';
 import { areApart, centredBox, isRightOfAxis, keepLabelsThatFit, LABEL_HEIGHT } from './label-room.ts';
 import { type Swept, sweptBands } from './swept-axis.ts';
@@ -24,11 +24,14 @@ const MAX_BAR_WIDTH = 70;
 const SLANTED_HEIGHT = 0.7;
 
 /** Draws a group of bars for each row, with a bar for each series. The names of the series stand at the right, in the order of the bars. */
-export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, failures, formatValue = numberText }: Plot): Panel['draw'] {
+export function barPlot(
+  facts: Swept<SweptRow>,
+  { axis, series, intervals, failures, ceiling, formatValue = numberText }: Plot,
+): Panel['draw'] {
   const others = series.filter(({ style, points }) => style !== 'strong' && style !== 'faint' && points.length > 0);
   const drawn = [...series.filter(({ style }) => style === 'strong'), ...others.reverse()];
   const heights = [...drawn.flatMap(({ points }) => points.map((point) => point.y)), ...intervals.flat().map(({ high }) => high)];
-  const { top, encoding: y } = fromZeroWithLabelRoom(heights, axis, 'y');
+  const { top, encoding: y } = fromZeroWithLabelRoom(heights, axis, 'y', ceiling);
   const places = [...new Set(facts.rows.map(({ x }) => x))];
   return (width, fullHeight) => {
     const { encoding, toPx, isSlanted } = sweptBands(facts, width);
@@ -48,7 +51,7 @@ export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, failu
         const cross = failures[index]?.some((row) => row.x === x) ? '×' : '';
         const text = point === undefined ? cross || '-' : `${pointText(point, formatValue)} ${cross}`.trim();
         const high = intervals[index]?.find((each) => each.x === x)?.high ?? point?.y ?? 0;
-        return point === undefined && style !== 'strong' ? [] : { x, y: high, text, color, dx: offsetOf(index) };
+        return point === undefined && style !== 'strong' ? [] : { x, y: high, text, color: textColor(color), dx: offsetOf(index) };
       }),
     );
     const boxOf = ({ x, y: high, text, dx }: (typeof texts)[number]) => centredBox(text, toPx(x) + dx, height * (1 - high / top));
@@ -56,7 +59,11 @@ export function barPlot(facts: Swept<SweptRow>, { axis, series, intervals, failu
       texts.filter((text) => isRightOfAxis(boxOf(text))),
       boxOf,
     );
-    const names = drawn.map(({ label, color }, index) => ({ text: `■ ${label || 'mean'}`, color, dy: index * (LABEL_HEIGHT + 4) }));
+    const names = drawn.map(({ label, color }, index) => ({
+      text: `■ ${label || 'mean'}`,
+      color: textColor(color),
+      dy: index * (LABEL_HEIGHT + 4),
+    }));
     const bold = { type: 'text', fontWeight: 'bold' };
     const legend = {
       data: { values: drawn.length > 1 ? names : [] },
@@ -98,21 +105,21 @@ function inSyncText(row: SweptRow): string {
 /** Draws for each row a stacked bar of its followers: in sync, behind, wrong or unknown. */
 export function parityAtLastAck(facts: SweepFacts): Panel {
   const kinds = [
-    { field: 'match', word: 'in sync', color: COLORS.measured, textColor: 'white' },
-    { field: 'lag', word: 'behind', color: COLORS.lag, textColor: COLORS.text },
-    { field: 'mismatch', word: 'wrong', color: COLORS.bad, textColor: 'white' },
-    { field: 'unreachable', word: 'unknown', color: COLORS.quiet, textColor: 'white' },
+    { field: 'match', word: 'in sync', color: COLORS.measured, labelColor: 'white' },
+    { field: 'lag', word: 'behind', color: COLORS.lag, labelColor: COLORS.text },
+    { field: 'mismatch', word: 'wrong', color: COLORS.bad, labelColor: 'white' },
+    { field: 'unreachable', word: 'unknown', color: COLORS.quiet, labelColor: 'white' },
   ] as const;
   const segmentsOf = (hasWords: boolean): BarSegment[] => {
     const segments: BarSegment[] = [];
     for (const { x, parity_at_last_ack: parity } of facts.measured) {
       let from = 0;
-      for (const { field, word, color, textColor } of kinds) {
+      for (const { field, word, color, labelColor } of kinds) {
         // The chart shows the unreachable followers, and those whose state is unknown, as one segment.
         const followers = field === 'unreachable' ? parity.unreachable + (parity.unknown ?? 0) : parity[field];
         if (followers === 0) continue;
         const text = hasWords ? `${followers} ${word}` : `${followers}`;
-        segments.push({ x, from, to: from + followers, text, color, textColor });
+        segments.push({ x, from, to: from + followers, text, color, labelColor });
         from += followers;
       }
     }
@@ -150,7 +157,7 @@ interface BarSegment {
   readonly to: number;
   readonly text: string;
   readonly color: string;
-  readonly textColor: string;
+  readonly labelColor: string;
 }
 
 /**
@@ -176,7 +183,7 @@ function stackedBars(facts: SweepFacts, size: PlotSize, segments: readonly BarSe
         encoding: {
           y: { field: 'from', type: 'quantitative', ...y },
           ...TEXT,
-          color: { field: 'textColor', type: 'nominal', scale: null },
+          color: { field: 'labelColor', type: 'nominal', scale: null },
         },
       },
     ],

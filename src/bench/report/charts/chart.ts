@@ -66,6 +66,25 @@ export function lineColor(index: number): string {
   return LINE_COLORS[index % LINE_COLORS.length] as string;
 }
 
+/** The least contrast of text that WCAG 2 allows. */
+const MIN_CONTRAST = 4.5;
+
+/** Returns the colour for text that belongs to a line: that of the line, darkened until it can be read on white. */
+export function textColor(color: string): string {
+  let channels = [1, 3, 5].map((start) => Number.parseInt(color.slice(start, start + 2), 16));
+  while (contrastOnWhite(channels) < MIN_CONTRAST) channels = channels.map((channel) => Math.floor(0.97 * channel));
+  return `#${channels.map((channel) => channel.toString(16).padStart(2, '0')).join('')}`.toUpperCase();
+}
+
+/** Takes red, green and blue from 0 to 255. Source: https://www.w3.org/TR/WCAG22/#dfn-contrast-ratio */
+function contrastOnWhite(channels: readonly number[]): number {
+  const [red = 0, green = 0, blue = 0] = channels.map((channel) => {
+    const fraction = channel / 255;
+    return fraction <= 0.04045 ? fraction / 12.92 : ((fraction + 0.055) / 1.055) ** 2.4;
+  });
+  return 1.05 / (0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05);
+}
+
 export const SIZE = { width: 600, height: 320 } as const;
 
 /** Returns a shade of blue for one of `count` quorums. It is darker for higher ones. */

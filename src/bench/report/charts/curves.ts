@@ -3,7 +3,7 @@
 import { type Bound, withBound } from '../../analysis/metrics/bound.ts';
 import { numberText } from '../format.ts';
 import { spreadLabels } from './axes.ts';
-import { type ChartSpec, COLOR, COLORS, TEXT } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, TEXT, textColor } from './chart.ts';
 import { LABEL_HEIGHT, type LabelBox, labelWidth, overlap } from './label-room.ts';
 import type { SweptAxis } from './swept-axis.ts';
 
@@ -48,6 +48,8 @@ export interface ChartCurve {
 export interface Plot {
   /** The title of the vertical axis. */
   readonly axis: string;
+  /** The axis ends here at the latest, as that of a fraction does at 100 %. */
+  readonly ceiling?: number;
   /** Later lines cover earlier ones. Faint lines get no name. */
   readonly series: readonly ChartCurve[];
   /** The 95 % intervals of each strong line. */
@@ -66,7 +68,7 @@ const STROKE = {
   dashed: { strokeWidth: 1.75, strokeDash: [5, 4] },
 } as const;
 /** For a copy of a text that is drawn behind it. */
-export const WHITE_EDGE = { color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } as const;
+const WHITE_EDGE = { color: 'white', stroke: 'white', strokeWidth: 5, strokeJoin: 'round' } as const;
 /** With more points than this, their values would hide the line. */
 const MAX_LABELLED_POINTS = 8;
 /** A curve that falls by less than this fraction of the axis counts as flat. */
@@ -90,6 +92,26 @@ function vegaMarks({ points, color, style }: ChartCurve): ChartSpec[] {
   // A curve with a single point has no visible line, so it gets its point in every style.
   if ((style === 'dashed' || style === 'plain') && points.length > 1) return [line];
   return [line, { type: 'point', filled: true, opacity: 1, color, size: style === 'strong' ? 64 : 22 }];
+}
+
+/** Tell the lines of a legend apart without their colours. */
+const SHAPES = ['circle', 'diamond', 'triangle-down', 'cross', 'triangle-right', 'triangle-left'] as const;
+
+/** Draws strong lines whose names are in a legend, for lines that begin and end too close to each other for a name. */
+export function legendLayers(curves: readonly ChartCurve[]): ChartSpec[] {
+  const values = curves.flatMap(({ label, points }) => points.map(({ x, y }) => ({ x, y, label })));
+  const legend = { title: null, orient: 'top', columns: 3, labelFontSize: 11.5, labelColor: COLORS.text, labelLimit: 0, offset: 26 };
+  const byLabel = (range: readonly string[]): ChartSpec => {
+    return { field: 'label', type: 'nominal', scale: { domain: curves.map(({ label }) => label), range }, legend };
+  };
+  return [
+    ...curves.map(({ points, color }) => ({ data: { values: points }, mark: { type: 'line', color, ...STROKE.strong } })),
+    {
+      data: { values },
+      mark: { type: 'point', filled: true, opacity: 1, size: 80 },
+      encoding: { color: byLabel(curves.map(({ color }) => color)), shape: byLabel(SHAPES) },
+    },
+  ];
 }
 
 /** Covers points, each of which has a `color`, with hollow ones. */
@@ -185,7 +207,7 @@ export function namesBeside(
       align: 'left',
       baseline: 'middle',
       dx,
-      color,
+      color: textColor(color),
       fontWeight: style === 'strong' ? 'bold' : 'normal',
     },
   }));
@@ -246,7 +268,7 @@ function candidateOffsets(point: ChartPoint, next: ChartPoint, top: number, widt
 /** Draws bold labels with a white edge, so that they stand out from lines behind them. `dx` and `dy` are in px. */
 export function labelsBeside(values: readonly PointLabel[], color: string, baseline: 'top' | 'middle'): ChartSpec {
   const offset = { dx: { expr: 'datum.dx' }, dy: { expr: 'datum.dy' } };
-  const mark = { type: 'text', align: 'left', baseline, ...offset, color, fontWeight: 'bold' };
+  const mark = { type: 'text', align: 'left', baseline, ...offset, color: textColor(color), fontWeight: 'bold' };
   return {
     data: { values },
     encoding: TEXT,

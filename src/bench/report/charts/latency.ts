@@ -92,12 +92,12 @@ function percentileCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
   ];
 }
 
-export function modelCurves(rows: readonly MeasuredRow[]): ChartCurve[] {
+export function modelCurves(rows: readonly MeasuredRow[], color: string = COLORS.model): ChartCurve[] {
   // A database may keep a table row locked while a commit waits. `row_locks_ms` is the estimated wait for such locks.
   const withLocks = latencyPoints(rows, (row) => (row.row_locks_ms === undefined ? null : (row.model_ms ?? 0) + row.row_locks_ms));
   return [
-    { label: 'model', color: COLORS.model, style: 'dashed', points: latencyPoints(rows, (row) => row.model_ms) },
-    { label: 'with row locks', color: COLORS.model, style: 'dashed', points: withLocks },
+    { label: 'model', color, style: 'dashed', points: latencyPoints(rows, (row) => row.model_ms) },
+    { label: 'with row locks', color, style: 'dashed', points: withLocks },
   ];
 }
 

@@ -8,7 +8,7 @@ import type { SweptRow } from '../sweep.ts';
 import { CAVEAT_MARK, THIN_MARK } from '../tables/table.ts';
 import { fromZero } from './axes.ts';
 import { barPlot } from './bars.ts';
-import { type ChartSpec, COLOR, COLORS, lineColor, type Panel, TEXT } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, lineColor, type Panel, TEXT, textColor } from './chart.ts';
 import {
   type ChartCurve,
   type ChartPoint,
@@ -92,7 +92,7 @@ function markedPoints(curves: readonly ChartCurve[]): ChartSpec[] {
 
 /** Draws a cross at the bottom of the plot for each row with failed requests, in the colour of its line. */
 function failureCrosses(lines: readonly (readonly FailedRow[])[]): ChartSpec {
-  const crosses = lines.flatMap((rows, index) => rows.map(({ x }) => ({ x, y: 0, text: '×', color: lineColor(index) })));
+  const crosses = lines.flatMap((rows, index) => rows.map(({ x }) => ({ x, y: 0, text: '×', color: textColor(lineColor(index)) })));
   const values = [...Map.groupBy(crosses, ({ x }) => x).values()].flatMap((same) =>
     same.map((cross, index) => ({ ...cross, dx: (index - (same.length - 1) / 2) * CROSS_PITCH })),
   );

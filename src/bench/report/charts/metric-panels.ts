@@ -13,7 +13,7 @@ import { latencyText, slug } from '../format.ts';
 import { PARAMETERS, rowsInAxisOrder, type SweptRow } from '../sweep.ts';
 import type { MeasuredRow } from '../sweep-analysis.ts';
 import { barPlot } from './bars.ts';
-import { type Chart, chart, lineColor, type Panel } from './chart.ts';
+import { type Chart, COLORS, chart, lineColor, type Panel } from './chart.ts';
 import { type ChartCurve, type IntervalPoint, pointText } from './curves.ts';
 import { meanIntervals, modelCurves } from './latency.ts';
 import { intervalLegend, sweptPlot } from './line-plot.ts';
@@ -81,7 +81,9 @@ export function metricPanel(plotted: PlottedLines, metric: RowMetric, hasBars = 
   const strong = lines.map((line, index) => curveOf(line, index, 'strong'));
   const thin = isMean ? percentiles.flatMap((shown) => lines.map((line, index) => curveOf(line, index, 'thin', shown))) : [];
   const faint = runs.map((run) => curveOf(onAxis(rowsInAxisOrder(run)), names.indexOf(run.name), 'faint'));
-  const models = isMean && parameter !== 'load' && haveOneModel(rows) ? modelCurves(withMean(lines[0] ?? [])) : [];
+  // A model that several lines share has a colour that none of them has.
+  const modelColor = lines.length === 1 ? COLORS.model : COLORS.quiet;
+  const models = isMean && parameter !== 'load' && haveOneModel(rows) ? modelCurves(withMean(lines[0] ?? []), modelColor) : [];
   const intervals = lines.map((line) => intervalPoints(line, metric, plotted));
   const failures = lines.map((line) => failedRows(line, metric));
   const points = strong.flatMap((curve) => curve.points);
@@ -97,7 +99,14 @@ export function metricPanel(plotted: PlottedLines, metric: RowMetric, hasBars = 
     const values = ofCurve.map((point) => `${pointText(point, metric.isLatency ? latencyText : formatValue)} at ${point.x}`);
     return `${label} ${values.length === 0 ? 'not measured' : list(values)}`.trim();
   });
-  const plot = { axis: axisTitle(metric), series: [...faint, ...thin, ...models, ...strong], intervals, failures, formatValue };
+  const plot = {
+    axis: axisTitle(metric),
+    series: [...faint, ...thin, ...models, ...strong],
+    intervals,
+    failures,
+    formatValue,
+    ...(metric.unit === 'share' && { ceiling: 100 }),
+  };
   return {
     title: `${metric.title} by ${PARAMETERS[parameter].noun}${plotted.place ?? ''}`,
     subtitle: legend.length === 0 ? caption : [...caption, legend.join(' · ')],

@@ -15,16 +15,7 @@ import { valueText } from '../metric-text.ts';
 import { nameValues, PARAMETERS } from '../sweep.ts';
 import { roundUp } from './axes.ts';
 import { type Chart, type ChartSpec, COLORS, chart, lineColor, onAxis, UPRIGHT_TITLE } from './chart.ts';
-import {
-  type ChartCurve,
-  curveLayers,
-  endLabels,
-  intervalBars,
-  labelsAtEachEnd,
-  namesBeside,
-  type PlotArea,
-  WHITE_EDGE,
-} from './curves.ts';
+import { type ChartCurve, curveLayers, endLabels, intervalBars, labelsAtEachEnd, legendLayers } from './curves.ts';
 import { shortLabels } from './short-labels.ts';
 import { quorumAxis } from './swept-axis.ts';
 
@@ -32,10 +23,6 @@ import { quorumAxis } from './swept-axis.ts';
 const LOGARITHMIC_FROM = 25;
 /** Smallest distance between two labels of the axis, in px. */
 const TICK_GAP = 34;
-/** Horizontal distance from the first point of a line to its name, in px. */
-const NAME_OFFSET = 8;
-/** The axis is this much higher than the values, so that a name has room above the highest one. */
-const NAME_ROOM = 1.06;
 const MAX_LABEL = 32;
 const INTERVAL_LEGEND = 'shaded: 95 % interval (Wilson)';
 const MODEL_LEGEND = 'from the delays that were drawn for these very writes';
@@ -60,7 +47,7 @@ interface StaleChartFrame {
 interface StaleChartOptions extends StaleChartFrame {
   readonly title: string;
   readonly axis: (points: readonly PlacedPoint[], width: number) => ChartSpec;
-  /** Draws the names of the lines. */
+  /** Draws the names of a single line and its model. */
   readonly names: typeof endLabels;
 }
 
@@ -70,8 +57,7 @@ export function staleCurvesChart(name: string, steps: readonly LabelledReads[], 
   const only = steps.length === 1 ? steps[0] : undefined;
   const title =
     only && frame.metric === STALE_SHARE ? staleFinding(only.reads) : `${frame.metric.title} by the time after the acknowledgement`;
-  // Several lines differ at their beginning, and meet at zero. So their names stand there.
-  return curvesChart(name, points, { ...frame, title, axis: timeAxis, names: only ? endLabels : namesAbove });
+  return curvesChart(name, points, { ...frame, title, axis: timeAxis, names: endLabels });
 }
 
 /** Returns a chart by one of the two quorums, for steps that read at a single time after the ack. Steps with the same label share a line. */
@@ -87,8 +73,12 @@ export function staleByQuorumChart(
   }).sort((a, b) => a.x - b.x);
   const quorums = points.map(({ x }) => x);
   const title = `${frame.metric.title} ${points[0]?.after_ms ?? 0} ms after the acknowledgement, by ${PARAMETERS[parameter].noun}`;
-  const names = new Set(steps.map(({ label }) => label)).size > 1 ? namesAbove : labelsAtEachEnd;
-  return curvesChart(name, points, { ...frame, title, axis: (_, width) => quorumAxis(quorums, width, parameter).encoding, names });
+  return curvesChart(name, points, {
+    ...frame,
+    title,
+    axis: (_, width) => quorumAxis(quorums, width, parameter).encoding,
+    names: labelsAtEachEnd,
+  });
 }
 
 function placed(
@@ -110,7 +100,10 @@ function pointsWithResponses({ points }: StaleReads): readonly AnsweredPoint[] {
   return points.filter((point): point is AnsweredPoint => point.share !== null).sort((a, b) => a.sent_ms - b.sent_ms);
 }
 
-/** Draws a line for each label. Beside several lines, the model is rings, and intervals have no room. Returns null if no read was answered. */
+/**
+ * Draws a line for each label. Several lines meet at zero, so a legend has their names, each has its model as rings, and intervals
+ * have no room. Returns null if no read was answered.
+ */
 function curvesChart(
   name: string,
   points: readonly PlacedPoint[],
@@ -128,13 +121,16 @@ function curvesChart(
   });
   const isSingle = measured.length === 1;
   const ofShare = metric === STALE_SHARE ? points : [];
-  const predicted = ofShare.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
+  const predicted = modelPoints(ofShare);
   const intervals = ofShare.flatMap(({ x, ci95 }) => (ci95 === null || !isSingle ? [] : [{ x, y: ci95[0], high: ci95[1] }]));
-  const model: ChartCurve = { label: 'model', color: COLORS.model, style: isSingle ? 'dashed' : 'rings', points: predicted };
+  const model: ChartCurve = { label: 'model', color: COLORS.model, style: 'dashed', points: predicted };
+  const rings = byLabel.map(([label, ofLabel], index): ChartCurve => {
+    return { label, color: lineColor(index), style: 'rings', points: metric === STALE_SHARE ? modelPoints(ofLabel) : [] };
+  });
   const legend = isSingle ? `${INTERVAL_LEGEND} · model: ${MODEL_LEGEND}` : `rings: the model, ${MODEL_LEGEND}`;
   const highest = Math.max(...[...points, ...predicted].map((point) => point.y), ...intervals.map(({ high }) => high));
   const isFraction = metric.unit === 'share';
-  const top = Math.min(isFraction ? 1 : Infinity, roundUp(NAME_ROOM * highest));
+  const top = Math.min(isFraction ? 1 : Infinity, roundUp(highest));
   const y = onAxis('y', [0, top], {
     title: metric.axis ?? metric.title.toLowerCase(),
     format: isFraction ? '~%' : '~f',
@@ -152,28 +148,19 @@ function curvesChart(
     alt: `${title}. ${described.join('; ')}.`,
     draw: (width, height) => ({
       encoding: { x: axis(points, width), y },
-      layer: [
-        intervalBars(intervals),
-        ...curveLayers([...measured, model]),
-        ...names(isSingle ? [...measured, model] : measured, { top, height, xValues, formatValue }),
-      ],
+      layer: isSingle
+        ? [
+            intervalBars(intervals),
+            ...curveLayers([...measured, model]),
+            ...names([...measured, model], { top, height, xValues, formatValue }),
+          ]
+        : [...legendLayers(measured), ...curveLayers(rings)],
     }),
   });
 }
 
-/** Draws the name of each line just above its first point, or just below it if the point is at the top of the plot. */
-function namesAbove(series: readonly ChartCurve[], { top, height }: PlotArea): ChartSpec[] {
-  const gap = 0.04 * top;
-  const namePositions = series.flatMap(({ points, ...line }) => {
-    const [first] = points;
-    if (first === undefined) return [];
-
-    const hasRoomAbove = first.y + gap <= top;
-    return [{ ...line, ...first, y: hasRoomAbove ? first.y + gap : first.y - gap }];
-  });
-  const names = namesBeside(namePositions, { top, height }, NAME_OFFSET);
-  // Another line may pass behind a name.
-  return names.flatMap((name) => [{ ...name, mark: { ...(name['mark'] as ChartSpec), ...WHITE_EDGE } }, name]);
+function modelPoints(points: readonly PlacedPoint[]): ChartCurve['points'] {
+  return points.flatMap(({ x, model }) => (model === null ? [] : [{ x, y: model }]));
 }
 
 /** Returns a title like `40 % of the reads at a follower miss the write right after its ack, none from 100 ms on`. */

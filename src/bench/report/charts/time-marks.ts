@@ -14,7 +14,7 @@ import type { Run } from '../../analysis/loads.ts';
 import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
 import { firstRowOf, nameRows } from '../sweep.ts';
-import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, widthOf } from './chart.ts';
+import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, textColor, widthOf } from './chart.ts';
 
 export interface TimeScale {
   /** Time at the right end of the axis. */
@@ -176,7 +176,9 @@ function drawStrip(placed: readonly PlacedMark[], periods: readonly LoadPeriod[]
 /** Draws the name of each kind, and a line above its lanes. */
 function headingLayers(placed: readonly PlacedMark[], { endMs }: TimeScale): ChartSpec[] {
   const values = placed.flatMap(({ heading, lane, mark }) =>
-    heading === undefined ? [] : [{ s: 0, to: endMs / 1000, top: (lane ?? 0) * LANE_PX - 1.5, text: heading, color: markColor(mark) }],
+    heading === undefined
+      ? []
+      : [{ s: 0, to: endMs / 1000, top: (lane ?? 0) * LANE_PX - 1.5, text: heading, color: textColor(markColor(mark)) }],
   );
   if (values.length === 0) return [];
   const name = { type: 'text', align: 'right', baseline: 'middle', dx: -8, dy: LANE_PX / 2, fontSize: FONT_SIZE, fontWeight: 'bold' };
@@ -204,7 +206,7 @@ function stripLayers(
 ): ChartSpec[] {
   const text = { ...TEXT, color: COLOR };
   const area = { x2: { field: 'to' }, y2: { field: 'bottom' }, color: COLOR };
-  const rowLabels = rows.map((row) => ({ ...row, s: (row.s + row.to) / 2, top: (row.top + row.bottom) / 2, color: COLORS.quiet }));
+  const rowLabels = rows.map((row) => ({ ...row, s: (row.s + row.to) / 2, top: (row.top + row.bottom) / 2, color: COLORS.text }));
   return [
     { data: { values: rows }, mark: { type: 'rect', opacity: 1 }, encoding: area },
     { data: { values: bars }, mark: { type: 'rect', opacity: 0.25 }, encoding: area },

@@ -78,8 +78,9 @@ function inline(svg: string, name: string): string {
  * the brief ones until the reader selects "All columns"; then each row becomes a list with headings. If no column is brief, a phone always
  * shows these lists.
  */
-export function table({ columns, rows, notes, chosenRow }: Table, caption: string, className = ''): string {
-  const hasManyColumns = columns.length > NARROW_COLUMNS;
+export function table({ columns, rows, notes, chosenRow, columnsTitle }: Table, caption: string, className = ''): string {
+  // A matrix keeps its shape on a phone.
+  const hasManyColumns = columns.length > NARROW_COLUMNS && columnsTitle === undefined;
   const hasBrief = hasManyColumns && columns.some(({ isBrief }) => isBrief);
   const labels = identifyingColumns(columns, rows);
   // The class `minor` hides a column on a phone.
@@ -100,11 +101,15 @@ export function table({ columns, rows, notes, chosenRow }: Table, caption: strin
     return `<tr${index === chosenRow ? ' class="chosen"' : ''}>${cells.join('')}</tr>`;
   });
   const notesHtml = notes.map((note) => paragraph(note, 'small')).join('');
-  const names = [className, phoneLayoutClass(hasManyColumns, hasBrief)].filter((name) => name !== '').join(' ');
+  const spanning =
+    columnsTitle === undefined ? '' : `<tr><td></td><th colspan="${columns.length - 1}">${escapeHtml(columnsTitle)}</th></tr>`;
+  const names = [className, columnsTitle === undefined ? '' : 'matrix', phoneLayoutClass(hasManyColumns, hasBrief)]
+    .filter((name) => name !== '')
+    .join(' ');
   const allColumnsSwitch = hasBrief ? '<label class="more"><input type="checkbox"> All columns</label>' : '';
   return (
     `<div class="wide" tabindex="0"><table class="${names}" aria-label="${escapeHtml(caption)}">` +
-    `<thead><tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${allColumnsSwitch}${notesHtml}`
+    `<thead>${spanning}<tr>${head.join('')}</tr></thead><tbody>${body.join('\n')}</tbody></table></div>${allColumnsSwitch}${notesHtml}`
   );
 }
 
@@ -187,6 +192,11 @@ th, td { padding: .32rem .65rem; text-align: left; border-bottom: 1px solid var(
 th { font-weight: 600; color: var(--quiet); font-size: .84rem; white-space: normal; }
 th .unit { display: block; font-weight: 400; }
 tbody th, td { vertical-align: top; }
+body .first .wide table.matrix { width: auto; min-width: min(100%, 24rem); }
+.matrix th + th, .matrix td + td { min-width: 2.2rem; }
+.matrix thead td { border: 0; }
+.matrix th[colspan] { text-align: center; }
+.matrix tbody td:first-child { color: var(--quiet); font-weight: 600; }
 .chosen td { background: var(--chosen); font-weight: 700; }
 .number { text-align: right; }
 .word { white-space: nowrap; }

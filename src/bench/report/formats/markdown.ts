@@ -5,7 +5,7 @@
  */
 import { codeSpan, markdownRows } from '../../../lib/markdown.ts';
 import { markdownText } from '../../../lib/text.ts';
-import { type Block, mainBlocks, type ReportDocument } from '../document.ts';
+import { type Block, mainBlocks, type ReportDocument, withMatrices } from '../document.ts';
 import { judgesTable } from '../history/text.ts';
 import { headingOf, mainColumns, type Table } from '../tables/table.ts';
 
@@ -16,7 +16,7 @@ export function reportMarkdown(document: ReportDocument, isWide: boolean): strin
     ...openingParts(document),
     markdownText(title),
     markdownText(circumstances.join(' · ')),
-    ...mainBlocks(document).flatMap((block) => blockParts(block, '##', isWide)),
+    ...withMatrices(mainBlocks(document)).flatMap((block) => blockParts(block, '##', isWide)),
     ...closingParts(document),
   ];
   for (const section of sections) {
@@ -81,8 +81,11 @@ function blockParts(block: Block, hashes: string, isWide: boolean): string[] {
 
 /** Returns the table with its notes below it. */
 export function markdownTable(table: Table, isWide: boolean): string {
-  const { columns, rows, notes } = isWide ? table : mainColumns(table);
-  const headings = columns.map((column) => markdownText(headingOf(column)));
+  const { columns, rows, notes, columnsTitle } = isWide ? table : mainColumns(table);
+  // Markdown has no heading that spans several columns.
+  const headings = columns.map((column, i) =>
+    markdownText(columnsTitle && i > 0 ? `${columnsTitle} ${column.heading}` : headingOf(column)),
+  );
   const cells = rows.map((row, index) =>
     row.map((cell, i) => (columns[i]?.indentedRows?.includes(index) ? `&emsp;${markdownText(cell.trimStart())}` : markdownText(cell))),
   );

@@ -6,7 +6,7 @@
  * table is the note that states its result.
  */
 import type { Chart, Picture } from '../charts/chart.ts';
-import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine } from '../document.ts';
+import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine, withMatrices } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { fits, mainColumns } from '../tables/table.ts';
@@ -18,7 +18,8 @@ const CELL_GAP = 2;
 
 /** `data` is the content of the last section, as HTML. */
 export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
-  const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
+  const { title, headline, headlineAt, parts, advice, verdict, circumstances, sections } = document;
+  const summary = withMatrices(document.summary);
   const blocks = summary.map((block) => {
     if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
     const html =

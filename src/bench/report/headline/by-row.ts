@@ -2,7 +2,8 @@
  * Words the values of one metric for the rows of a run, as in `Failed writes: none at quorums 1 and 2, 20 of 20 at quorum 3.` It never adds
  * up rows, because their sum describes no configuration.
  *
- * A *line* is a set of rows that differ in one value: those of a sweep, or all loads that belong to no sweep.
+ * A *line* is a set of rows that differ in one value: those of a sweep, or all loads that belong to no sweep. Of a step in which
+ * several parameters vary, a sentence gives only the extremes.
  */
 import { count, list } from '../../../lib/text.ts';
 import { withBound } from '../../analysis/metrics/bound.ts';
@@ -28,6 +29,12 @@ export interface PlacedValue {
   readonly found: MetricValue | null;
 }
 
+interface ValueAt {
+  /** Like ` at delay 50 ms and quorum 2`. */
+  readonly where: string;
+  readonly found: MetricValue | null;
+}
+
 interface PlacedText {
   readonly place: Place;
   readonly text: string;
@@ -35,9 +42,8 @@ interface PlacedText {
   readonly rank?: number | undefined;
 }
 
-/** Of a line with more different values, a sentence gives the lowest and the highest. The table has all values and lines. */
+/** Of a line with more different values, a sentence gives the lowest and the highest. The table has all values. */
 const MAX_VALUES = 4;
-const MAX_LINES = 5;
 
 export function placeOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): Place {
   const fixed = Object.entries(swept);
@@ -50,7 +56,26 @@ export function placeOf({ step, swept }: Pick<LabelledLoad, 'step' | 'swept'>): 
 /** Returns one sentence; nothing without rows. */
 export function explainMetric(metric: ShownMetric, rows: readonly PlacedValue[]): string[] {
   const texts = rows.map(({ place, found }) => ({ place, text: textOf(metric, found), rank: rankOf(found) }));
-  return rows.length === 0 ? [] : [`${metric.title}${describeRows(texts, MAX_LINES)}.`];
+  return rows.length === 0 ? [] : [`${metric.title}${describeRows(texts)}.`];
+}
+
+/**
+ * Returns one sentence with the lowest and the highest value of a step in which several parameters vary, and the first row that has each.
+ * @param step like ` in "crash"`, or empty
+ */
+export function explainExtremes(metric: ShownMetric, step: string, rows: readonly ValueAt[]): string {
+  const subject = metric.title + step;
+  const ranked = rows.flatMap(({ where, found }) => {
+    if (found === null) return [];
+    return { where, text: withMarks(valueText(metric, found), found), rank: metric.words?.indexOf(`${found.value}`) ?? rankOf(found) };
+  });
+  if (ranked.length === 0) return `${subject}: not measured.`;
+  const ranks = ranked.map(({ rank }) => rank);
+  const [lowest, highest] = [Math.min(...ranks), Math.max(...ranks)].map((extreme) => {
+    const [first, ...others] = ranked.filter(({ rank }) => rank === extreme);
+    return `${first?.text}${first?.where}${others.length === 0 ? '' : ` (and in ${count(others.length, 'more row')})`}`;
+  });
+  return lowest === highest ? `${subject}: ${lowest}.` : `${subject}: lowest ${lowest}, highest ${highest}.`;
 }
 
 /** An outage in words has not ended, and so is longer than any other. */
@@ -70,14 +95,13 @@ function unmarkedText(metric: ShownMetric, found: MetricValue): string {
 }
 
 /** Returns what follows the subject of the sentence, like `: 3 at quorum 1, none at quorum 2` or ` in "a": …; in "b": …`. */
-export function describeRows(rows: readonly PlacedText[], maxLines = Number.POSITIVE_INFINITY): string {
+export function describeRows(rows: readonly PlacedText[]): string {
   const lines = [...Map.groupBy(rows, ({ place }) => place.line)];
   const parts = lines.map(([line, ofLine], index) => {
     const values = describeLine(ofLine, line !== '');
     return line === '' && index > 0 ? ` ${values}` : `${line}: ${values}`;
   });
-  const others = parts.length > maxLines ? `; the table has ${count(parts.length - maxLines, 'more sweep')}` : '';
-  return parts.slice(0, maxLines).join(';') + others;
+  return parts.join(';');
 }
 
 function describeLine(rows: readonly PlacedText[], hasName: boolean): string {

@@ -1,12 +1,14 @@
 /**
  * The headline of a run with loads. It states facts in a fixed order: the failure, the lost writes, the claim of the file, and then the
  * first metric that the file names. If it names none, these follow instead: the outages, the latency of each steady sweep of the quorum,
- * and the failed and stale requests.
+ * and the failed and stale requests. A step in which several parameters vary gets only the extremes of the first metric, unless the claim
+ * is shown.
  */
 
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
+import { readMetric } from '../../analysis/metrics/row-metric.ts';
 import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { isCompared } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, ParityColumn } from '../../analysis/schemas/result-schema.ts';
@@ -16,13 +18,15 @@ import { explainConclusion } from '../explain/latency.ts';
 import { explainSlowFollower } from '../explain/recommendation.ts';
 import { explainSteps } from '../explain/run.ts';
 import { hasWrites } from '../loads/exposure.ts';
-import { distinctSweeps, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
+import { distinctSweeps, inStep, isSteady, type LabelledLoad, labelledLoads, whereClause } from '../loads/labels.ts';
+import { wholeMeasurement } from '../loads/load-measurements.ts';
 import { explainUnknownLosses, lossSentences } from '../loads/losses.ts';
-import { explainStaleSteps } from '../loads/stale-reads.ts';
+import { crossedSteps, whereAmong, withoutCrossedSteps } from '../loads/matrix.ts';
+import { explainCrossedStaleSteps, explainStaleSteps } from '../loads/stale-reads.ts';
 import { failureSentences, mayShowClaim } from '../loads/verdict.ts';
 import { hasCurve } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { explainMetric } from './by-row.ts';
+import { explainExtremes, explainMetric } from './by-row.ts';
 import { explainOutages } from './outages.ts';
 import { explainNoFailures, explainRequests, valuesOfLoads } from './requests.ts';
 
@@ -32,18 +36,29 @@ type LabelledLoads = readonly LabelledLoad[];
 const MAX_PARITY_STEPS = 3;
 
 export function loadsHeadline(run: Run): Headline {
-  const loads = labelledLoads(run);
+  const crossed = crossedSteps(labelledLoads(run));
+  const loads = withoutCrossedSteps(labelledLoads(run));
   const failures = failureOf(run);
   const claim = failures.length === 0 && run.shows !== undefined && mayShowClaim(run) ? [run.shows] : [];
   const losses = lossSentences(run, loads);
   const [first] = run.metrics ?? [];
   const results =
     first === undefined
-      ? [...explainOutages(loads), ...explainUnknownLosses(run, loads), ...explainQuorumSweeps(run, loads), ...explainRequests(run)]
+      ? [...explainOutages(loads), ...explainUnknownLosses(run, loads), ...explainQuorumSweeps(run, loads), ...explainRequests(run, loads)]
       : explainFirstMetric(first, run, loads, losses.length > 0);
-  const facts = [...failures, ...losses, ...claim, ...results];
+  const extremes = claim.length > 0 ? [] : [...explainCrossedLoads(first ?? 'mean', crossed), ...explainCrossedStaleSteps(run, first)];
+  const facts = [...failures, ...losses, ...claim, ...extremes, ...results];
   const headline = headlineFrom(facts.length > 0 ? facts : explainUneventfulRun(run));
   return failures.length === 0 ? headline : { ...headline, isBad: run.verdict !== 'interrupted' };
+}
+
+function explainCrossedLoads(name: string, steps: readonly LabelledLoads[]): string[] {
+  return steps.flatMap((loads) => {
+    const metric = findRowMetric(name === 'mean' && !loads.some(hasWrites) ? 'reads_mean' : name);
+    if (metric === undefined) return [];
+    const values = loads.map((load) => ({ where: whereAmong(loads, load), found: readMetric(metric, wholeMeasurement(load)) }));
+    return explainExtremes(metric, inStep(loads), values);
+  });
 }
 
 /** For a benchmark of one engine, the verdict says why it failed. */
@@ -52,7 +67,8 @@ function failureOf(run: Run): readonly string[] {
   return run.compares_engines ? explainSteps(run) : [];
 }
 
-export function explainLossesAndOutages(run: Run, loads: LabelledLoads): string[] {
+export function explainLossesAndOutages(run: Run): string[] {
+  const loads = withoutCrossedSteps(labelledLoads(run));
   return [...lossSentences(run, loads), ...explainOutages(loads), ...explainUnknownLosses(run, loads)];
 }
 

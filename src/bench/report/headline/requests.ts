@@ -15,8 +15,7 @@ export function valuesOfLoads(metric: RowMetric, loads: readonly LabelledLoad[])
 }
 
 /** Returns a sentence for each kind of request of which some failed, and one about the stale reads if any read can be stale. */
-export function explainRequests(run: Run): string[] {
-  const loads = labelledLoads(run);
+export function explainRequests(run: Run, loads: readonly LabelledLoad[] = labelledLoads(run)): string[] {
   const failures = ['failed', 'reads_failed'].map(rowMetric).flatMap((metric) => {
     const lines = Map.groupBy(valuesOfLoads(metric, loads), ({ place }) => place.line);
     const withFailures = [...lines.values()].filter((line) => line.some(({ found }) => found?.value));

@@ -34,6 +34,7 @@ import type { RunInput } from '../input.ts';
 import { isFault, labelledLoads } from '../loads/labels.ts';
 import { loadCharts } from '../loads/load-charts.ts';
 import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
+import { matrixSteps } from '../loads/matrix.ts';
 import { outageTable } from '../loads/outage-table.ts';
 import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
@@ -43,7 +44,7 @@ import { hasCurve, isSwept, PARAMETERS } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { hasSettingsTable } from '../tables/advice-tables.ts';
 import { parityLine } from '../tables/parity-notes.ts';
-import { briefParityTable, explainLag, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
+import { briefParityTable, explainLag, faultlessParityLine, mismatchTable, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { failoverTable, quorumLegend } from '../tables/quorum-tables.ts';
 import { distortionNotes } from '../tables/read-notes.ts';
 import { marksBlocks, notableResponses, responsesTable, stepsTable } from '../tables/run-tables.ts';
@@ -120,7 +121,7 @@ function scenarioBody(input: RunInput): ReportBody {
   );
   // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
   // replaces the headline with that finding, so the summary names them instead.
-  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result, loads)) : [];
+  const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result)) : [];
   const phases = titledBlocks(phasesTable(result), outageTable(loads.filter(({ timeline }) => timeline !== undefined)));
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
@@ -172,7 +173,11 @@ function layOut(
   const parity = [...(hasParity ? firstParityBlocks(result, isParityBrief) : []), ...titledBlocks(mismatchTable(result))];
   const allComparisons = titledBlocks(isParityBrief || !hasParity ? parityTable(result) : null, parityStepsTable(result));
   const sections: ReportSection[] = [
-    { title: 'Further metrics', level: 'detail', blocks: [...titledBlocks(named && table), ...chartBlocks(...others)] },
+    {
+      title: 'Further metrics',
+      level: 'detail',
+      blocks: [...titledBlocks(named && table && { ...table, matrices: undefined }), ...chartBlocks(...others)],
+    },
     { title: 'Reads', level: 'detail', blocks: readsBlocks(result) },
     { title: 'All comparisons of the replicas', level: 'detail', blocks: allComparisons },
     outOfOrderSection(result, { isExplained: explained !== undefined }),
@@ -210,8 +215,15 @@ function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], 
 
 function firstParityBlocks(result: Run, isBrief: boolean): Block[] {
   const blocks = parityBlocks(result, isBrief ? briefParityTable(result) : parityTable(result));
-  const line = isScenario(result) && result.metrics === undefined && isParityIncidental(result) ? parityLine(result) : null;
-  return blocks.map((block) => (line === null ? block : { ...block, line }));
+  const line = isScenario(result) && result.metrics === undefined ? parityInOneLine(result) : null;
+  // The first block is the parity of the loads.
+  return blocks.map((block, index) => (line === null || index > 0 ? block : { ...block, line }));
+}
+
+/** Returns null if the terminal needs the table. */
+function parityInOneLine(result: Run): string | null {
+  if (matrixSteps(labelledLoads(result)).length > 0) return parityLine(result) ?? faultlessParityLine(result);
+  return isParityIncidental(result) ? parityLine(result) : null;
 }
 
 /** Returns true for a scenario about faults, unless it asks for the parity: with a `parity` step, or a sweep of the quorum without actions. */

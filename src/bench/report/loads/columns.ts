@@ -7,7 +7,7 @@
  */
 import { marksOf } from '../../analysis/metrics/marks.ts';
 import { latencyNoiseMs } from '../../analysis/metrics/noise.ts';
-import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
+import { type RowMetric, readMetric } from '../../analysis/metrics/row-metric.ts';
 import { coveringMetric, isAmong, REQUEST_RATE, ROW_METRICS, rowMetric, UNENDED_OUTAGE } from '../../analysis/metrics/row-metrics.ts';
 import { termsIn } from '../../analysis/metrics/threshold.ts';
 import { hasOnlyFailures } from '../../analysis/rows/row-values.ts';
@@ -167,6 +167,16 @@ export function plannedColumns(lines: readonly Line[], groups: readonly ColumnGr
   // Beside the columns of failures, a phone has no room for the median and p99.
   const hasFailures = Object.values(plan.exposure).includes(true);
   return shown.map((column) => (hasFailures && column.priority !== undefined ? { ...column, isBrief: false } : column));
+}
+
+/** Returns the planned columns that become a matrix: the mean, and each kind of failure that occurred. */
+export function matrixColumns(lines: readonly Line[]): LoadColumn[] {
+  const planned = plannedColumns(lines, ['reads']).filter((column) => ROW_METRICS.some((each) => each === column.metric));
+  const hasOccurred = ({ metric, value }: LoadColumn): boolean => {
+    if (metric === GAP) return lines.some(value);
+    return metric?.isClientFailure === true && lines.some((line) => readMetric(metric, line)?.value);
+  };
+  return [...planned.filter(({ metric }) => metric === rowMetric('mean')), ...planned.filter(hasOccurred)];
 }
 
 /** Returns false if the title or a note gives the number of writes of this load, and the load has sent as many. */

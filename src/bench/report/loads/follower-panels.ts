@@ -7,7 +7,7 @@
 import { compareNodeIds } from '../../../lib/node-order.ts';
 import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
 import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
-import { type ChartSpec, COLOR, COLORS, onAxis, TEXT } from '../charts/chart.ts';
+import { type ChartSpec, COLOR, COLORS, onAxis, TEXT, textColor } from '../charts/chart.ts';
 import { thinOut } from '../charts/time.ts';
 import type { TimeScale } from '../charts/time-marks.ts';
 import { lagText, staleText } from '../format.ts';
@@ -47,7 +47,7 @@ export function lagPlot(
   const greatestFirst = peakLags(samples).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
   const names = greatestFirst.slice(0, MAX_NAMES).map((peak, rank) => ({
     text: `${peak.node}: ${lagText(peak) ?? 'unknown'}`,
-    color: colorOf(peak.node),
+    color: textColor(colorOf(peak.node)),
     dy: rank * LINE_HEIGHT,
   }));
   const layer = [
@@ -126,7 +126,7 @@ export function readLanes(reads: readonly RawRequest[], { width, endMs, colorOf,
     const stale = staleText(countStale(ofNode) ?? 0, countUnjudged(ofNode));
     const failed = ofNode.filter(({ ok }) => !ok).length;
     const failures = failed === 0 ? '' : `, ${failed} failed`;
-    return { lane, text: `${node}: ${stale} of ${ofNode.length - failed} stale${failures}`, color: colorOf(node) };
+    return { lane, text: `${node}: ${stale} of ${ofNode.length - failed} stale${failures}`, color: textColor(colorOf(node)) };
   });
   const labels = {
     data: { values: names },

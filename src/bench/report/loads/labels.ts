@@ -89,7 +89,7 @@ function sweptValueTexts(swept: Conditions): string[] {
 }
 
 /** Returns ` in "crash"` for the title of a table whose loads are all of this step, and otherwise nothing. */
-export function inStep(loads: readonly LabelledLoad[]): string {
+export function inStep(loads: readonly Pick<LabelledLoad, 'step'>[]): string {
   const steps = [...new Set(loads.map((load) => load.step))];
   return steps.length === 1 && steps[0] !== '' ? ` in "${steps[0]}"` : '';
 }

@@ -29,13 +29,14 @@ import { explainCaveats, explainFailures } from '../explain/load.ts';
 import { secondsText } from '../format.ts';
 import { hasCurve, sweptHeading } from '../sweep.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
-import { CAVEAT_MARK, type Table, type TitledTable, tableOf } from '../tables/table.ts';
-import { type ColumnGroup, type Line, type LoadColumn, namedColumns, plannedColumns, withJudgedColumns } from './columns.ts';
+import { CAVEAT_MARK, type Matrices, type Table, type TitledTable, tableOf, withNotesAtEnd } from '../tables/table.ts';
+import { type ColumnGroup, type Line, type LoadColumn, matrixColumns, namedColumns, plannedColumns, withJudgedColumns } from './columns.ts';
 import { hasWrites } from './exposure.ts';
 import {
   conditionIn,
   distinctSweeps,
   eventsText,
+  inStep,
   interruptionLines,
   type LabelledLoad,
   labelledConditions,
@@ -43,6 +44,7 @@ import {
   startNote,
 } from './labels.ts';
 import { doubtsAt, omitsTimeouts, phaseMeasurements, wholeMeasurement } from './load-measurements.ts';
+import { matrixOf, matrixSteps } from './matrix.ts';
 
 interface Contents {
   readonly values: readonly LoadColumn[];
@@ -70,19 +72,64 @@ export function loadTable(run: Run, groups: readonly ColumnGroup[] = [], legend:
   const isOfWrites = all.some(({ load }) => hasWrites(load));
   const lines = isOfWrites ? all : all.map(withLatencyOfReads);
   const subject = isOfWrites ? 'Latency in ms' : 'Latency of reads in ms';
-  const notes = [...legend, ...sweepNotes(sweepsOf(lines)), ...meanNotes(lines)];
-  return titledTable(run, subject, lines, { values: plannedColumns(lines, groups), notes });
+  const listOf = (listed: readonly Line[], place = '', first = legend): TitledTable => {
+    const notes = [...first, ...sweepNotes(sweepsOf(listed)), ...meanNotes(listed)];
+    return titledTable(run, subject + place, listed, { values: plannedColumns(listed, groups), notes });
+  };
+  return { ...listOf(lines), matrices: matricesOf(run, lines, { columnsOf: matrixColumns, listOf, legend, failures: true }) };
 }
 
 /** Returns the table with the columns of the field `metrics`; null if it names no metric of a load. Expected failures get no note. */
 export function namedTable(run: Run, legend: readonly string[]): TitledTable | null {
   const named = namedRowMetrics(run);
-  if (run.loads.length === 0 || named[0] === undefined) return null;
+  const subject = named[0]?.title;
+  if (run.loads.length === 0 || subject === undefined) return null;
   const { findings = [] } = run;
   const lines = linesOf(run);
-  const columns = namedColumns(lines, named, findings);
+  const columnsOf = (listed: readonly Line[]): LoadColumn[] => namedColumns(listed, named, findings);
   const failures = unacceptedFindings(findings).some(({ kind }) => kind === 'failed_writes');
-  return titledTable(run, named[0].title, lines, { values: columns, notes: [...legend, ...notesOn(columns, lines, failures)] });
+  const listOf = (listed: readonly Line[], place = '', first = legend): TitledTable => {
+    const values = columnsOf(listed);
+    return titledTable(run, subject + place, listed, { values, notes: [...first, ...notesOn(values, listed, failures)] });
+  };
+  return { ...listOf(lines), matrices: matricesOf(run, lines, { columnsOf, listOf, legend, failures }) };
+}
+
+interface MatrixLayout {
+  /** Each column of a step's lines becomes a matrix. */
+  readonly columnsOf: (lines: readonly Line[]) => readonly LoadColumn[];
+  /** Makes the list of some lines, with `place` in its title, and these first notes. */
+  readonly listOf: (lines: readonly Line[], place: string, legend: readonly string[]) => TitledTable;
+  readonly legend: readonly string[];
+  /** True if a note says why writes failed. */
+  readonly failures: boolean;
+}
+
+/** Returns undefined unless a step of a scenario sweeps two parameters. The first matrix of a step has its conditions. */
+function matricesOf(run: Run, lines: readonly Line[], { columnsOf, listOf, legend, failures }: MatrixLayout): Matrices | undefined {
+  const loads = lines.flatMap((line) => (line.phase ? [] : { ...line, step: line.load.step, swept: line.load.swept }));
+  const steps = isScenario(run) ? matrixSteps(loads) : [];
+  if (steps.length === 0) return undefined;
+  const tables = steps.flatMap((ofStep, stepIndex) => {
+    const columns = columnsOf(ofStep);
+    const place = inStep(ofStep.map(({ load }) => load));
+    const matrices = columns.map((column, index): TitledTable => {
+      const subject = matrixSubject(column, ofStep) + place;
+      const table = matrixOf(ofStep, { ...column, notes: column.notesOn?.(ofStep) ?? [] });
+      return { ...(index === 0 ? titledTable(run, subject, ofStep, { values: [], notes: [] }) : { title: subject }), table };
+    });
+    return withNotesAtEnd(matrices, [...(stepIndex === 0 ? legend : []), ...notesOn(columns, ofStep, failures)]);
+  });
+  const others = lines.filter(({ load }) => !steps.some(([first]) => first?.step === load.step));
+  return { tables, otherRows: others.length === 0 ? null : listOf(others, inStep(others.map(({ load }) => load)), []) };
+}
+
+/** The cells of a latency and of a rate have no unit, so the title has it. */
+function matrixSubject({ metric, heading }: LoadColumn, lines: readonly Line[]): string {
+  const isOfReads = metric === rowMetric('mean') && lines.some(({ writes, mean_ms: meanMs }) => writes === 0 && meanMs != null);
+  const { title = heading, isLatency, unit } = (isOfReads ? rowMetric('reads_mean') : metric) ?? {};
+  if (unit === 'per second') return `${title} in ${heading}`;
+  return isLatency ? `${title} in ms` : title;
 }
 
 /** Explains the marks that these columns have, and no others. With `failures`, it also says why writes failed. */

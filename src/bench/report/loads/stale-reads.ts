@@ -21,11 +21,12 @@ import type { Chart } from '../charts/chart.ts';
 import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-reads.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { slug } from '../format.ts';
-import { explainMetric, type Place, placeOf } from '../headline/by-row.ts';
+import { explainExtremes, explainMetric, type Place, placeOf } from '../headline/by-row.ts';
 import { shownColumn } from '../metric-text.ts';
 import { staleTable } from '../tables/run-tables.ts';
-import { type ColumnDefinition, type Table, tableOf } from '../tables/table.ts';
-import { chartNote, loadLabel, whereClause } from './labels.ts';
+import { type ColumnDefinition, type Matrices, type Table, tableOf, withNotesAtEnd } from '../tables/table.ts';
+import { chartNote, inStep, loadLabel, whereClause } from './labels.ts';
+import { crossedSteps, matrixOf, matrixSteps, whereAmong, withoutCrossedSteps } from './matrix.ts';
 
 interface StaleRow {
   readonly measured: StaleReads;
@@ -62,12 +63,33 @@ function readPoint({ value }: StaleMetric, { measured }: StaleRow, point: StaleP
   return found === null ? null : { value: found };
 }
 
-/** Returns the sentence about one metric; nothing if the steps do not have it. */
+/** Returns a sentence for each step that sweeps both quorums; nothing if the steps do not have this metric. */
+export function explainCrossedStaleSteps(result: RunResult, name = 'share'): string[] {
+  return staleMetrics([name]).flatMap((metric) =>
+    crossedSteps(inOrderOfSweep(staleRows(result))).map((rows) => {
+      const hasOneTime = timesOf(rows).length === 1;
+      const values = rows.flatMap((row) =>
+        row.measured.points.map((point) => ({
+          where: whereAmong(rows, row) + (hasOneTime ? '' : ` after ${point.after_ms} ms`),
+          found: readPoint(metric, row, point),
+        })),
+      );
+      return explainExtremes(metric, inStep(rows), values);
+    }),
+  );
+}
+
+/** A step sweeps its quorum first, and then its read quorum. Charts have the quorum last, because it is their axis. */
+function inOrderOfSweep(rows: readonly StaleRow[]): StaleRow[] {
+  return rows.map((row) => ({ ...row, swept: { quorum: row.swept.quorum, ...row.swept } }));
+}
+
+/** Returns the sentence about one metric in the other steps; nothing if they do not have it. */
 export function explainStaleSteps(result: RunResult, name = 'share'): string[] {
-  const rows = staleRows(result);
+  const rows = withoutCrossedSteps(staleRows(result));
   const hasOneTime = timesOf(rows).length === 1;
   const byTime = (row: StaleRow, { after_ms: afterMs }: StalePoint): Place => ({
-    line: whereClause(rows.length > 1 ? row : { step: '', swept: {} }),
+    line: whereClause(result.stale_reads.length > 1 ? row : { step: '', swept: {} }),
     value: `${afterMs}`,
     name: (times) => ` after ${list(times)} ms`,
   });
@@ -84,7 +106,7 @@ function timesOf(rows: readonly StaleRow[]): number[] {
 }
 
 export function staleFailures(result: RunResult): string[] {
-  return staleRows(result).flatMap((row) => {
+  return withoutCrossedSteps(staleRows(result)).flatMap((row) => {
     const { step, writes = 0, failed = 0, points } = row.measured;
     const failedReads = points.reduce((sum, point) => sum + (point.reads_failed ?? 0), 0);
     const reads = points.reduce((sum, point) => sum + point.reads, failedReads);
@@ -115,9 +137,29 @@ export function staleBlocks(result: RunResult): Block[] {
   // With `isWhole`, a narrow terminal splits the table instead of leaving out columns.
   const blocks = titledBlocks({
     title,
+    matrices: staleMatrices(rows, named, title),
     table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(rows)}.`, ...(isShownInFull(result) ? staleFailures(result) : [])] },
   });
   return [...chartBlocks(...charts), ...blocks.map((block) => ({ ...block, isWhole: !isShownInFull(result) }))];
+}
+
+/** Returns undefined unless a step sweeps both quorums, and reads at one time. Several times are a third parameter. */
+function staleMatrices(rows: readonly StaleRow[], named: readonly StaleMetric[], title: string): Matrices | undefined {
+  const steps = matrixSteps(inOrderOfSweep(rows)).filter((ofStep) => timesOf(ofStep).length === 1);
+  if (steps.length === 0) return undefined;
+  const tables = steps.flatMap((ofStep) => {
+    const shown = named.length > 0 ? named : [STALE_SHARE];
+    const matrices = [...shown, ...failureMetrics(ofStep, shown)].map((metric, index) => {
+      const subject = `${metric.title} ${timesOf(ofStep)[0]} ms after the acknowledgement${inStep(ofStep)}`;
+      const column = shownColumn(metric, (row: StaleRow) => readPoint(metric, row, row.measured.points[0]));
+      return { title: index === 0 ? `${subject}: ${clusterNote(ofStep)}` : metric.title + inStep(ofStep), table: matrixOf(ofStep, column) };
+    });
+    return withNotesAtEnd(matrices, []);
+  });
+  const others = rows.filter(({ step }) => !steps.some(([first]) => first?.step === step));
+  if (others.length === 0) return { tables, otherRows: null };
+  const table = comparisonTable(others, named);
+  return { tables, otherRows: { title, table: { ...table, notes: [...table.notes, `Cluster: ${clusterNote(others)}.`] } } };
 }
 
 /** Has a line for each time of reading. */

@@ -11,7 +11,7 @@ import { hasEffect, leavesDown } from '../../../cluster/model/action.ts';
 import type { ParityRow } from '../../../cluster/model/parity-schema.ts';
 import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import { compareNodeIds } from '../../../lib/node-order.ts';
-import { list } from '../../../lib/text.ts';
+import { count, list } from '../../../lib/text.ts';
 import { type Load, type Run, withLoads } from '../../analysis/loads.ts';
 import { followersOf, followersWith, isCompared } from '../../analysis/rows/row-values.ts';
 import type { ParityColumn, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -64,6 +64,18 @@ export function briefParityTable(run: Run): TitledTable | null {
   const shown = run.loads.filter((load) => chosen.includes(load) || stayedDifferent(load));
   const remarks = compared.every((load) => shown.includes(load)) ? [] : [WORST_ROWS_NOTE];
   return tableOfLoads(run, shown, { isByFollower: !hasManyFollowers(run), remarks });
+}
+
+/** Returns the parity of all loads in one line; null if a follower without a fault did not catch up, or if there are no followers. */
+export function faultlessParityLine(run: Run): string | null {
+  const compared = run.loads.filter((load) => whyNotCompared(load) === undefined && load.settled.length > 0 && !load.isInterrupted);
+  const hasFault = (load: Load, { node, status }: ParityRow): boolean =>
+    status === 'lag' ? isOnlyCutOff(load) : status === 'unreachable' && absenceWord(node, load.name, run) !== 'unreachable';
+  if (run.loads.every(({ lastRow }) => followersOf(lastRow) === 0)) return null;
+  if (!compared.every((load) => load.settled.every((row) => hasCaughtUp(row) || hasFault(load, row)))) return null;
+  if (compared.length === 0) return 'Parity: Not compared, because kvctl did not wait for the followers.';
+  const loads = compared.length === run.loads.length ? 'each load' : `the ${count(compared.length, 'load')} that kvctl compared`;
+  return `Parity: the followers without a fault matched the leader after ${loads}.`;
 }
 
 /** Returns, of each sweep, the load with the fewest followers in sync at its last acknowledgement. */

@@ -17,6 +17,8 @@ export interface Table {
   readonly answer?: string | undefined;
   /** Index of the row that a page highlights. */
   readonly chosenRow?: number;
+  /** For a matrix, the parameter whose values are the headings of all columns but the first. */
+  readonly columnsTitle?: string;
 }
 
 export interface TitledTable {
@@ -25,6 +27,15 @@ export interface TitledTable {
   /** Lines below the title, with the conditions and the faults of single steps. */
   readonly subtitle?: readonly string[];
   readonly table: Table;
+  readonly matrices?: Matrices | undefined;
+}
+
+/** A list of rows that has sweeps of two parameters, in the form of matrices (loads/matrix.ts). */
+export interface Matrices {
+  /** Their notes are left out where the list follows them, because it has the same. */
+  readonly tables: readonly TitledTable[];
+  /** The rows of the list that are in no matrix. */
+  readonly otherRows: TitledTable | null;
 }
 
 export interface TableColumn {
@@ -86,12 +97,18 @@ export function tableOf<Row>(definitions: readonly ColumnDefinition<Row>[], rows
   return { columns, rows: formatCells(definitions, rows), notes: [...notes, ...new Set(notesOf(columns))] };
 }
 
+/** Moves the notes of all tables below the last one, after `notes`. */
+export function withNotesAtEnd(tables: readonly TitledTable[], notes: readonly string[]): TitledTable[] {
+  const all = [...new Set([...notes, ...tables.flatMap(({ table }) => table.notes)])];
+  return tables.map((each, index) => ({ ...each, table: { ...each.table, notes: index === tables.length - 1 ? all : [] } }));
+}
+
 function notesOf(columns: readonly TableColumn[]): string[] {
   return columns.flatMap(({ notes = [] }) => notes);
 }
 
 /** Returns the heading with its unit, like `mean ms` or `writes/s`. */
-export function headingOf({ heading, unit }: TableColumn): string {
+export function headingOf({ heading, unit }: Pick<TableColumn, 'heading' | 'unit'>): string {
   return `${heading}${unit === '' || unit.startsWith('/') ? '' : ' '}${unit}`;
 }
 
@@ -186,7 +203,7 @@ function unwrapped(table: Table): Table {
   return { ...table, columns: table.columns.map(({ wrapAt: _, ...column }) => column) };
 }
 
-function columnWidths({ columns, rows }: Table, gap: number): number[] {
+export function columnWidths({ columns, rows }: Table, gap: number): number[] {
   return columns.map((column, i) => {
     const texts = [...headingLines(column), ...rows.map((row) => row[i] as string)];
     return Math.max(...texts.map(({ length }) => length)) + gap;

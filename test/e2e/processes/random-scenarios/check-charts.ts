@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { staleAmong, staleMark } from './check-followers.ts';
 import { labelOf, unsharedParts } from './check-labels.ts';
-import { hasPhases, isFigure, isPeak, phasesOf } from './check-tables.ts';
+import { hasPhases, isFigure, isPeak, phasesOf, withoutDoubts } from './check-tables.ts';
 import { failuresIn, meanOf, provenLosses, type RawLoad, type RawRun, type Write } from './raw-run.ts';
 
 interface Spec {
@@ -110,8 +110,10 @@ function sweptLoads({ loads }: RawRun): RawLoad[] {
 }
 
 export function isTrue(title: string, drawn: Drawn): boolean {
+  // A title may name the step of its loads.
+  const namedStep = / in "stale-reads"$/.test(title) ? ' in "stale-reads"' : ` in "${drawn.loads[0]?.step}"`;
   return CLAIMS.some(([pattern, check]) => {
-    const found = new RegExp(`^(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', ''));
+    const found = new RegExp(`^(?:${pattern})$`, 'i').exec(title.replaceAll(' (?)', '').replace(namedStep, ''));
     return found !== null && check(found.slice(1), drawn);
   });
 }
@@ -120,7 +122,10 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
   return text
-    .replace(/(?: ·)? (?:[?×△]|delays:|bars:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/, '')
+    .replace(
+      /(?: ·)? (?:[?*×△]|Mean latency of a write:|delays:|bars:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/,
+      '',
+    )
     .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
@@ -135,7 +140,7 @@ function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): s
     const [, ...phases] = phasesOf(load);
     const isOnTime =
       events.length === phases.length && phases.every(({ fromMs }, i) => Math.abs(1000 * (events[i]?.s ?? 0) - fromMs) < 0.01);
-    return isOnTime && isHeading(heading) ? [] : [`${JSON.stringify([headings, events])} is not true of ${load.name}`];
+    return isOnTime && isHeading(withoutDoubts(heading)) ? [] : [`${JSON.stringify([headings, events])} is not true of ${load.name}`];
   });
 }
 

@@ -31,6 +31,7 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^A load ended before an action was done/, (_, { run }) => run.loads.some(endedBeforeAction)],
   [/^\? The overhead of a write is more than a sixth of this mean/, (_, { run }) => run.loads.some(hasPhaseOfOverhead)],
   [/^\? This mean leaves out writes that waited longer than it, and then failed\.$/, (_, { run }) => run.loads.some(omitsLongFailures)],
+  [/^\? (\w+\/s) is too low/, ([rate = ''], { run, table }) => table.includes(rate) && run.loads.some(({ concurrency }) => concurrency)],
   [/^\? .*?: (.*)\.$/, ([reason = ''], { run }) => isTrueCaveat(reason, run)],
   [/^A lag of ≥0 ms means that no poll saw a lag/, (_, { table }) => table.includes('≥0 ms')],
   [/^((?:Writes|\d+ writes?) failed with .*)\.$/, ([causes = ''], { run }) => areTrueFailures(causes, run)],
@@ -40,7 +41,6 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   ],
   [/^A load was too short for its lag/, (_, { run }) => run.loads.some(isShortForLag)],
   [/^Each client reads right after its own write/, (_, { run }) => run.loads.some((load) => readsOwnWrites(load, run))],
-  [/^writes\/s is too low/, (_, { run, table }) => table.includes('writes/s') && run.loads.some(({ concurrency }) => concurrency)],
   [/^Load "(.*)" ran at quorum (\d), which step/, ([name, quorum], { run }) => loadNamed(run, name)?.quorum === Number(quorum)],
   [
     /^Each read was due (\d+) ms after the acknowledgement\.$/,
@@ -52,6 +52,11 @@ const CHECKS: readonly (readonly [RegExp, Check])[] = [
   [/^A follower may have caught up before it was read\.$/, (_, { run }) => run.loads.some(hasPhases)],
   [/^Of each sweep, the row with the fewest in sync is shown/, (_, { run, table }) => table.split('\n').length <= run.loads.length + 2],
   [/^Not compared, because the leader did not respond: (.*)\.$/, ([names = ''], { run }) => names.split(/, | and /).every(lostLeader(run))],
+  [
+    /^Parity: Not compared, because the leader did not respond\.$/,
+    (_, { run }) => run.loads.map(({ name }) => name).every(lostLeader(run)),
+  ],
+  [/^Parity: the followers without a fault matched/, (_, { stored }) => !statusesAt(stored, 'settled').includes('mismatch')],
   [/^(?:Quorum \d|".*") left (\d) in sync, because the fastest followers differ/, ([n], { stored }) => leftInSync(stored, Number(n))],
   [/^(?:In the end|After (?:the load|each load|each wait)|Parity:) (.*?) matched\b/, ([who = ''], { stored }) => haveMatched(who, stored)],
   [/^Afterwards, at step "(.*)", all followers matched the leader\.$/, ([step], { stored }) => isInSyncAt(stored, step)],
@@ -78,7 +83,7 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
 function notesIn(block: string): { readonly note: string; readonly table: string }[] {
   const lines = block.trimEnd().split('\n');
   if (lines.length === 1 && block.startsWith('Parity: ')) return [{ note: block, table: '' }];
-  if (!/^(?:Latency in ms|Parity|Stale reads: reads)\b/.test(block)) return [];
+  if (!/^(?:Latency in ms|Mean latency|Failed|Lost writes|Longest time|Stale reads in|Parity|Stale reads: reads)\b/.test(block)) return [];
   const end = lines.findLastIndex((line) => line.includes('  ')) + 1;
   const start = lines.findIndex((line) => line.includes('  '));
   return [...lines.slice(1, start), ...lines.slice(end)].map((note) => ({ note, table: lines.slice(start, end).join('\n') }));

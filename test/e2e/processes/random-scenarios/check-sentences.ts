@@ -3,6 +3,7 @@
 import { isTrue } from './check-charts.ts';
 import { staleAmong } from './check-followers.ts';
 import { labelOf } from './check-labels.ts';
+import { checkExtremes, isInMatrix, OF_EXTREMES } from './check-matrices.ts';
 import { checkOutages, outagesIn } from './check-outages.ts';
 import { checkRowValues, clausesIn, namesRow } from './check-row-values.ts';
 import { hasPhases, isFigure, loadOf, type PrintedTable } from './check-tables.ts';
@@ -28,23 +29,30 @@ const OF_OUTAGES = /did not resume|outage/i;
 /** A sentence without a check is wrong, too. Lost writes and outages come from `tables`, which have their own check. */
 export function checkSentences(run: RawRun, conclusion: string, tables: readonly PrintedTable[]): string[] {
   const losses = lossesIn(run, tables);
-  const outages = outagesIn(run, tables);
+  const outages = outagesIn(run, tables).filter(({ load }) => !isInMatrix(load, run));
   const sentences = conclusion.split(/(?<=\.) (?=[A-Z\d])/).filter((sentence) => !LIMITS_OF_TREND.test(sentence));
   const about = (topic: RegExp): string[] => sentences.filter((sentence) => topic.test(sentence));
-  const others = sentences.filter((sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES].some((topic) => topic.test(sentence)));
+  const others = sentences.filter(
+    (sentence) => ![OF_LOSSES, OF_UNKNOWN_LOSSES, OF_OUTAGES, OF_EXTREMES].some((topic) => topic.test(sentence)),
+  );
   const hasLoss = losses.some(({ value }) => value > 0);
   return [
     ...checkLosses(run, about(OF_LOSSES).join(' '), losses),
     ...checkUnknownLosses(run, [...about(OF_LOSSES), ...about(OF_UNKNOWN_LOSSES)].join(' '), losses),
     ...(hasLoss && !OF_LOSSES.test(sentences[0] ?? '') ? [`"${conclusion}" does not begin with the lost writes`] : []),
     ...checkOutages(about(OF_OUTAGES), outages, run),
+    ...checkExtremes(run, about(OF_EXTREMES)),
     ...checkFacts(run, others, sentences.length),
   ];
 }
 
+function listedLoads(run: RawRun): RawLoad[] {
+  return run.loads.filter((load) => !isInMatrix(load, run));
+}
+
 /** `sentences` are those about the sweeps of the quorum, and then those about the requests. `all` counts the sentences of the whole headline. */
 function checkFacts(run: RawRun, sentences: readonly string[], all: number): string[] {
-  const steady = run.loads.filter(({ name, during }) => / quorum=\d$/.test(name) && during.length === 0);
+  const steady = listedLoads(run).filter(({ name, during }) => / quorum=\d$/.test(name) && during.length === 0);
   const sweeps = [...Map.groupBy(steady, ({ sweep }) => sweep).values()].filter((loads) => loads.length > 1 && !loads.some(hasPhases));
   const wrong = sweeps.filter((loads, index) => {
     const [, trend = ''] =
@@ -67,13 +75,15 @@ function checkRequests(run: RawRun, sentences: readonly string[]): string[] {
   const ofFailures = (['writes', 'reads'] as const).flatMap((kind) => {
     const failedIn = (load: RawLoad): number => failuresIn(load[kind]);
     const textOf = (load: RawLoad): string => (failedIn(load) === 0 ? 'none' : `${failedIn(load)} of ${load[kind].length}`);
-    return next(`Failed ${kind}`, run.loads.filter(failedIn), (text, load) => text === textOf(load));
+    return next(`Failed ${kind}`, listedLoads(run).filter(failedIn), (text, load) => text === textOf(load));
   });
   const isShare = (text: string, stale: number, reads: number): boolean =>
     text === 'none' ? stale === 0 : isFigure(text.replace(/≥| %/g, ''), (100 * stale) / reads);
   const staleIn = (load: RawLoad): number => staleAmong(load.reads, load, run) || 0;
   const successesIn = ({ reads }: RawLoad): number => reads.length - failuresIn(reads);
-  const judged = run.loads.filter((load) => successesIn(load) > 0 && (staleIn(load) > 0 || (load.readFrom ?? 'leader') !== 'leader'));
+  const judged = listedLoads(run).filter(
+    (load) => successesIn(load) > 0 && (staleIn(load) > 0 || (load.readFrom ?? 'leader') !== 'leader'),
+  );
   const ofLoads = next('Stale reads', judged, (text, load) => isShare(text, staleIn(load), successesIn(load)));
   const { clauses } = clausesIn(run.staleQuorums.length === 0 ? '' : (rest.shift() ?? '').replace('Stale reads', ''));
   const wrongQuorums = run.staleQuorums.filter((quorum) => {
@@ -92,7 +102,7 @@ function checkRequests(run: RawRun, sentences: readonly string[]): string[] {
 
 /** A load whose cell is `≥0` must be named, because it would otherwise seem to have lost nothing. */
 function checkUnknownLosses(run: RawRun, sentence: string, counted: readonly Reading[]): string[] {
-  const unknown = counted.filter(({ value, words }) => value === 0 && words !== '#');
+  const unknown = counted.filter(({ value, words, load }) => value === 0 && words !== '#' && !isInMatrix(load, run));
   const isNamed = ({ where, load, step }: Reading): boolean =>
     sentence.includes(where.trim()) || clausesIn(sentence).clauses.some(({ place }) => namesRow(place, load.name, step));
   const unnamed = unknown.filter((reading) => sentence === '' || (run.loads.length > 1 && !isNamed(reading)));
@@ -108,11 +118,15 @@ function checkLosses(run: RawRun, text: string, counted: readonly Reading[]): st
     const isTrueTotal = Number(lost) === counted[0]?.value && Number(total) === acknowledgedIn(run.loads[0] as RawLoad);
     return isTrueTotal ? [] : [`"${text}" has wrong counts`];
   }
+  if (counted.every(({ value, load }) => value === 0 || isInMatrix(load, run))) {
+    const [, lost] = LOSS.exec(text) ?? [];
+    return Number(lost) >= counted.reduce((sum, { value }) => sum + value, 0) ? [] : [`"${text}" has a wrong total`];
+  }
   // The sentence names each row of a step that lost writes or changed its leader.
   const mayLose = ({ value, load }: Reading): boolean =>
     value > 0 || load.events.some(({ kind }) => kind === 'promote' || kind === 'takeover');
   const steps = new Set(counted.filter(mayLose).map(({ step }) => step));
-  const owed = counted.filter(({ step }) => steps.has(step)).map(({ load }) => load);
+  const owed = counted.filter(({ step, load }) => steps.has(step) && !isInMatrix(load, run)).map(({ load }) => load);
   return checkRowValues(text, run, owed, (said, load) => {
     const { value = 0, words = '#' } = counted.find((each) => each.load === load) ?? {};
     const zero = words === '#' ? 'none' : 'an unknown number';

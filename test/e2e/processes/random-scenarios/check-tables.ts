@@ -32,10 +32,16 @@ export interface PrintedTable {
   readonly rows: readonly Row[];
 }
 
+/** Removes the marks of unreliable values, whose causes are not in the raw data. test/bench/report/marks.test.ts checks them. */
+export function withoutDoubts(text: string): string {
+  return text.replace(/ \(\?\)|(?<=[\w*%])\?/g, '');
+}
+
 /** Returns the first table below each heading of summary.md. */
 export function tablesOf(markdown: string): PrintedTable[] {
   return markdown.split(/^###? /m).flatMap((section) => {
-    const cellsOf = (line: string): string[] => line.slice(2, -2).replaceAll('\\', '').replace('&emsp;', INDENT).split(' | ');
+    const cellsOf = (line: string): string[] =>
+      withoutDoubts(line.slice(2, -2).replaceAll('\\', '')).replace('&emsp;', INDENT).split(' | ');
     const [headings = [], , ...rows] = (/(?:^\|.*\n)+/m.exec(section)?.[0] ?? '').trim().split('\n').map(cellsOf);
     const title = section.slice(0, section.indexOf('\n'));
     return rows.length === 0
@@ -197,7 +203,9 @@ function countedCells({ writes, reads, lag }: Pick<RawPhase, 'writes' | 'reads' 
     'max lag': (cell) => isPeak(cell, lag),
     'lag of': (cell) => cell === '-' || peakOf(lag.filter(({ node }) => node === cell)) === peakOf(lag),
     'write outage': (cell) =>
-      ['-', 'continues'].includes(cell) || cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
+      ['-', 'continues'].includes(cell) ||
+      (cell === 'to the end' && failuresIn(load.writes) === load.writes.length) ||
+      cell.split(', ').every((length) => silencesOf(load).some((each) => isLength(length, each))),
   };
 }
 

@@ -1,5 +1,6 @@
 /** Checks that the terminal hides no harm and no doubt, although it leaves out details. It shares no code with kvctl. */
-import { isLength, mustReport, type PrintedTable } from './check-tables.ts';
+import { isInMatrix } from './check-matrices.ts';
+import { isLength, mustReport, type PrintedTable, withoutDoubts } from './check-tables.ts';
 import { failuresIn, provenLosses, type RawRun } from './raw-run.ts';
 
 interface Stored {
@@ -12,15 +13,29 @@ const NEVER_HIDDEN = ['failed', 'lost', 'write outage', 'failed reads', 'stale r
 
 /** `table` is the first table of the Markdown, whose cells check-tables.ts has checked. */
 export function checkTerminal(stdout: string, run: RawRun, table: PrintedTable, stored: Stored): string[] {
-  const hidden = [...hiddenRows(stdout, table), ...hiddenHarms(run, table), ...hiddenFindings(stdout, stored)];
+  // check-matrices.ts has the rows of a matrix.
+  const inMatrices = run.loads.filter((load) => isInMatrix(load, run));
+  const rows = table.rows.filter((row) => !inMatrices.some(({ step }) => (row['load'] ?? step) === step));
+  const hidden = [
+    ...hiddenRows(withoutDoubts(stdout), rows, inMatrices.length > 0),
+    ...hiddenHarms(run, table),
+    ...hiddenFindings(stdout, stored),
+  ];
   return hidden.map((what) => `the terminal lacks ${what}`);
 }
 
-function hiddenRows(stdout: string, { title, rows }: PrintedTable): string[] {
-  const lines = stdout.split(`${title}\n`)[1]?.split('\n\n')[0]?.split('\n') ?? [];
+function hiddenRows(stdout: string, rows: PrintedTable['rows'], followsMatrices: boolean): string[] {
+  const lines =
+    stdout
+      .split(/^Latency in ms.*\n/m)[1]
+      ?.split('\n\n')[0]
+      ?.split('\n') ?? [];
   const cellsByLine = lines.map((line) => line.trim().split(/ {2,}/));
   const hidden = rows.filter((row) => {
-    const required = NEVER_HIDDEN.flatMap((heading) => row[heading] || []);
+    const required = NEVER_HIDDEN.flatMap((heading) => row[heading] || []).filter(
+      // After matrices, the list lacks the columns that only their rows need.
+      (cell) => !followsMatrices || !/^(?:0|0 %|-)$/.test(cell),
+    );
     const isRow = (cells: string[]): boolean =>
       cells.every((cell) => Object.values(row).some((value) => value.replace(/^> /, '') === cell));
     return !cellsByLine.some((cells) => isRow(cells) && required.every((cell) => cells.includes(cell)));
@@ -45,7 +60,8 @@ function hiddenFindings(stdout: string, { expectations, findings, parity }: Stor
   const unchecked = findings.filter(({ kind }) => kind === 'unchecked').map(({ text }) => text);
   const required = [...missed, ...unchecked];
   const finalStates = parity.filter(({ moment }) => moment === 'settled').flatMap(({ rows }) => rows.map(({ status }) => status));
-  if (finalStates.includes('lag')) required.push(stdout.includes(' cut off\n') ? ' cut off\n' : 'never (waited');
+  if (finalStates.includes('lag') && !stdout.includes('the followers without a fault matched'))
+    required.push(stdout.includes(' cut off\n') ? ' cut off\n' : 'never (waited');
   if (finalStates.includes('mismatch')) required.push('Mismatch: ');
   if (findings.some(({ kind }) => kind === 'unreliable_mean')) required.push('\n? ');
   return required.filter((text) => !stdout.includes(text)).map((text) => JSON.stringify(text));

@@ -11,10 +11,11 @@ import { selectedSeeds } from '../../../support/seeds.ts';
 import { homeOfTest } from '../../home-per-test.ts';
 import { checkCharts } from './check-charts.ts';
 import { checkFollowers } from './check-followers.ts';
+import { checkMatrices } from './check-matrices.ts';
 import { checkNotes } from './check-notes.ts';
 import { checkExperiment, checkRequestsCsv, checkSummaryCsv } from './check-run.ts';
 import { checkSentences } from './check-sentences.ts';
-import { checkTables, firstTableOf, tablesOf } from './check-tables.ts';
+import { checkTables, firstTableOf, tablesOf, withoutDoubts } from './check-tables.ts';
 import { checkTerminal } from './check-terminal.ts';
 import { checkVerdict } from './check-verdict.ts';
 import { drawScenario } from './draw.ts';
@@ -42,9 +43,10 @@ test.for(SEEDS)('random scenario %d runs as written, and its report agrees with 
     ...checkSummaryCsv(run, read('summary.csv')),
     ...checkRequestsCsv(run, read('requests.csv')),
     // A missed threshold is the headline.
-    ...(exitCode === 99 ? [] : checkSentences(run, conclusion, tables)),
+    ...(exitCode === 99 ? [] : checkSentences(run, withoutDoubts(conclusion), tables)),
     ...checkCharts(run, folder, markdown),
     ...checkTables(run, tables),
+    ...checkMatrices(run, tables, stdout),
     ...checkTerminal(stdout, run, firstTableOf(tables), JSON.parse(read('summary.json'))),
     ...checkNotes(stdout, run, JSON.parse(read('summary.json'))),
     ...checkVerdict(run, JSON.parse(read('summary.json')), exitCode, [stdout, markdown, read('report.html')]),

@@ -238,7 +238,7 @@ concat:
           align: left
           baseline: middle
           dx: 12
-          color: "#009E73"
+          color: "#008560"
           fontWeight: normal
       - data:
           values:
@@ -250,7 +250,7 @@ concat:
           align: left
           baseline: middle
           dx: 12
-          color: "#D55E00"
+          color: "#C15500"
           fontWeight: normal
       - data:
           values:
@@ -560,13 +560,13 @@ concat:
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
             - x: 3
               from: 0
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
         mark:
           type: bar
           stroke: white
@@ -599,13 +599,13 @@ concat:
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
             - x: 3
               from: 2.5
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
         mark:
           type: text
           baseline: middle
@@ -627,6 +627,6 @@ concat:
             field: text
             type: nominal
           color:
-            field: textColor
+            field: labelColor
             type: nominal
             scale: null

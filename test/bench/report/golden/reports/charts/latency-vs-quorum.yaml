@@ -225,7 +225,7 @@ layer:
       align: left
       baseline: middle
       dx: 12
-      color: "#009E73"
+      color: "#008560"
       fontWeight: normal
   - data:
       values:
@@ -237,7 +237,7 @@ layer:
       align: left
       baseline: middle
       dx: 12
-      color: "#D55E00"
+      color: "#C15500"
       fontWeight: normal
   - data:
       values:

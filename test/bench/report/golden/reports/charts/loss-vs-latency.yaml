@@ -206,7 +206,7 @@ layer:
       baseline: bottom
       dx: 2
       dy: -5
-      color: "#009E73"
+      color: "#008560"
     encoding:
       text:
         field: text
@@ -233,7 +233,7 @@ layer:
       align: left
       baseline: middle
       dx: 8
-      color: "#009E73"
+      color: "#008560"
       fontWeight: normal
   - data:
       values:
@@ -245,5 +245,5 @@ layer:
       align: left
       baseline: middle
       dx: 8
-      color: "#D55E00"
+      color: "#C15500"
       fontWeight: normal

@@ -70,12 +70,12 @@ layer:
         - x: 1
           y: 0
           text: "-"
-          color: "#E69F00"
+          color: "#9B6900"
           dx: 35
         - x: 3
           y: 0
           text: "-"
-          color: "#E69F00"
+          color: "#9B6900"
           dx: 35
     mark:
       type: text
@@ -98,7 +98,7 @@ layer:
           color: "#0072B2"
           dy: 0
         - text: ■ crash
-          color: "#E69F00"
+          color: "#9B6900"
           dy: 17
     mark:
       type: text

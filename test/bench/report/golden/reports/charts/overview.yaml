@@ -240,7 +240,7 @@ concat:
           align: left
           baseline: middle
           dx: 12
-          color: "#009E73"
+          color: "#008560"
           fontWeight: normal
       - data:
           values:
@@ -252,7 +252,7 @@ concat:
           align: left
           baseline: middle
           dx: 12
-          color: "#D55E00"
+          color: "#C15500"
           fontWeight: normal
       - data:
           values:
@@ -562,13 +562,13 @@ concat:
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
             - x: 3
               from: 0
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
         mark:
           type: bar
           stroke: white
@@ -601,13 +601,13 @@ concat:
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
             - x: 3
               from: 2.5
               to: 5
               text: 5 behind
               color: "#F5CF86"
-              textColor: "#222222"
+              labelColor: "#222222"
         mark:
           type: text
           baseline: middle
@@ -629,6 +629,6 @@ concat:
             field: text
             type: nominal
           color:
-            field: textColor
+            field: labelColor
             type: nominal
             scale: null

@@ -110,5 +110,5 @@ layer:
       align: left
       baseline: middle
       dx: 12
-      color: "#D55E00"
+      color: "#C15500"
       fontWeight: normal

@@ -32,7 +32,7 @@ encoding:
     scale:
       domain:
         - 0
-        - 1
+        - 0.8
       nice: false
     axis:
       title: reads that missed the write
@@ -40,114 +40,92 @@ encoding:
       tickCount: 5
 layer:
   - data:
-      values: []
+      values:
+        - x: 1
+          y: 0.791667
     mark:
-      type: rule
+      type: line
       color: "#0072B2"
-      strokeWidth: 10
-      opacity: 0.28
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 3
+          y: 0.383333
+    mark:
+      type: line
+      color: "#E69F00"
+      strokeWidth: 2.5
+  - data:
+      values:
+        - x: 1
+          y: 0.791667
+          label: at-1
+        - x: 3
+          y: 0.383333
+          label: at-3
+    mark:
+      type: point
+      filled: true
+      opacity: 1
+      size: 80
     encoding:
-      y2:
-        field: high
-  - data:
-      values:
-        - x: 1
-          y: 0.791667
-    mark:
-      type: line
-      color: "#0072B2"
-      strokeWidth: 2.5
+      color:
+        field: label
+        type: nominal
+        scale:
+          domain:
+            - at-1
+            - at-3
+          range:
+            - "#0072B2"
+            - "#E69F00"
+        legend:
+          title: null
+          orient: top
+          columns: 3
+          labelFontSize: 11.5
+          labelColor: "#222222"
+          labelLimit: 0
+          offset: 26
+      shape:
+        field: label
+        type: nominal
+        scale:
+          domain:
+            - at-1
+            - at-3
+          range:
+            - circle
+            - diamond
+            - triangle-down
+            - cross
+            - triangle-right
+            - triangle-left
+        legend:
+          title: null
+          orient: top
+          columns: 3
+          labelFontSize: 11.5
+          labelColor: "#222222"
+          labelLimit: 0
+          offset: 26
   - data:
       values:
         - x: 1
           y: 0.791667
     mark:
       type: point
-      filled: true
       opacity: 1
       color: "#0072B2"
-      size: 64
-  - data:
-      values:
-        - x: 3
-          y: 0.383333
-    mark:
-      type: line
-      color: "#E69F00"
-      strokeWidth: 2.5
-  - data:
-      values:
-        - x: 3
-          y: 0.383333
-    mark:
-      type: point
-      filled: true
-      opacity: 1
-      color: "#E69F00"
-      size: 64
-  - data:
-      values:
-        - x: 1
-          y: 0.791667
-        - x: 3
-          y: 0.383333
-    mark:
-      type: point
-      opacity: 1
-      color: "#D55E00"
       size: 150
       strokeWidth: 1.5
   - data:
       values:
-        - x: 1
-          y: 0.831667
-    mark:
-      type: text
-      text: at-1
-      align: left
-      baseline: middle
-      dx: 8
-      color: white
-      fontWeight: bold
-      stroke: white
-      strokeWidth: 5
-      strokeJoin: round
-  - data:
-      values:
-        - x: 1
-          y: 0.831667
-    mark:
-      type: text
-      text: at-1
-      align: left
-      baseline: middle
-      dx: 8
-      color: "#0072B2"
-      fontWeight: bold
-  - data:
-      values:
         - x: 3
-          y: 0.423333
+          y: 0.383333
     mark:
-      type: text
-      text: at-3
-      align: left
-      baseline: middle
-      dx: 8
-      color: white
-      fontWeight: bold
-      stroke: white
-      strokeWidth: 5
-      strokeJoin: round
-  - data:
-      values:
-        - x: 3
-          y: 0.423333
-    mark:
-      type: text
-      text: at-3
-      align: left
-      baseline: middle
-      dx: 8
+      type: point
+      opacity: 1
       color: "#E69F00"
-      fontWeight: bold
+      size: 150
+      strokeWidth: 1.5

@@ -32,7 +32,7 @@ vconcat:
               to: 7.06524
               top: -1.5
               text: pause
-              color: "#EE7733"
+              color: "#B75A23"
         mark:
           type: rule
           color: "#E6E6E6"
@@ -45,7 +45,7 @@ vconcat:
               to: 7.06524
               top: -1.5
               text: pause
-              color: "#EE7733"
+              color: "#B75A23"
         mark:
           type: text
           align: right
@@ -195,13 +195,13 @@ vconcat:
               to: 0.25
               top: 27.5
               bottom: 34
-              color: "#666666"
+              color: "#222222"
               text: wait
             - s: 3.68262
               to: 7.06524
               top: 27.5
               bottom: 34
-              color: "#666666"
+              color: "#222222"
               text: mixed
         mark:
           type: text

@@ -127,13 +127,13 @@ vconcat:
               to: 0.729645
               top: 44.5
               bottom: 51
-              color: "#666666"
+              color: "#222222"
               text: "1"
             - s: 1.72346
               to: 2.21727
               top: 44.5
               bottom: 51
-              color: "#666666"
+              color: "#222222"
               text: quorum 3
         mark:
           type: text

@@ -1,0 +1,169 @@
+/** A sweep of two parameters is a matrix, and its charts can go on a slide. */
+import { expect, test } from 'vitest';
+import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import { chartsOf } from '../../../src/bench/report/document.ts';
+import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
+import { reportPage } from '../../../src/bench/report/formats/page.ts';
+import { documentOf } from '../../../src/bench/report/report.ts';
+import { makeRun, makeStale, quorumSweep, singleLoad } from '../../bench/report/run-fixture.ts';
+import { printed } from './printed-run.ts';
+
+const SMALL = { followers: 3, writes: 10 };
+
+/** Sweeps two delays and three quorums. With the longer delay, all writes at quorum 3 fail. */
+function grid(more: Partial<RunResult> = {}, { hasOtherLoad = false, override = (_: Row): Partial<Row> => ({}) } = {}) {
+  const lines = ['100', '200'].map((delay) => {
+    const failShare = (quorum: number): number => Number(delay === '200' && quorum === 3);
+    return quorumSweep({ ...SMALL, name: `grid delay=${delay}`, values: ['1', '2', '3'], delay, failShare, override });
+  });
+  const { input, result } = makeRun({ expectations: [], sweeps: [...lines, ...(hasOtherLoad ? [singleLoad('one', SMALL)] : [])] });
+  const sweeps = result.sweeps.map((each) =>
+    each.step === 'grid' ? { ...each, sweep: { ...each.sweep, fixed: { delay: each.name.slice(-3) } } } : each,
+  );
+  return { ...input, result: { ...result, sweeps, ...more } };
+}
+
+function staleGrid(more: Partial<RunResult> = {}) {
+  const staleReads = [1, 2].flatMap((quorum) =>
+    [1, 2].map((readQuorum) => {
+      const { stale } = makeStale({ name: `reads quorum=${quorum} read_quorum=${readQuorum}`, quorum, afterMs: [0] });
+      const points = stale.points.map((point) => ({ ...point, share: (5 - 2 * quorum - readQuorum + 1) / 4 }));
+      return { ...stale, read_quorum: readQuorum, points };
+    }),
+  );
+  const { input, result } = makeRun({ expectations: [], sweeps: [], staleReads });
+  return { ...input, result: { ...result, ...more } };
+}
+
+const titlesIn = (text: string): string[] => text.split('\n\n').map((block) => /^[^:\n]*/.exec(block)![0]);
+
+test('without `metrics`, the terminal has the mean, the failures, one line of parity, and the extremes', () => {
+  expect(printed(grid().result, 'table', 80)).toMatchInlineSnapshot(`
+    "Mean latency of a write in ms: 10 writes per load, 10 at a time, on 10 keys, 3
+    followers, sqlite
+              quorum
+    delay ms    1    2    3
+         100  102  102  102
+         200  202  202    -
+
+    Failed writes
+              quorum
+    delay ms  1  2   3
+         100  0  0   0
+         200  0  0  10
+    Writes failed with quorum_not_met: they were not acknowledged, but may have been
+    stored.
+
+    Parity: all followers matched the leader after each load.
+
+    Mean latency of a write: lowest 102 ms at delay 100 ms and quorum 2, highest 202
+    ms at delay 200 ms and quorum 1.
+    report   /runs/x/report.html
+    "
+  `);
+});
+
+test('a stale-reads step has its quorums as lines, and its read quorums as columns', () => {
+  expect(printed(staleGrid().result, 'table', 80)).toMatchInlineSnapshot(`
+    "Stale reads 0 ms after the acknowledgement: 5 followers, delay 0-400 ms
+            read quorum
+    quorum     1     2
+         1  75 %  50 %
+         2  25 %   0 %
+
+    Stale reads: lowest 0 % at quorum 2 and read quorum 2, highest 75 % at quorum 1
+    and read quorum 1.
+    report   /runs/x/report.html
+    "
+  `);
+});
+
+test.each([
+  [['failed'], ['Failed writes']],
+  [['failed_share'], ['Failed writes']],
+  [
+    ['rate', 'p95', 'p(95)'],
+    ['Throughput in writes/s', 'p95 latency of a write in ms', 'Failed writes'],
+  ],
+])('the metrics %j get the matrices %j', (metrics, titles) => {
+  expect(titlesIn(printed(grid({ metrics }).result, 'table', 80)).slice(0, -1)).toEqual(titles);
+});
+
+test('cells keep their marks, which one note explains', () => {
+  const override = ({ quorum }: Row): Partial<Row> => reliabilityOf(quorum === 1 ? [{ code: 'machine_busy' }] : []);
+  const text = printed(grid({ metrics: ['p99', 'p95'] }, { override }).result, 'table', 200);
+  expect(text).toMatch(/^ +100 +\d+\*\? +\d+\* +\d+\*$/m);
+  expect(text.match(/^[*?] /gm)).toEqual(['? ', '* ']);
+});
+
+test('the list stays with --wide, in Markdown and in a narrow terminal, and follows the matrices of the report', () => {
+  const input = grid({ metrics: ['gap'] });
+  const formsIn = (text: string, matrix: RegExp, list: RegExp): string[] =>
+    Object.entries({ matrix: text.search(matrix), list: text.search(list) })
+      .filter(([, position]) => position >= 0)
+      .sort(([, a], [, b]) => a - b)
+      .map(([form]) => form);
+  const inTerminal = (width: number, isWide = false) =>
+    formsIn(printed(input.result, 'table', width, { isWide }), /^ +quorum$/m, /ms +quorum/);
+  const inMarkdown = (text: string) => formsIn(text, /\| quorum 1 \|/, /\| quorum \|/);
+  const document = documentOf(input);
+  expect([inTerminal(80), inTerminal(80, true), inTerminal(32)]).toEqual([['matrix'], ['matrix', 'list'], ['list']]);
+  expect([screenMarkdown(document, false), reportMarkdown(document, false)].map(inMarkdown)).toEqual([['list'], ['matrix', 'list']]);
+  expect(formsIn(reportPage(document, new Map(), ''), /<th colspan="3">quorum/, /data-label="quorum"/)).toEqual(['matrix', 'list']);
+});
+
+test('the loads of other steps keep their list and their sentence', () => {
+  const text = printed(grid({ metrics: ['failed'] }, { hasOtherLoad: true }).result, 'table', 200);
+  expect(titlesIn(text).slice(0, 2)).toEqual(['Failed writes in "grid"', 'Failed writes in "one"']);
+  expect(text).toContain('\nFailed writes: none in "one".\n');
+});
+
+test('the headline has the losses in one sentence, and then the claim in place of the extremes', () => {
+  const losses = { acknowledged: 50, lost: 5, is_exact: true, after: ['kill n1'] };
+  const { headline } = documentOf(grid({ shows: 'It works.', lost_writes: losses }, { override: () => ({ lost: 1 }) }));
+  expect(headline).toEqual({ text: '5 of 50 acknowledged writes were lost, after "kill n1".', reason: 'It works.' });
+});
+
+test.each([
+  ['a partition', 1, 'Parity: the followers without a fault matched the leader after each load.'],
+  ['no fault', 0, 'Parity: keys that were out of date'],
+])('a follower that stays behind with %s', (_, cutOff, words) => {
+  const { result } = grid({}, { override: () => ({ cut_off: cutOff }) });
+  const parity = result.parity.map((each) => ({ ...each, rows: each.rows.with(0, { ...each.rows[0]!, status: 'lag', missing: 1 }) }));
+  expect(printed({ ...result, parity }, 'table', 200)).toContain(words);
+});
+
+interface Layer {
+  readonly data?: { readonly values: readonly { readonly color?: string }[] };
+  readonly mark?: { readonly type: string; readonly color?: string; readonly filled?: boolean };
+}
+
+function contrastOf(color: string): number {
+  const linear = color.match(/\w\w/g)!.map((hex) => ((Number.parseInt(hex, 16) / 255 + 0.055) / 1.055) ** 2.4);
+  return 1.05 / ([0.2126, 0.7152, 0.0722].reduce((sum, weight, i) => sum + weight * linear[i]!, 0) + 0.05);
+}
+
+test.each(['mean', 'failed', 'failed_share'])('the text in a chart of %s has a contrast of 4.5 to 1', (name) => {
+  const layers = chartsOf(documentOf(grid({ metrics: [name] })))[0]!.spec['layer'] as Layer[];
+  const texts = layers.filter(({ mark }) => mark?.type === 'text');
+  const colors = new Set(
+    texts.flatMap(({ mark, data }) => [mark!.color, ...data!.values.map(({ color }) => color)].flatMap((each) => each ?? [])),
+  );
+  expect(colors.size).toBeGreaterThan(1);
+  expect([...colors].filter((color) => contrastOf(color) < 4.5)).toEqual([]);
+});
+
+test('the axis of a fraction ends at 100 %, also below a bar of that height', () => {
+  const sweeps = [singleLoad('a', SMALL), singleLoad('b', { ...SMALL, failShare: () => 1 })];
+  const { input, result } = makeRun({ sweeps });
+  const [chart] = chartsOf(documentOf({ ...input, result: { ...result, metrics: ['failed_share'] } }));
+  expect(chart!.spec).toMatchObject({ encoding: { y: { scale: { domain: [0, 100] } } } });
+});
+
+test('several lines of stale reads have a legend, and their models in their colours', () => {
+  const layers = chartsOf(documentOf(staleGrid()))[0]!.spec['layer'] as Layer[];
+  const colorsOf = (type: string) => layers.flatMap(({ mark }) => (mark?.type === type && !mark.filled ? mark.color : []));
+  expect([colorsOf('line'), colorsOf('point'), colorsOf('text')]).toEqual([['#0072B2', '#E69F00'], ['#0072B2', '#E69F00'], []]);
+  expect(JSON.stringify(layers)).toContain('"legend":{');
+});
