@@ -385,7 +385,7 @@ export default {
       comment: 'The databases that kvctl starts need nothing of `bench --database`',
       severity,
       from: { path: '^src/extensions/databases/(?:engines/|[^/]+/module[.]ts$|(?:databases|modules?)[.]ts$)' },
-      to: { path: '^src/extensions/databases/(?:[^/]+/)?existing[./]' },
+      to: { path: '^src/extensions/databases/.*existing[./]' },
     },
     {
       name: 'nothing-imports-the-program',
