@@ -10,15 +10,15 @@ import { parseJson } from '../../../../../../src/lib/text.ts';
 import { parseGolden } from '../../../../../support/datadriven/file.ts';
 import { wordsOf } from '../../../../../support/datadriven/words.ts';
 import { requireEngine, requireOrSkip } from '../../../../../support/require.ts';
+import { ORDINARY, type Protocol } from '../../../existing/scripted.ts';
 import { startEtcd } from '../../../existing-etcd.ts';
 import { hasMysql, startMariadb } from '../../../existing-mariadb.ts';
 import { startRedis } from '../../../existing-redis.ts';
-import { ORDINARY, type Protocol } from '../../../scripted.ts';
 
 type Answer = readonly [beginning: string, answer: string];
 
 function answersOf(protocol: Protocol): Answer[] {
-  const { cases } = parseGolden(readFileSync(join(import.meta.dirname, '../../../golden/scripted', `${protocol}.txt`), 'utf8'));
+  const { cases } = parseGolden(readFileSync(join(import.meta.dirname, '../../../existing/golden/scripted', `${protocol}.txt`), 'utf8'));
   const steps = cases.flatMap((each) => each.steps).filter(({ text }) => text.startsWith('answer '));
   return [
     ...Object.entries(ORDINARY[protocol]),

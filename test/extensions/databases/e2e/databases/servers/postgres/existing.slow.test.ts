@@ -2,7 +2,7 @@
 
 import { goldenTests } from '../../../../../../support/datadriven/golden-tests.ts';
 import { DATABASE_SERVER } from '../../../../../../support/datadriven/masks.ts';
-import { existingFixture } from '../../../../existing-fixture.ts';
-import { serverCommands } from '../../../../server-commands.ts';
+import { existingFixture } from '../../../../existing/existing-fixture.ts';
+import { serverCommands } from '../../../../existing/server-commands.ts';
 
 goldenTests(import.meta, (context) => existingFixture((stage) => serverCommands(stage, context), DATABASE_SERVER));

@@ -3,16 +3,16 @@ import { cpSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, type TestContext } from 'vitest';
 import { z } from 'zod';
-import { connectPostgres } from '../../../src/extensions/databases/postgres/client.ts';
-import { freePorts } from '../../cluster/sandbox.ts';
-import { makeCertificate } from '../../support/certificate.ts';
-import { type Commands, command, number, text } from '../../support/datadriven/command.ts';
-import { wordsOf } from '../../support/datadriven/words.ts';
-import { requireEngine } from '../../support/require.ts';
+import { connectPostgres } from '../../../../src/extensions/databases/postgres/client.ts';
+import { freePorts } from '../../../cluster/sandbox.ts';
+import { makeCertificate } from '../../../support/certificate.ts';
+import { type Commands, command, number, text } from '../../../support/datadriven/command.ts';
+import { wordsOf } from '../../../support/datadriven/words.ts';
+import { requireEngine } from '../../../support/require.ts';
+import { startMariadb } from '../existing-mariadb.ts';
+import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from '../existing-postgres.ts';
+import { PASSWORD, startRedis } from '../existing-redis.ts';
 import { addressOf, DELAYS, type Stage } from './existing-fixture.ts';
-import { startMariadb } from './existing-mariadb.ts';
-import { PASSWORD as POSTGRES_PASSWORD, startPostgres } from './existing-postgres.ts';
-import { PASSWORD, startRedis } from './existing-redis.ts';
 
 const NO_OPENSSL = 'needs openssl, which makes the certificate';
 

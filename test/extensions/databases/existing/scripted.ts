@@ -4,7 +4,7 @@ import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { text as textOf } from 'node:stream/consumers';
 import { expect, onTestFinished } from 'vitest';
-import { parseJson } from '../../../src/lib/text.ts';
+import { parseJson } from '../../../../src/lib/text.ts';
 
 export type Protocol = 'redis' | 'etcd' | 'mysql';
 

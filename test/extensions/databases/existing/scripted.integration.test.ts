@@ -1,11 +1,11 @@
 /** Databases in versions and states that are hard to come by. test/extensions/databases/e2e/databases/servers/scripted-contract.slow.test.ts holds the scripted answers against real servers. */
 import { expect, test } from 'vitest';
 import { z } from 'zod';
-import { Connection } from '../../../src/extensions/databases/mariadb/connection.ts';
-import { dialectOf, withOldNames } from '../../../src/extensions/databases/mariadb/existing/dialect.ts';
-import { roleOf } from '../../../src/extensions/databases/mariadb/roles.ts';
-import { assignmentsOf, type Commands, command, flag, number, text } from '../../support/datadriven/command.ts';
-import { goldenTests } from '../../support/datadriven/golden-tests.ts';
+import { Connection } from '../../../../src/extensions/databases/mariadb/connection.ts';
+import { dialectOf, withOldNames } from '../../../../src/extensions/databases/mariadb/existing/dialect.ts';
+import { roleOf } from '../../../../src/extensions/databases/mariadb/roles.ts';
+import { assignmentsOf, type Commands, command, flag, number, text } from '../../../support/datadriven/command.ts';
+import { goldenTests } from '../../../support/datadriven/golden-tests.ts';
 import { existingFixture, type Stage } from './existing-fixture.ts';
 import { Scripted } from './scripted.ts';
 
