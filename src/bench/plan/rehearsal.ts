@@ -9,7 +9,7 @@
  * A row is *dominated by overhead* if its model (`modelMs`) is less than what kvctl itself adds to a write. If all rows of a cluster are
  * *dominated by their delays* instead, the speed of the code matters less than the cores that V8's compilers take during a row. Such a
  * cluster *compiles ahead*: V8 optimises early during the warm-up, which ends with two short rounds, and then stops
- * (`npm run bench overhead`).
+ * (`npm run bench overhead`). Other clusters keep V8's defaults, because code without TurboFan is slower once the processors are the limit.
  */
 
 import { parseDelays } from '../../lib/delay-plan.ts';

@@ -1,6 +1,6 @@
 /**
- * Lays out tables: with cli-table3, or by padding if they are long. No text is cut, because no column has a fixed width. A column may be
- * slightly off for scripts that the library measures wrongly, such as Thai.
+ * Lays out tables: with cli-table3, or by padding if they are long, because the library takes several times as long as reading the keys
+ * of `kvctl list`. No text is cut, because no column has a fixed width. A column may be slightly off for scripts that the library measures wrongly, such as Thai.
  */
 import CliTable from 'cli-table3';
 import { displayWidth } from '../../io/display-width.ts';

@@ -59,7 +59,8 @@ export const FROM_HEADER = 'kvctl-from';
 
 /**
  * Header with the name of the node that the request is meant for. It detects two URLs
- * that lead to the same node, and a node that was started without a name adopts this one.
+ * that lead to the same node, whose ack would otherwise count twice. A node that was started without a name adopts this one, and a node
+ * rejects the data of another node, so a node that has data cannot be renamed.
  */
 export const TO_HEADER = 'kvctl-to';
 

@@ -1,4 +1,11 @@
-/** The Koa application of a node and of a database's gateway: errors, the token, unknown routes, and the operations. */
+/**
+ * The Koa application of a node and of a database's gateway: errors, the token, unknown routes, and the operations. The server refuses
+ * invalid HTTP and foreign domains before any middleware runs.
+ *
+ * A middleware chooses the handlers of `/kv/KEY`, and @koa/router chooses all others. The router tests every path for each request, which
+ * would add about a fifth to the CPU time of a write to the memory store. The handlers of keys send their responses themselves, so a
+ * middleware must set its headers before it calls `next`.
+ */
 import Router, { type RouterContext } from '@koa/router';
 import Koa from 'koa';
 import { KvctlError } from '../../lib/errors.ts';

@@ -2,7 +2,8 @@
  * Decides from the headers alone who may call this node; see INTERNALS.md, "Proof of the token".
  *
  * Requests of administrators and other nodes need the cluster's token. In addition, the header Host must name this node. Otherwise any web
- * page could call it from a visitor's browser, by letting its own domain point to 127.0.0.1 (DNS rebinding).
+ * page could call it from a visitor's browser, by letting its own domain point to 127.0.0.1 (DNS rebinding). Checking `Origin` or the token
+ * is not enough, because reads lack that header, and the clients of lab assignments have no token.
  */
 
 import { createHash, timingSafeEqual } from 'node:crypto';

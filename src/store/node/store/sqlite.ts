@@ -30,7 +30,8 @@ export interface SqliteOptions {
   /**
    * True to write in a thread of its own. A leader needs this, because waiting for the disk would make its simulated delays inexact. A
    * follower has nothing else to do meanwhile, and needs 13 MB and some CPU time less without the thread. A store without fsync never has one,
-   * because its commits take less time than handing them over.
+   * because its commits take less time than handing them over. A store without the thread locks its data file, so read its data with
+   * `GET /dump` instead of `sqlite3`.
    */
   readonly hasWriterThread: boolean;
   /** A simulated fault of the disk, for tests. */
