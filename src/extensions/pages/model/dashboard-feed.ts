@@ -192,7 +192,7 @@ export class DashboardFeed {
     const knownOffsetMs = this.#clock?.process === process ? this.#clock.offsetMs : Number.POSITIVE_INFINITY;
     const offsetMs = Math.min(atMs - now_ms, knownOffsetMs);
     this.#clock = { process, offsetMs };
-    const writes = new Map(this.writes.map((write) => [write.version, write]));
+    const traced = new Map<string, ShownWrite>();
     for (const item of items) {
       const known = this.#writes.get(item.version)?.write;
       // A write that an earlier, larger stride skipped is not added afterwards.
@@ -201,10 +201,11 @@ export class DashboardFeed {
       const write = { ...known, ...toShownWrite(item, known?.atMs ?? roundUp(item.at_ms) + offsetMs) };
       if (known === undefined) this.#newestVersion = item.version;
       const isNews = known === undefined ? atMs - write.atMs <= RETENTION_MS : JSON.stringify(known) !== JSON.stringify(write);
-      if (isNews) writes.set(item.version, write);
+      if (isNews) traced.set(item.version, write);
     }
     this.#recordHead(this.#newestVersion, atMs);
-    return this.#store(writes.values(), atMs);
+    const known = this.writes.map((write) => traced.get(write.version) ?? write);
+    return this.#store([...known, ...[...traced.values()].filter(({ version }) => !this.#writes.has(version))], atMs);
   }
 
   /** Records that the current leader does not have these writes, although they were acknowledged. */

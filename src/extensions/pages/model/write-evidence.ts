@@ -96,12 +96,15 @@ export class WriteEvidence {
   /** The nodes that may return with fewer data than they had. */
   readonly #mayHaveDropped = new Set<string>();
   #leader: LeaderOfEpoch | null = null;
+  /** The nodes that lacked a write at its last review. Until an epoch changes or a node drops data, only these need another one. */
+  #settled = new WeakMap<ShownWrite, { readonly version: Version; readonly lacking: readonly string[] }>();
 
   /** @param isDurable false if a node may lose writes when it restarts */
   observe(nodes: readonly ObservedNode[], leader: LeaderOfEpoch | null, isDurable: boolean): void {
     const isNewEpoch = leader !== null && leader.epoch !== this.#leader?.epoch;
     // A restart can be too quick to be seen, but the new epoch of a leader gives it away.
     if (!isDurable && isNewEpoch && leader.node === this.#leader?.node) this.#mayHaveDropped.add(leader.node);
+    if (isNewEpoch) this.#settled = new WeakMap();
     if (leader !== null) this.#leader = { node: leader.node, epoch: leader.epoch };
     for (const { id, isStopped, report } of nodes) {
       if (isStopped && !isDurable) this.#mayHaveDropped.add(id);
@@ -111,17 +114,22 @@ export class WriteEvidence {
 
   /** Returns the write with what the last reports say of it, or the same object if they say nothing new. */
   review(write: ShownWrite, atMs: Ms): ShownWrite {
+    const settled = this.#settled.get(write);
+    if (settled?.lacking.every((node) => !has(node, this.#nodes.get(node) as NodeData, write, settled.version))) return write;
     const version = versionOf(write.version);
+    const lacking: string[] = [];
     const leader = this.#leader;
     const isInherited = leader !== null && version.epoch < leader.epoch && write.lostMs === undefined;
     let reviewed = isInherited && this.#hasInherited(leader, write, version) ? withKept(write, leader.epoch, atMs) : write;
     for (const [node, data] of this.#nodes) {
       const isStored = has(node, data, reviewed, version);
+      if (!isStored) lacking.push(node);
       if (isStored === (storedSince(reviewed, node, Number.POSITIVE_INFINITY) !== null)) continue;
       // The clocks of two processes differ a little, and a sighting must not come before the ack that it ends.
       const afterMs = Math.max(ageAt(write, atMs), ackOf(write, node) ?? 0);
       reviewed = { ...reviewed, sightings: [...(reviewed.sightings ?? []), { node, isStored, afterMs }] };
     }
+    this.#settled.set(reviewed, { version, lacking });
     return reviewed;
   }
 
@@ -138,6 +146,8 @@ export class WriteEvidence {
     const hasDropped = (isNew && this.#mayHaveDropped.delete(id)) || hasFallen || isEmptied;
     const droppedMs = hasDropped ? report.answeredMs : (before?.droppedMs ?? Number.NEGATIVE_INFINITY);
     const predecessor = hasDropped || before === undefined ? null : predecessorOf(watermark.epoch, before);
+    const isInSameEpochs = report.epoch === before?.report.epoch && watermark.epoch === before.watermark.epoch;
+    if (hasDropped || !isInSameEpochs) this.#settled = new WeakMap();
     this.#nodes.set(id, { report, watermark, incarnation, droppedMs, predecessor });
   }
 
