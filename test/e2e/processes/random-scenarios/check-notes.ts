@@ -83,6 +83,8 @@ export function checkNotes(stdout: string, run: RawRun, stored: Stored): string[
 function notesIn(block: string): { readonly note: string; readonly table: string }[] {
   const lines = block.trimEnd().split('\n');
   if (lines.length === 1 && block.startsWith('Parity: ')) return [{ note: block, table: '' }];
+  // The last block has the headline, which can begin like the title of a matrix.
+  if (block.includes('\nreport   ')) return [];
   if (!/^(?:Latency in ms|Mean latency|Failed|Lost writes|Longest time|Stale reads in|Parity|Stale reads: reads)\b/.test(block)) return [];
   const end = lines.findLastIndex((line) => line.includes('  ')) + 1;
   const start = lines.findIndex((line) => line.includes('  '));

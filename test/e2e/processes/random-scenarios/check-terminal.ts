@@ -37,10 +37,19 @@ function hiddenRows(stdout: string, rows: PrintedTable['rows'], followsMatrices:
       (cell) => !followsMatrices || !/^(?:0|0 %|-)$/.test(cell),
     );
     const isRow = (cells: string[]): boolean =>
-      cells.every((cell) => Object.values(row).some((value) => value.replace(/^> /, '') === cell));
+      cells.every((cell) => Object.values(row).some((value) => value.replace(/^> /, '') === cell || isRounded(cell, value)));
     return !cellsByLine.some((cells) => isRow(cells) && required.every((cell) => cells.includes(cell)));
   });
   return hidden.map((row) => JSON.stringify(row));
+}
+
+/** A column has the decimals of its largest number, which may be in a row of a matrix. */
+function isRounded(cell: string, value: string): boolean {
+  return (
+    /^[\d.]+$/.test(cell) &&
+    /^[\d.]+$/.test(value) &&
+    Math.abs(Number(cell) - Number(value)) <= 0.55 * 10 ** -(value.split('.')[1]?.length ?? 0)
+  );
 }
 
 function hiddenHarms({ loads }: RawRun, { rows }: PrintedTable): string[] {
