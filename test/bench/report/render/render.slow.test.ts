@@ -146,7 +146,7 @@ test.each([2, 12])('with %i long names and faults, each figure of one metric is 
     ...sweep,
     results: sweep.results.map((row) => ({ ...row, conditions: { ...row.conditions, after: `kill n${index}; promote n3 by force` } })),
   }));
-  const charts = chartsOf(documentOf({ ...input, result: { ...result, sweeps, metrics: ['failed', 'lag_max'] } }));
+  const charts = chartsOf(documentOf({ ...input, result: { ...result, sweeps, metrics: ['failed', 'gap'] } }));
   const figures = await paintAll(charts.filter(({ name }) => /-vs-|^changes-by-/.test(name)));
   expect(figures.size).toBe(6);
   for (const [name, svg] of figures) {
