@@ -71,7 +71,7 @@ test('submissions that fork or allocate without end, or print 50 MB, are graded,
   const pageOf = (name: string) => readFileSync(join(home.path, 'check-pages', `${name}.md`), 'utf8');
   expect(pageOf('forks')).toMatch(/reached its limit of 1000 processes and threads/);
   expect(pageOf('forks')).toMatch(/leader ended\. Its last output:\n.*Cannot fork/);
-  expect(pageOf('allocates')).toMatch(/reached its memory limit of \d+ MB/);
+  expect(pageOf('allocates')).toMatch(/reached its memory limit of \d+ MiB/);
   expect(pageOf('honest')).not.toMatch(/reached its (memory )?limit/);
   for (const name of names) expect(leftByCheck(join(home.path, name), home.path), name).toEqual([]);
 });
