@@ -13,6 +13,7 @@
  * The *pacer* returns a *pace*: send request number i now, wait, or stop. A *ramp* is a rate or a number of clients that changes over time.
  */
 
+import { performance } from 'node:perf_hooks';
 import { setImmediate as immediate } from 'node:timers/promises';
 import { sleepUntil } from '../../io/clock.ts';
 import { measureStalls, stillMsBetween } from '../../io/suspension.ts';
