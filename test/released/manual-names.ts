@@ -31,7 +31,11 @@ interface OpenApi {
 }
 
 const read = (path: string): string => readFileSync(join(packageRoot, path), 'utf8');
-const readAll = (...patterns: string[]): string => globSync(patterns, { cwd: packageRoot }).map(read).join('\n');
+/** docs/upgrading.md shows names that are gone, so it does not count. */
+const readAll = (...patterns: string[]): string =>
+  globSync(patterns, { cwd: packageRoot, exclude: ['docs/upgrading.md'] })
+    .map(read)
+    .join('\n');
 
 export async function manualNames(): Promise<string[]> {
   const scenario: Schema = JSON.parse(read('scenarios/scenario.schema.json'));
