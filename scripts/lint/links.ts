@@ -8,8 +8,8 @@ const LOCAL_LINK = /(?:\]\(|<img src=")(?!https?:)([^)#\s"]*)(?:#([^)]*))?[)"]/g
 /** A page of the manual as a message or a comment names it, as in `docs/http.md#errors` or `docs/protocol.md, "Reading"`. */
 const NAMED_PAGE = /(?<![\w/])(docs\/[\w-]{1,60}\.md)(?:#([\w-]{1,80})|, "([^"\n]{1,80})")?/g;
 
-/** The package has this page, because README.md links to it, but not the sources from which its excerpts are taken. */
-const TOUR = 'src/README.md';
+/** The package has these pages, because README.md links to them, but not the sources that they describe. */
+const ABOUT_SOURCES = ['src/README.md', 'ARCHITECTURE.md'];
 
 export function brokenLinks(): string[] {
   const pages = filesLike('*.md', '.github/*.md', '{docs,examples}/*.md', 'src/**/*.md', 'test/*.md', 'test/{perf,released}/*.md');
@@ -38,7 +38,7 @@ function brokenLinksIn(page: string): string[] {
   return [...textOf(page).matchAll(LOCAL_LINK)].flatMap(([link, path = '', anchor]) => {
     const target = path === '' ? page : join(dirname(page), path);
     if (!isThere(target, anchor)) return [`${page}: the target of ${link.slice(1)} does not exist`];
-    const isMissingInPackage = isPackaged(page) && !isPackaged(target) && page !== TOUR;
+    const isMissingInPackage = isPackaged(page) && !isPackaged(target) && !ABOUT_SOURCES.includes(page);
     return isMissingInPackage ? [`${page}: the target of ${link.slice(1)} is not in the package`] : [];
   });
 }

@@ -99,7 +99,8 @@ describe.each([
     onTestFinished(async () => void (await type(`${compose} down --volumes`)));
     const steps = README_STEPS.replaceAll('docker compose', compose).trim().split('\n');
     let output = '';
-    for (const line of steps.toSpliced(-1, 0, 'kvctl logs n2')) output += await type(line);
+    const further = ['get greeting', 'quorum 2', 'bench --quorums 1-5', 'parity', 'logs n2'].map((command) => `kvctl ${command}`);
+    for (const line of steps.toSpliced(-1, 0, ...further)) output += await type(line);
     expect(output).toMatch(/greeting: written.*\nhello\n.*quorum 3 → 2.*running: 1 leader.*5 of 5 followers are in sync.*listening/s);
     expect((await kvctl('get greeting')).stderr).toContain('no cluster "default" is known');
   });
