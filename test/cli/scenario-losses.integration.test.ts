@@ -70,6 +70,21 @@ test('a protected write that a step loses fails the run, unless `lost_total` exp
   expect(expected.result.findings?.[0]).toMatchObject({ kind: 'lost_writes', accepted_by: 'threshold' });
 }, 60_000);
 
+test('a write is judged by the quorum of its own moment, although the row before it is judged later', async () => {
+  const { result } = await run(
+    [
+      'quorum: 1',
+      'load: { writes: 1 }',
+      'put: { key: key0, value: 1 }',
+      'quorum: 2',
+      '{ load: { rate: 20, duration: 1s, keys: 1 }, during: [{ at: 0ms, promote: n2 }] }',
+    ],
+    'expect: { load-2: [failed>=0] }',
+  );
+  // The last load overwrites the key, so only the quorum of the `put` proves that the promotion has kept it.
+  expect(result.lost_writes).toMatchObject({ lost: 0, is_exact: true });
+}, 60_000);
+
 test('a run that a failed step has ended still accounts for its writes', async () => {
   const { result, warnings } = await run(
     ['put: { key: a, value: 1 }', 'kill: n1', 'load: { writes: 1 }'],

@@ -35,11 +35,11 @@ export async function runDataStep(context: StepContext, step: DataStep): Promise
   const answer = await pollFor(() => sendRequest(client, step, node), isDone, { withinMs: step.withinMs, everyMs: POLL_MS });
   const isMet = meets(answer, step.expect);
   const got = describeResponse(answer);
-  // A later step can change the quorum before the write is entered.
-  const quorum = step.quorum ?? context.control.settings.quorum;
+  const clusterQuorum = context.control.settings.quorum;
+  const sent = { node: node.id, sentMs, quorum: step.quorum ?? clusterQuorum, clusterQuorum };
   await context.backlog.inTurn(context, async (then) => {
     if (step.kind === 'get') await noteRead(then, step, answer);
-    else noteWrite(then, step, answer, { node: node.id, sentMs, quorum });
+    else noteWrite(then, step, answer, sent);
     then.recorder.recordExpectation(step.step, describeExpectation(step.expect), got, isMet);
   });
   return { isMet, detail: got };
@@ -50,7 +50,7 @@ async function noteRead(context: StepContext, step: DataStep, answer: DataRespon
   else if (answer.code === 'key_not_found') await context.audit.judgeRead(context, step, null);
 }
 
-function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, sent: Pick<StepWrite, 'node' | 'sentMs' | 'quorum'>): void {
+function noteWrite(context: StepContext, step: DataStep, answer: DataResponse, sent: Omit<StepWrite, 'key' | 'kind' | 'version'>): void {
   const { audit } = context;
   const { key } = step;
   const kind = step.kind === 'del' ? 'delete' : 'put';

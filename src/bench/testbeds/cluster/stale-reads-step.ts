@@ -150,6 +150,7 @@ function createStaleClient(context: StepContext, step: StaleStep, writerIndex: n
           key,
           version,
           quorum: ok ? quorum : 0,
+          clusterQuorum: context.control.settings.quorum,
           isUnreplicated,
           sentMs,
           node: cluster.leader.id,

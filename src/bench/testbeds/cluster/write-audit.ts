@@ -41,6 +41,8 @@ export interface StepWrite extends Pick<LedgerWrite, 'key' | 'sentMs' | 'node' |
   readonly version: string;
   /** The number of followers that are known to have confirmed it. */
   readonly quorum: number;
+  /** The quorum of the cluster when the write was sent. A later step can change it before the write is entered (backlog.ts). */
+  readonly clusterQuorum: number;
 }
 
 interface LoadToAudit {
@@ -172,10 +174,10 @@ export class WriteAudit {
     else this.#ledger.judge(reading);
   }
 
-  addWrite({ cluster, control, nowMs }: AuditedRun, { version, quorum, ...write }: StepWrite): void {
+  addWrite({ cluster, nowMs }: AuditedRun, { version, quorum, clusterQuorum, ...write }: StepWrite): void {
     const ledger = this.#ledger;
     // The ledger records whether the write had the quorum of the cluster (`full`), a `lower` one, or waited for no follower (`none`).
-    const strength = quorum < control.settings.quorum ? 'lower' : 'full';
+    const strength = quorum < clusterQuorum ? 'lower' : 'full';
     ledger.add([{ ...write, version: versionOf(version), quorum: quorum === 0 ? 'none' : strength, acknowledgedMs: nowMs() }], this.#step);
     const isOfReplacedLeader = write.node !== cluster.leader.id;
     // The new leader may never get this write, so the ledger needs another reading.
