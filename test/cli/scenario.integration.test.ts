@@ -28,7 +28,7 @@ const STEPS = {
   '{ name: crash, load: { executor: constant-arrival-rate, rate: 30, duration: 1s, keys: 3 }, during: [{ at: 200ms, kill: n3 }] }':
     'crash done: 30 of 30 writes acknowledged',
   'parity: now': 'parity done: n3 unreachable',
-  '{ name: late, stale-reads: { writes: 20, keys: 10, after: [0ms, 30ms] } }': 'late done: … of 10 reads after … ms were stale',
+  '{ name: late, stale-reads: { writes: 20, keys: 10, nodes: n2, after: [0ms, 30ms] } }': 'late done: … of 20 reads after … ms were stale',
   'restart: n3': 'restart done: n3 ready again after … ms',
   'wait: { until: lag_records==0, within: 20s }': 'wait done: after … ms',
   'promote: n2': 'promote done: n2 leads epoch 2 (3 of 3 nodes agreed)',
