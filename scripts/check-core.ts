@@ -18,8 +18,17 @@ const LISTS = ['src/commands.ts', 'bin/programs.mjs'];
 /** A busy machine makes a measurement inconclusive. */
 const MEASURED = [EXIT.ok, EXIT.inconclusive];
 
-/** These test the help and the manual of the whole program. */
-const OF_WHOLE_PROGRAM = ['test/docs/**'];
+/** These files test the manual, or go through every command and option that the help of the whole program lists. */
+const FILES_OF_WHOLE_PROGRAM = [
+  'test/docs/**',
+  'test/released/manual-names.test.ts',
+  'test/cli/advised-commands.test.ts',
+  'test/cli/options/remote.test.ts',
+  'test/cli/select-cluster.integration.test.ts',
+  'test/cli/used-options.integration.test.ts',
+];
+/** The tests whose names begin with these words compare the text of the help. */
+const TESTS_OF_WHOLE_PROGRAM = ['docs/commands.md', 'short-help.txt', 'usage.txt'];
 
 const { values: options } = parseArgs({ options: { tests: { type: 'boolean', default: false } } });
 
@@ -64,8 +73,9 @@ function checkCore(copy: string): void {
     run(copy, 'bin/kvctl down --purge');
   }
   if (!options.tests) return;
-  const excluded = OF_WHOLE_PROGRAM.map((pattern) => `--exclude ${pattern}`).join(' ');
-  run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${excluded}`);
+  const files = FILES_OF_WHOLE_PROGRAM.map((pattern) => `--exclude ${pattern}`).join(' ');
+  const tests = `--testNamePattern ^(?!${TESTS_OF_WHOLE_PROGRAM.join('|')})`;
+  run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${files} ${tests}`);
 }
 
 const copy = mkdtempSync(join(tmpdir(), 'kvctl-core-'));

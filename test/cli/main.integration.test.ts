@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { packageRoot } from '#entry';
 import { sharedHome } from '../e2e/home-per-test.ts';
 import { writeClusterState } from './cluster-state.ts';
 import { runHere } from './here.ts';
@@ -41,12 +40,6 @@ test('the warning of Node before 24.15 that SQLite is experimental is hidden, an
   writeFileSync(script, `setImmediate(() => { ${calls.join(' ')} });`);
   const { stderr } = await home.kvctl(['--version'], { env: { NODE_OPTIONS: `--require ${JSON.stringify(script)}` } });
   expect(warnings.filter((text) => stderr.includes(text))).toEqual(['Glob is an experimental feature']);
-});
-
-test('`kvctl check` in the directory of kvctl says what it grades', async () => {
-  // A whole grading would first read every file of node_modules, to compare it with the last one.
-  const { stderr } = await home.kvctl(['check', '--print-mapping'], { cwd: packageRoot, env: { PATH: '/nonexistent' } });
-  expect(stderr).toMatch(/^this directory is kvctl itself, so its own nodes are graded\n/);
 });
 
 describe('what others could have written', () => {

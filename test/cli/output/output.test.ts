@@ -69,7 +69,7 @@ describe('a line that is too long for the terminal', () => {
       'the leader is stopped, so writes fail:',
       '`kvctl restart n1,n2,n3` starts it',
     ]);
-    const command = `  kvctl check --leader http://127.0.0.1:8000 --follower ${'x'.repeat(40)}`;
+    const command = `  kvctl status --leader http://127.0.0.1:8000 --name ${'x'.repeat(40)}`;
     expect(shown(command)).toEqual([command]);
   });
 
