@@ -20,7 +20,7 @@ const NODES = 3;
 /** Returns a copy of the sample, as it is when today's gateway starts. */
 function migrated(sample: string): { readonly directory: string; readonly termFile: string } {
   const directory = mkdtempSync(join(tmpdir(), 'gateway-'));
-  cpSync(new URL(`testdata/gateway/${sample}`, import.meta.url), directory, { recursive: true });
+  cpSync(new URL(`../../released/testdata/gateway/${sample}`, import.meta.url), directory, { recursive: true });
   const termFile = join(directory, 'term.json');
   migrateDirectory(termFile, readTerm(termFile, NODES));
   return { directory, termFile };
