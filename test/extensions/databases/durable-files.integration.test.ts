@@ -16,7 +16,7 @@ test('each file is synced before its rename, and its directory afterwards', (con
   const script = `
     const { openRecords } = await import(${moduleOf('records.ts')});
     const { EarlierQuorums } = await import(${moduleOf('quorum.ts')});
-    const { Gaps } = await import(${moduleOf('../mariadb/gaps.ts')});
+    const { Gaps } = await import(${moduleOf('../../mariadb/gaps.ts')});
     const records = openRecords('term.json', 2, 1);
     records.term.save({ primary: 1, epoch: 2 });
     new Gaps('.').nextAfter(7, 1);
