@@ -103,6 +103,8 @@ export type ExperimentEvent =
   /** `step` is null before the first step. */
   | { readonly kind: 'progress'; readonly step: string | null; readonly doing: StepProgress }
   | { readonly kind: 'warning'; readonly text: string }
+  /** The step begins. The results of the steps before it may come later. */
+  | { readonly kind: 'began'; readonly step: Step }
   /** `text` says what the step found. */
   | { readonly kind: 'finished'; readonly step: Step; readonly text: string; readonly result: RunResult };
 
@@ -219,6 +221,7 @@ class Execution {
   async #runStep(step: Step): Promise<void> {
     const { recorder, signal, nowMs } = this.#run;
     this.#currentStep = step.step;
+    this.#onEvent?.({ kind: 'began', step });
     const beganMs = nowMs();
     const recordEnd = (status: 'done' | 'failed', detail: string) =>
       recorder.recordStepEnd(step, { status, beganMs, endedMs: nowMs(), detail });
