@@ -7,6 +7,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { type ConditionName, differingConditions } from '../../../src/bench/analysis/conditions.ts';
 import { greatestLag } from '../../../src/bench/analysis/followers/lag.ts';
+import { toMeasurement } from '../../../src/bench/analysis/metrics/measurement.ts';
+import { readMetric } from '../../../src/bench/analysis/metrics/row-metric.ts';
+import { rowMetric } from '../../../src/bench/analysis/metrics/row-metrics.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { Recorder } from '../../../src/bench/execute/recorder.ts';
@@ -212,5 +215,6 @@ test('a series has the reads and the lag of all its runs', async () => {
     requests: first.reads!.requests + second.reads!.requests,
     stale: first.reads!.stale! + second.reads!.stale!,
   });
-  expect(greatestLag(pooled?.lag)?.max_ms).toBe(Math.max(...[first, second].map(({ lag }) => greatestLag(lag)!.max_ms)));
+  const lag = readMetric(rowMetric('lag_max'), toMeasurement(pooled!));
+  expect(lag?.value).toBe(Math.max(...[first, second].map(({ lag }) => greatestLag(lag)!.max_ms)));
 });
