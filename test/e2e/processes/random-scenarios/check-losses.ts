@@ -4,7 +4,7 @@ import { expect } from 'vitest';
 import { runHere } from '../../../cli/here.ts';
 import { clausesIn, namesRow } from './check-row-values.ts';
 import { drawLossScenario } from './draw-losses.ts';
-import { LossJudge } from './loss-judge.ts';
+import { LossJudge, readRanks } from './loss-judge.ts';
 import { runWatched } from './run-watched.ts';
 
 function isRow(step: string): boolean {
@@ -15,12 +15,14 @@ function isRow(step: string): boolean {
 export async function checkLosses(seed: number, store: string): Promise<string> {
   const judge = new LossJudge();
   const scenario = await drawLossScenario(seed, store, seed % 2 === 0);
-  const { result, text, home, out } = await runWatched(scenario, seed, async ({ step, outcome, writes, cluster }) => {
+  const { steps, result, text, home, out } = await runWatched(scenario, seed, ({ cluster }) =>
+    readRanks(cluster.nodes.map(({ url }) => url)),
+  );
+  for (const { step, outcome, writes, seen } of steps) {
     judge.add(step.step, writes, isRow(step.step));
     const written = (step.kind === 'put' || step.kind === 'del') && outcome?.isMet ? step.key : undefined;
-    const urls = cluster.nodes.map(({ url }) => url);
-    await judge.look(step.step, urls, written);
-  });
+    judge.look(step.step, seen, written);
+  }
   // A restart without data during a row also loses the writes that had a quorum.
   expect(store === 'memory' ? ['ok', 'inconclusive', 'violation'] : ['ok', 'inconclusive']).toContain(result.verdict);
 

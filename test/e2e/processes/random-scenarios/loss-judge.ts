@@ -17,6 +17,9 @@ export interface Loss {
   readonly after: string;
 }
 
+/** For each key, a number that grows with its version. */
+type Ranks = ReadonlyMap<string, number>;
+
 export class LossJudge {
   acknowledged = 0;
   readonly losses: Loss[] = [];
@@ -25,7 +28,7 @@ export class LossJudge {
   /** True if a row of a sweep wrote a key twice. The judge does not look during a row, so it may then miss a loss. */
   mayMissLosses = false;
   #kept: Kept[] = [];
-  #ranks = new Map<string, number>();
+  #ranks: Ranks = new Map();
   /** The writes that a delete has followed, in a store that keeps no tombstones. */
   readonly #deleted = new Set<Kept>();
 
@@ -35,14 +38,15 @@ export class LossJudge {
     this.mayMissLosses ||= isRow && new Set(writes.map(({ key }) => key)).size < writes.length;
   }
 
-  /** @param written the key that the step has just written or deleted itself */
-  async look(step: string, urls: readonly string[], written?: string): Promise<void> {
-    const leader = await findLeader(urls);
-    this.hasLeader = leader !== undefined;
-    if (leader === undefined) return;
+  /**
+   * @param ranks what `readRanks` has returned after the step
+   * @param written the key that the step has written or deleted itself
+   */
+  look(step: string, ranks: Ranks | null, written?: string): void {
+    this.hasLeader = ranks !== null;
+    if (ranks === null) return;
     const before = this.#ranks;
-    const [, ...lines] = (await (await fetch(`${leader}/dump?tombstones=1`)).text()).split('\n').filter((line) => line.trim() !== '');
-    this.#ranks = new Map(lines.map((line) => JSON.parse(line)).map(({ key, version }) => [key, rankOf(version)]));
+    this.#ranks = ranks;
     if (written !== undefined) this.#addNewest(step, written, before.get(written) ?? 0);
     const isLost = (write: Kept): boolean => {
       const stored = this.#ranks.get(write.key);
@@ -59,6 +63,14 @@ export class LossJudge {
     this.#kept.push({ key, rank: stored ?? rankBefore + 0.5, step });
     if (stored === undefined) for (const write of this.#kept) if (write.key === key) this.#deleted.add(write);
   }
+}
+
+/** Reads the dump of the leader. Returns null if no node leads. */
+export async function readRanks(urls: readonly string[]): Promise<Ranks | null> {
+  const leader = await findLeader(urls);
+  if (leader === undefined) return null;
+  const [, ...lines] = (await (await fetch(`${leader}/dump?tombstones=1`)).text()).split('\n').filter((line) => line.trim() !== '');
+  return new Map(lines.map((line) => JSON.parse(line)).map(({ key, version }) => [key, rankOf(version)]));
 }
 
 function rankOf(version: string): number {

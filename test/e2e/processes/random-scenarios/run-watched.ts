@@ -16,17 +16,19 @@ import { engines } from '../../../support/engines.ts';
 import { homeOfTest } from '../../home-per-test.ts';
 import type { Acknowledged } from './loss-judge.ts';
 
-interface EndedStep {
+type Watcher<Seen> = (ended: { readonly step: Step; readonly cluster: ExperimentCluster }) => Promise<Seen>;
+
+interface WatchedStep<Seen> {
   readonly step: Step;
   readonly outcome: StepOutcome | null;
-  /** The acknowledged writes of its load. */
+  /** The acknowledged writes of its load. The watcher does not get them, because a row may be stored only after later steps. */
   readonly writes: readonly Acknowledged[];
-  readonly cluster: ExperimentCluster;
+  /** What the watcher has returned after the step. */
+  readonly seen: Seen;
 }
 
-type Watcher = (ended: EndedStep) => Promise<void>;
-
-interface WatchedRun {
+interface WatchedRun<Seen> {
+  readonly steps: readonly WatchedStep<Seen>[];
   readonly result: RunResult;
   /** The scenario's file. */
   readonly text: string;
@@ -38,7 +40,7 @@ interface WatchedRun {
 const ignore = (): void => undefined;
 const UNOBSERVED = { onStart: ignore, onEvent: ignore, onEnd: async () => undefined, whileReporting: async () => null };
 
-export async function runWatched(scenario: object, seed: number, afterStep: Watcher): Promise<WatchedRun> {
+export async function runWatched<Seen>(scenario: object, seed: number, afterStep: Watcher<Seen>): Promise<WatchedRun<Seen>> {
   const home = homeOfTest();
   vi.stubEnv('KVCTL_HOME', home.path);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -47,15 +49,16 @@ export async function runWatched(scenario: object, seed: number, afterStep: Watc
   const plan = loaded.ok ? planScenario(loaded.value, { clusterName: 'losses', target: null, seed }) : loaded;
   if (!plan.ok) throw new Error(`${plan.message}\n${text}`);
   const out = join(home.path, 'run');
-  const openTestbed = watchedTestbed(afterStep);
+  const steps: WatchedStep<Seen>[] = [];
+  const openTestbed = watchedTestbed(afterStep, steps);
   const experiment = { plan: { ...plan.value, initialWarmUp: 0 }, description: [], out, report: false, openTestbed };
   const context = { out: { note: ignore, warn: ignore }, observer: UNOBSERVED, command: 'kvctl run', isWide: false };
   const { error, result } = await runExperiment(experiment, { engines, ...context, signal: new AbortController().signal });
   expect(error, text).toBeNull();
-  return { result, text, home, out };
+  return { steps, result, text, home, out };
 }
 
-function watchedTestbed(afterStep: Watcher): NonNullable<Experiment['openTestbed']> {
+function watchedTestbed<Seen>(afterStep: Watcher<Seen>, steps: WatchedStep<Seen>[]): NonNullable<Experiment['openTestbed']> {
   return async (plan, options) => {
     if (plan.testbed.kind !== 'temporary') throw new Error('expected a temporary cluster');
     const cluster = await startTemporaryCluster(plan.testbed.spec, options);
@@ -69,7 +72,7 @@ function watchedTestbed(afterStep: Watcher): NonNullable<Experiment['openTestbed
         return run.keep(data);
       };
       const outcome = await execute(step, { ...run, keep });
-      await afterStep({ step, outcome, writes, cluster });
+      steps.push({ step, outcome, writes, seen: await afterStep({ step, cluster }) });
       return outcome;
     };
     return testbed;

@@ -33,17 +33,19 @@ test.for(['postgres', 'mariadb', 'redis'] as const)(
     let hasHistoryBegun = false;
 
     const scenario = await drawPromotions(FIRST_SEED, engine, PROMOTIONS);
-    const { result, text } = await runWatched(scenario, FIRST_SEED, async ({ step, writes, cluster }) => {
+    const { steps, result, text } = await runWatched(scenario, FIRST_SEED, async ({ step, cluster }) => {
       // The first step only sets the quorum.
       if (!hasHistoryBegun) await history.begin(primaryOf(cluster));
       hasHistoryBegun = true;
-      if (step.kind !== 'measure') return;
-      const applied = await history.read(primaryOf(cluster));
+      return step.kind === 'measure' ? history.read(primaryOf(cluster)) : null;
+    });
+    for (const { writes, seen: applied } of steps) {
+      if (applied === null) continue;
       const lost = writes.filter(({ key, version }) => !applied.has(`${key} ${version}`));
       lostByLoad.push(lost.length);
       const lastEpochByKey = new Map(writes.map(({ key, version }) => [key, Number.parseInt(version, 10)]));
       overwrittenLosses += lost.filter(({ key, version }) => lastEpochByKey.get(key) !== Number.parseInt(version, 10)).length;
-    });
+    }
 
     const counts = result.sweeps.flatMap(({ results }) => results.flatMap((row) => row.lost_writes ?? []));
     const expected = lostByLoad.map((lost) => ({ own: { lost, is_exact: true }, later: { lost: 0, is_exact: true } }));
