@@ -39,11 +39,10 @@ test('each task of the lab checks what it claims', { timeout: 1_200_000 }, async
     docker('rmi', '--no-prune', PROJECT);
   });
   const ofLastRun = (file: string): string => readFileSync(join(home.path, 'runs', 'latest', file), 'utf8');
-  const [start = '', configure = '', integrate = '', plot = '', compare = '', ...others] = commandsOfTable();
+  const [start = '', integrate = '', plot = '', compare = '', ...others] = commandsOfTable();
   expect(others).toEqual([]);
 
   await type(start);
-  await type(configure);
   expect(await type('kvctl quorum')).toContain('quorum 2: a write is acknowledged when the leader and 2 of 5 followers');
   expect((await type('kvctl network')).match(/n\d 0-500 /g)).toHaveLength(5);
 
