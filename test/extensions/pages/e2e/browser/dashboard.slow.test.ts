@@ -264,8 +264,9 @@ describe('the dashboard', () => {
     await tab.getByRole('dialog').getByText('With quorum 1, an acknowledged write may be only there').waitFor();
     await tab.getByRole('button', { name: `Promote ${heir} anyway` }).click();
     await answers(`promote ${heir} --force`);
-    // The page sends no writes, so it cannot know.
-    await findNews(tab, new RegExp(`^${heir} leads now, and acknowledged writes may have been lost`));
+    // The page vouches only for the writes that it has seen, and only if it has observed that the new leader has all of them.
+    const doubt = 'acknowledged writes may have been lost|has the acknowledged writes that the dashboard has seen';
+    await findNews(tab, new RegExp(`^${heir} leads now, and (?:${doubt})`));
   });
 
   test('after the last node is killed, the page can restart them all, and only `down` removes them', async () => {
