@@ -20,7 +20,6 @@ const MEASURED = [EXIT.ok, EXIT.inconclusive];
 
 /** These files test the manual, or go through every command and option that the help of the whole program lists. */
 const FILES_OF_WHOLE_PROGRAM = [
-  'test/docs/**',
   'test/released/manual-names.test.ts',
   'test/cli/advised-commands.test.ts',
   'test/cli/options/remote.test.ts',
@@ -73,9 +72,10 @@ function checkCore(copy: string): void {
     run(copy, 'bin/kvctl down --purge');
   }
   if (!options.tests) return;
-  const files = FILES_OF_WHOLE_PROGRAM.map((pattern) => `--exclude ${pattern}`).join(' ');
+  // Vitest ignores --exclude in a project that has exclusions of its own.
+  for (const file of FILES_OF_WHOLE_PROGRAM) rmSync(join(copy, file));
   const tests = `--testNamePattern ^(?!${TESTS_OF_WHOLE_PROGRAM.join('|')})`;
-  run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${files} ${tests}`);
+  run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${tests}`);
 }
 
 const copy = mkdtempSync(join(tmpdir(), 'kvctl-core-'));
