@@ -26,6 +26,8 @@ beforeEach(() => {
   kept = [];
   directory = mkdtempSync(join(tmpdir(), 'kvctl-test-'));
   vi.spyOn(process, 'cwd').mockReturnValue(directory);
+  // The survey also reads the shell, which may have addresses and logins of its own.
+  for (const name of Object.keys(process.env)) if (!/^(?:PATH|SYSTEMROOT)$/i.test(name)) vi.stubEnv(name, undefined);
 });
 
 afterEach(() => {
