@@ -1,5 +1,5 @@
 /** The steps after a load begin before its row is judged and stored. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
@@ -100,14 +100,17 @@ test('a large row keeps the values of its trace, although the leader is killed b
   expect(total).toMatchObject({ acknowledged: 7001, lost: 0, is_exact: true });
 });
 
-test('Ctrl-C in a step after the load still stores the row', async () => {
+test('a row is stored only after the steps that follow its load, and also if Ctrl-C ends them', async () => {
   const home = homeOfTest();
   const port = await freePorts(3);
   const steps = [{ load: { writes: 30 }, after: [{ promote: 'n2' }, { wait: '10m' }] }];
   const { child, ended } = start(home, { cluster: { followers: 2, delay: 0 }, steps }, '--port', `${port}`);
   await until('n2 leads', async () => (await statusAt(`http://127.0.0.1:${port + 1}`))?.phase === 'open', 120_000);
+  const samples = join(home.path, 'run/samples.ndjson');
+  const storedEarly = existsSync(samples) ? readFileSync(samples, 'utf8') : '';
   child.kill('SIGINT');
   await ended;
+  expect(storedEarly).toBe('');
   expect(summaryOf(home)).toMatchObject({ verdict: 'interrupted', sweeps: [{ results: [{ successes: 30 }] }] });
-  expect(linesOf(readFileSync(join(home.path, 'run/samples.ndjson'), 'utf8'))).toHaveLength(30);
+  expect(linesOf(readFileSync(samples, 'utf8'))).toHaveLength(30);
 });
