@@ -30,8 +30,12 @@ const ACTIONS: readonly (readonly [body: object, answer: string, shown?: string]
   // No follower gets this write before its leader dies.
   [{ command: 'put' }, 'put dashboard-1 1'],
   [{ command: 'kill n1' }, 'kill n1', 'null leads, quorum 0: n1 stopped, n2 running 60000 unsafe, n3 running 60000 unsafe'],
-  [{ command: 'promote n2 --force' }, 'promote n2 --force', 'n2 leads by force, quorum 0: n1 stopped 60000, n2 running, n3 running 60000'],
-  [{ command: 'put' }, 'put dashboard-2 2', 'n2 leads by force, 1 lost, quorum 0: n1 stopped 60000, n2 running, n3 running 60000'],
+  [
+    { command: 'promote n2 --force' },
+    'promote n2 --force',
+    'n2 leads by force, 1 lost, quorum 0: n1 stopped 60000, n2 running, n3 running 60000',
+  ],
+  [{ command: 'put' }, 'put dashboard-2 2'],
   [{ command: 'network --delay 0' }, 'network --delay 0', 'n2 leads by force, 1 lost, quorum 0: n1 stopped 0, n2 running, n3 running 0'],
   [{ command: 'restart n1' }, 'restart n1', 'n2 leads by force, 1 lost, quorum 0: n1 running 0, n2 running, n3 running 0'],
   [
