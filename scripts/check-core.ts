@@ -25,6 +25,7 @@ const FILES_OF_WHOLE_PROGRAM = [
   'test/cli/options/remote.test.ts',
   'test/cli/select-cluster.integration.test.ts',
   'test/cli/used-options.integration.test.ts',
+  'test/cli/golden/used-options',
 ];
 /** The tests whose names begin with these words compare the text of the help. */
 const TESTS_OF_WHOLE_PROGRAM = ['docs/commands.md', 'short-help.txt', 'usage.txt'];
@@ -73,7 +74,7 @@ function checkCore(copy: string): void {
   }
   if (!options.tests) return;
   // Vitest ignores --exclude in a project that has exclusions of its own.
-  for (const file of FILES_OF_WHOLE_PROGRAM) rmSync(join(copy, file));
+  for (const file of FILES_OF_WHOLE_PROGRAM) rmSync(join(copy, file), { recursive: true });
   const tests = `--testNamePattern ^(?!${TESTS_OF_WHOLE_PROGRAM.join('|')})`;
   run(copy, `node_modules/vitest/vitest.mjs run --project unit --project integration --project extended ${tests}`);
 }
