@@ -49,5 +49,5 @@ test('under a command that runs for long: it loads what it needs late, and start
 });
 
 test.for(ENGINES)('%s of the latest release is whole after `down` and `up`', { timeout: INSTALLING_MS }, (engine, ctx) =>
-  expectDatabaseUpgrade(ctx, engine, 'fc8c26d'),
+  expectDatabaseUpgrade(ctx, engine, '5f05ba8'),
 );
