@@ -70,7 +70,7 @@ test('a protected write that a step loses fails the run, unless `lost_total` exp
   expect(expected.result.findings?.[0]).toMatchObject({ kind: 'lost_writes', accepted_by: 'threshold' });
 }, 60_000);
 
-test('a write is judged by the quorum of its own moment, although the row before it is judged later', async () => {
+test('a write is judged by the quorum of its own moment', async () => {
   const { result } = await run(
     [
       'quorum: 1',

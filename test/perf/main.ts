@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execaNode } from 'execa';
 
 const NAMES =
-  'after alarm catchup check compare delay disk etcd exec existing failover first-row gateway import in-use ledger overhead page parity peers playground profile promotion reading reconnect redis-list refill requests scale semi-sync space start sweep tables warm-up write'.split(
+  'alarm catchup check compare delay disk etcd exec existing failover first-row gateway import in-use ledger overhead page parity peers playground profile promotion reading reconnect redis-list refill requests scale semi-sync space start sweep tables warm-up write'.split(
     ' ',
   );
 

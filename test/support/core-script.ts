@@ -163,6 +163,10 @@ class Player {
         return this.#partition(first, second, verb === 'partition');
       case 'cut':
         return this.#cut(first);
+      case 'freeze':
+        return this.#on.drive(this.#node('1'), { t: 'freeze', order: first === '' ? 'freeze' : { afterWrites: Number(first) } });
+      case 'thaw':
+        return this.#on.drive(this.#node('1'), { t: 'freeze', order: 'thaw' });
       case 'loss':
         return this.#change(this.#node('1'), { nodes: new Map([[`n${first}`, { loss: Number(second) }]]) });
       case 'delay': {

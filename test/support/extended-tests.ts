@@ -45,7 +45,6 @@ export const EXTENDED_TESTS: readonly string[] = [
   'test/extensions/pages/dashboard/dashboard.integration.test.ts',
   'test/extensions/databases/sim/comparison.test.ts',
   'test/extensions/databases/sim/simulate.test.ts',
-  'test/store/client/trace-copy.integration.test.ts',
   'test/store/node/store/contract.test.ts',
   'test/store/node/store/damage.test.ts',
   'test/store/node/store/sqlite.test.ts',

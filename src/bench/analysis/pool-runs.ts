@@ -124,6 +124,7 @@ function poolRows(rows: readonly Row[]): Row & { readonly runs: readonly Row[] }
     ...poolWrites(rows),
     ...reliabilityOf(rows.flatMap(({ caveats }) => caveats)),
     ...(lockWaits.length > 0 && { row_locks_ms: mean(lockWaits) }),
+    late_crash: rows.find((row) => row.late_crash !== undefined)?.late_crash,
     conditions: sharedConditions(rows),
     model_ms: hasOneModel ? first.model_ms : null,
     errors: Object.fromEntries([...errorCodes].map((code) => [code, sum(rows, ({ errors }) => errors?.[code])])),

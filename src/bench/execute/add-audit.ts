@@ -2,6 +2,7 @@
  * Adds the lost writes to the result of a run on a cluster, and judges the thresholds on `lost_total`. A later step can lose the writes of
  * an earlier one, so all counts come from the audit of the whole run (write-audit.ts), and not from the single steps.
  */
+import { withLateCrashes } from '../analysis/late-crash.ts';
 import { LOSS_TOTAL_METRICS } from '../analysis/metrics/step-metrics.ts';
 import type { ExpectationResult, Row } from '../analysis/schemas/result-schema.ts';
 import { type Finding, WHOLE_RUN } from '../analysis/verdict/finding.ts';
@@ -29,7 +30,7 @@ export function withAudit({ result, findings }: ResultWithFindings, audit: Audit
   };
   const counted = { ...result, sweeps: result.sweeps.map((sweep) => ({ ...sweep, results: sweep.results.map(withLosses) })) };
   return {
-    result: isScenario(plan) ? withTotal(counted, audit, plan) : counted,
+    result: isScenario(plan) ? withTotal(withLateCrashes(counted), audit, plan) : counted,
     findings: [...findings, ...lossDoubts(audit), ...otherLossFindings(audit, reported)],
   };
 }

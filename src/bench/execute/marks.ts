@@ -21,12 +21,10 @@ interface MarkedAction {
   /** Absent for a failover, which is no action of the run. */
   readonly action?: Action;
   readonly beganMs?: Ms;
-  /** For a restart, when its nodes had stopped. */
-  readonly stoppedMs?: Ms | undefined;
 }
 
 /** What a report needs to know of an action besides its kind and its nodes. */
-type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'quorum' | 'began_ms' | 'stopped_ms'>;
+type Operands = Pick<Mark, 'groups' | 'by' | 'is_forced' | 'quorum' | 'began_ms'>;
 
 function operandsOf(action: Action | undefined): Operands {
   if (action?.kind === 'quorum') return { quorum: action.quorum };
@@ -58,7 +56,6 @@ export class Marks {
     const { kind, text, nodes, pairs = [] } = action;
     let operands = operandsOf(action.action);
     if (action.beganMs !== undefined) operands = { ...operands, began_ms: action.beganMs };
-    if (action.stoppedMs !== undefined) operands = { ...operands, stopped_ms: action.stoppedMs };
     for (const fault of this.#faults) {
       if (fault.untilMs === null && applyRecovery(fault, action)) fault.untilMs = atMs;
     }

@@ -8,6 +8,7 @@
 
 import type { ParityRow } from '../../cluster/model/parity-schema.ts';
 import type { WriteTrace } from '../../cluster/model/write-trace.ts';
+import type { Freeze } from '../../lib/delay-clock.ts';
 import { formatDelays } from '../../lib/delay-plan.ts';
 import { adviseSetting, type SettingPlace } from '../../lib/setting-advice.ts';
 import type { Ms } from '../../lib/units.ts';
@@ -85,6 +86,7 @@ export interface RowMeasurements extends RowEvidence {
   /** True if the trace lacks the slowest acknowledgements, because kvctl did not wait for them. */
   readonly wasCutShort?: boolean;
   readonly hasNewLeader?: boolean;
+  readonly lastWriteMs?: Ms | undefined;
   /** How many keys the default warm-up has filled; set only if the load reads more keys. */
   readonly filledKeys?: number | undefined;
   /** In a sweep of the value size: why the keys that the load reads have kept values of other sizes. */
@@ -135,6 +137,7 @@ interface StepEnd {
 
 export class Recorder {
   readonly marks = new Marks();
+  readonly #freezes: Freeze[] = [];
   readonly #plan: ExperimentPlan;
   readonly #sweeps: readonly SweepData[];
   readonly #steps: StepResult[] = [];
@@ -279,6 +282,20 @@ export class Recorder {
     for (const finding of findings) this.#findings.add(finding);
   }
 
+  get freezes(): readonly Freeze[] {
+    return this.#freezes;
+  }
+
+  recordFreeze(fromMs: Ms): void {
+    this.#freezes.push({ fromMs, untilMs: Number.POSITIVE_INFINITY });
+  }
+
+  /** Ends the freeze that lasts, if there is one. */
+  recordThaw(atMs: Ms): void {
+    const last = this.#freezes.pop();
+    if (last !== undefined) this.#freezes.push({ ...last, untilMs: Math.min(last.untilMs, atMs) });
+  }
+
   recordTrial(trial: DurabilityTrial): void {
     this.#trials.push(trial);
   }
@@ -302,6 +319,7 @@ export class Recorder {
     const { kind, name, why, shows, metrics, testbed, seed, accepted } = this.#plan;
     const losses = audit === undefined ? new Map() : lossesByStep(audit);
     const judged = this.#expectations.map((each) => (typeof each === 'function' ? each(losses) : each));
+    const freezes = this.#freezes.map(({ fromMs, untilMs }) => ({ from_ms: fromMs, until_ms: Number.isFinite(untilMs) ? untilMs : null }));
     const measured = {
       schema_version: 1,
       kind,
@@ -323,6 +341,7 @@ export class Recorder {
       chaos: this.#chaos,
       steps: [...this.#steps, ...this.#skippedSteps()],
       marks: this.marks.list(nowMs),
+      ...(freezes.length > 0 && { freezes }),
       parity: [...this.#parity],
       expectations: [...judged, ...this.#unjudgedExpectations()],
     } as const;
@@ -457,6 +476,7 @@ function tableRow(
     has_actions: step.during.length > 0,
     has_new_leader: whole.hasNewLeader ?? false,
     ended_without_leader: whole.endedWithoutLeader ?? false,
+    ...(whole.lastWriteMs !== undefined && { last_write_ms: whole.lastWriteMs }),
     ...(whole.filledKeys !== undefined && { filled_keys: whole.filledKeys }),
     ...(whole.olderValues !== undefined && { older_values: whole.olderValues }),
   };

@@ -74,6 +74,20 @@ export class Pacer {
   }
 }
 
+/** Returns how many writes a load without reads sends at most; null for a closed loop that only its duration ends. */
+export function writesOfPace({ rate, writes, durationMs }: Pick<PaceSpec, 'rate' | 'writes' | 'durationMs'>): number | null {
+  if (rate === null || durationMs === null) return writes;
+  // A binary search for the first request whose turn is beyond the duration, so that the count has the rounding of `Pacer.next`.
+  let low = 0;
+  let high = writes ?? Number.MAX_SAFE_INTEGER;
+  while (low < high) {
+    const index = low + Math.floor((high - low) / 2);
+    if (intendedStart(rate, index) < durationMs) low = index + 1;
+    else high = index;
+  }
+  return low;
+}
+
 /** Returns when the request at this position of an open loop is due; Infinity if a ramp ends before it. */
 function intendedStart(rate: number | Ramp, index: number): Ms {
   return typeof rate === 'number' ? (index * 1000) / rate : (rampStartOf(rate, index) ?? Number.POSITIVE_INFINITY);

@@ -5,6 +5,7 @@
  * the user has not accepted.
  */
 import { count, list } from '../../lib/text.ts';
+import { hasLateCrash } from '../analysis/late-crash.ts';
 import { coveringMetric } from '../analysis/metrics/row-metrics.ts';
 import type { ExpectationResult, RunResult } from '../analysis/schemas/result-schema.ts';
 import { decidingFindings } from '../analysis/verdict/decide.ts';
@@ -41,7 +42,9 @@ function reasonWithRemarks(result: RunResult): string {
 }
 
 /** Returns what the verdict `ok` adds if no write was lost. The number of lost writes is in the headline. */
-function lossClause({ lost_writes: total }: RunResult): string {
+function lossClause(result: RunResult): string {
+  const { lost_writes: total } = result;
+  if (hasLateCrash(result)) return '';
   // `is_undisturbed` says that the leader was not killed, restarted or replaced after a write, so that no write was at risk.
   return total?.is_exact && total.lost === 0 && !total.is_undisturbed ? '; no acknowledged write was lost' : '';
 }

@@ -26,6 +26,7 @@ import { RUN_FILES, RUN_FORMAT } from './layout.ts';
 import { FORMAT_3, format3Schema } from './migration/format-3.ts';
 import { migrateSamples, migrateSummary } from './migration/from-format-3.ts';
 import { FORMAT_4, migrateFormat4 } from './migration/from-format-4.ts';
+import { FORMAT_5, migrateFormat5 } from './migration/from-format-5.ts';
 
 /** The saved results and raw data of a run. */
 export interface SavedRun extends Pick<ReportInput, 'environment' | 'startedAt' | 'command' | 'result' | 'lag'> {
@@ -110,6 +111,8 @@ async function readSummary(dir: string, format: number): Promise<RunResult> {
   if (summary === null)
     throw unreadableRunError(dir, `expected a run with results in ${dir}, got one that ended before anything was measured`);
   if (format === RUN_FORMAT) return checkDocument(dir, RUN_FILES.summary, summary, runSchema);
+  if (format === FORMAT_5) return migrateFormat5(checkDocument(dir, RUN_FILES.summary, summary, runSchema));
+  // The earlier formats have no `after`, so `migrateFormat5` would not change them.
   if (format === FORMAT_4) return migrateFormat4(checkDocument(dir, RUN_FILES.summary, summary, runSchema));
   // The migration can do without the plan, so a damaged one is no error.
   const spec = await readJson(dir, RUN_FILES.spec).catch(() => null);
@@ -226,7 +229,7 @@ export type RowSample = z.infer<typeof rowSampleSchema>;
 const rowLagSchema = lagSampleSchema.extend({ row: z.string() });
 
 const outcomeSchema = z.object({
-  format: z.literal([FORMAT_3, FORMAT_4, RUN_FORMAT], {
+  format: z.literal([FORMAT_3, FORMAT_4, FORMAT_5, RUN_FORMAT], {
     error: ({ input }) => `expected ${FORMAT_3} to ${RUN_FORMAT}, got ${JSON.stringify(input) ?? 'none'}`,
   }),
   /** `running` until the run has ended, and forever if it was killed. */

@@ -52,8 +52,6 @@ export interface ActionResult {
   readonly isObserved: boolean;
   /** The old primary of a database, if a promotion has stopped it. */
   readonly stoppedPrimary?: string;
-  /** For a restart, how long ago its nodes had stopped. */
-  readonly sinceStopMs?: number;
   /** Why a promotion was refused. */
   readonly refusal?: KvctlError;
 }
@@ -97,8 +95,6 @@ export class FaultInjector {
    * They follow only after a restart with a new base backup.
    */
   readonly #diverged = new Set<string>();
-  /** When the latest restart of each node had stopped it. */
-  readonly #stoppedAtMs = new Map<string, number>();
   /** True after a restart that a partition has left without a leader. The `heal` that gives it a majority completes that restart. */
   #isLeaderAwaitingHeal = false;
 
@@ -159,8 +155,7 @@ export class FaultInjector {
         const previous = this.#cluster.leader.id;
         const outcome = await this.#restart(nodes, action.mayLackLeader ?? false);
         const ready = `${nodes.join(', ')} ${outcome} after ${Math.round(awakeNow() - beganMs)} ms`;
-        const sinceStopMs = awakeNow() - Math.max(beganMs, ...nodes.map((id) => this.#stoppedAtMs.get(id) ?? beganMs));
-        return { ...result([ready, ...this.#leadership.describeChange(previous)].join('; '), true), sinceStopMs };
+        return result([ready, ...this.#leadership.describeChange(previous)].join('; '), true);
       }
       case 'promote':
         return this.#injectPromotion(action, nodes);
@@ -244,10 +239,7 @@ export class FaultInjector {
   }
 
   async #restart(ids: readonly string[], mayLackLeader: boolean): Promise<StartOutcome> {
-    for (const id of ids) {
-      this.#unresponsive.set(id, 'killed');
-      this.#stoppedAtMs.delete(id);
-    }
+    for (const id of ids) this.#unresponsive.set(id, 'killed');
     if (ids.includes(this.#cluster.leader.id)) this.#isLeaderAwaitingHeal = false;
     const waiting = new AbortController();
     const forwarding = this.#forwardNetworkChanges(this.#addresses(ids), waiting.signal);
@@ -299,12 +291,8 @@ export class FaultInjector {
     options: Pick<RestartOptions, 'entry' | 'waitTimeoutMs' | 'isLeaderless'>,
   ): Promise<void> {
     const network = () => this.#settings.current;
-    const onStopped = (): void => {
-      // A restart may need several attempts, and the first one has stopped the nodes.
-      for (const id of ids) if (!this.#stoppedAtMs.has(id)) this.#stoppedAtMs.set(id, awakeNow());
-    };
     const { name, engines } = this.#cluster;
-    await restart(name, ids, { ...options, engines, force: true, awaitsLaterStarts: true, signal: this.#signal, network, onStopped });
+    await restart(name, ids, { ...options, engines, force: true, awaitsLaterStarts: true, signal: this.#signal, network });
   }
 
   /** Passes on to restarting nodes what concurrent actions change, until `signal` aborts. Their start may be waiting for a `heal`. */

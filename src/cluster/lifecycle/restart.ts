@@ -53,8 +53,6 @@ export interface RestartOptions extends LaunchOptions {
   readonly force?: boolean;
   /** True if the caller knows that no node can lead. The restart then waits only until the nodes respond. */
   readonly isLeaderless?: boolean;
-  /** Called when the nodes have stopped, before they start again. */
-  readonly onStopped?: () => void;
   /** Called with the node that leads when the nodes are ready. */
   readonly onLeader?: (id: string) => void;
 }
@@ -140,7 +138,7 @@ async function stopAndStart(
 
   const driver = await driverOf(state, options.engines);
   driver.requireStartable?.(state, paths);
-  const stop = (): Promise<unknown> => stopNodes(state, wanted, options).then(() => options.onStopped?.());
+  const stop = (): Promise<unknown> => stopNodes(state, wanted, options);
   const nodes = observed.filter(({ node }) => wanted.includes(node.id));
   const request = { state, paths, nodes, isPurged: options.purge === true, timeoutMs: stepTimeoutOf(options), onLoss: options.onLoss };
   const stopWanted = (): Promise<unknown> => driver.stopForRestart?.(request, stop) ?? stop();

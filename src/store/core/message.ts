@@ -10,6 +10,7 @@
 import type { ErrorDetail } from '../../lib/errors.ts';
 import type { Advice } from '../../lib/next-step.ts';
 import type { Ms } from '../../lib/units.ts';
+import type { FreezeOrder } from './freeze.ts';
 import type { LinkChange } from './network.ts';
 import type { HardState, KvRecord, Member, OpenedEpochs, Position, ProgressTable, QuorumSetting, Replacement } from './record.ts';
 import type { Version } from './version.ts';
@@ -86,6 +87,7 @@ export type Input =
   | { readonly t: 'failed'; readonly request: number; readonly reason: string }
   | { readonly t: 'setQuorum'; readonly id: number; readonly quorum: number; readonly isForced: boolean }
   | { readonly t: 'setNetwork'; readonly change: LinkChange }
+  | { readonly t: 'freeze'; readonly order: FreezeOrder }
   /** The node takes no new writes from now on. Clients that are waiting go on waiting. */
   | { readonly t: 'drain' }
   /**

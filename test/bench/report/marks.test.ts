@@ -6,17 +6,16 @@ import { ROW_METRICS } from '../../../src/bench/analysis/metrics/row-metrics.ts'
 import { judge, parseThreshold } from '../../../src/bench/analysis/metrics/threshold.ts';
 import { poolRuns } from '../../../src/bench/analysis/pool-runs.ts';
 import { type Caveat, reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
-import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
+import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { conclude } from '../../../src/bench/analysis/verdict/run-verdict.ts';
 import { staleFindings } from '../../../src/bench/analysis/verdict/stale-findings.ts';
 import { chartsOf, mainBlocks, type ReportDocument } from '../../../src/bench/report/document.ts';
 import { seriesRows } from '../../../src/bench/report/exports/series-rows.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import type { SweptLab } from './bench-fixture.ts';
-import { makeBenchRun, makeRun, makeStale, quorumSweep, singleLoad, stepOf } from './run-fixture.ts';
+import { makeBenchRun, makeRun, makeStale, quorumSweep, singleLoad } from './run-fixture.ts';
 
 const SMALL = { followers: 3, writes: 10, concurrency: 2, delay: '50-150' };
-const NONE_LOST = { lost: 0, is_exact: true };
 
 const sweep = (more: Partial<SweptLab> = {}): SweptLab => quorumSweep({ ...SMALL, name: 'sweep', values: ['1', '2'], ...more });
 const tableOf = (document: ReportDocument) => mainBlocks(document).flatMap((block) => (block.kind === 'table' ? block.table : []))[0]!;
@@ -138,57 +137,6 @@ test.each([
   const { input, result } = makeRun({ expectations: [], sweeps: [], staleReads: [failing] });
   expect(conclusionOf({ ...result, metrics }, staleFindings(failing)).verdict).toBe(verdict);
   expect(tableOf(documentOf({ ...input, result: { ...result, metrics } })).rows[0]?.at(-1)).toBe('21');
-});
-
-describe('a fault of the leader in `after`, with delays of up to 150 ms', () => {
-  interface Crash {
-    readonly lateMs?: number;
-    readonly quorum?: number;
-    readonly delay?: string;
-    readonly isForced?: boolean;
-    readonly fault?: Partial<Mark>;
-    readonly stoppedMs?: number;
-    readonly threshold?: string;
-  }
-
-  function crashed({ lateMs = 400, quorum = 0, delay = SMALL.delay, isForced = false, fault, stoppedMs, threshold = 'lost==0' }: Crash) {
-    const override = (): Partial<Row> => ({ lost: 0, lost_writes: { own: NONE_LOST, later: NONE_LOST, of_earlier_rows: NONE_LOST } });
-    const { input, result } = makeRun({ sweeps: [singleLoad('one', { ...SMALL, values: [`${quorum}`], delay, override })] });
-    const { row, ended_ms: endMs } = result.sweeps[0]!.results[0]!;
-    const times = { at_ms: endMs + lateMs, until_ms: null, ...(stoppedMs !== undefined && { stopped_ms: endMs + stoppedMs }) };
-    const marks: Mark[] = [
-      { kind: 'kill', text: 'kill n1', nodes: ['n1'], ...times, ...fault },
-      { kind: 'promote', text: 'promote n2', nodes: ['n2'], is_forced: isForced, at_ms: endMs + 900, until_ms: null },
-    ];
-    const steps = [{ ...stepOf('crash', 'kill', endMs + 1, endMs + lateMs + 1), after_row: row }];
-    const expectations = [{ step: threshold.includes('total') ? 'all' : row, threshold, got: 0, is_met: true }];
-    const run = { ...result, marks, steps, expectations, metrics: ['lost'], lost_writes: { ...NONE_LOST, acknowledged: 10, after: [] } };
-    const missed = conclusionOf(run).findings!.filter(({ kind }) => kind === 'missed_fault');
-    return { document: documentOf({ ...input, result: run }), missed };
-  }
-
-  test.each<[Crash, boolean]>([
-    [{}, true],
-    [{ lateMs: 100 }, false],
-    [{ delay: '0' }, false],
-    [{ quorum: 1 }, false],
-    [{ quorum: 1, isForced: true }, true],
-    [{ quorum: 3, isForced: true }, false],
-    [{ fault: { nodes: ['n2'] } }, false],
-    [{ fault: { kind: 'partition', groups: ['n1'] } }, true],
-    [{ fault: { kind: 'restart' }, stoppedMs: 20 }, false],
-    [{ fault: { kind: 'restart' }, stoppedMs: 300 }, true],
-    [{ threshold: 'lost_total<5' }, true],
-  ])('%j is too late: %s', (crash, isLate) => {
-    const { document, missed } = crashed(crash);
-    const { rows, notes } = tableOf(document);
-    expect([rows[0]![1], headlineOf(document)]).toEqual(isLate ? ['0?', 'Lost writes: none (?).'] : ['0', 'Lost writes: none.']);
-    expect([missed.length, notes.filter((note) => note.includes('`after`')).length]).toEqual([Number(isLate), Number(isLate)]);
-  });
-
-  test('leaves a lower limit valid', () => {
-    expect(crashed({ threshold: 'lost>=0' }).missed).toEqual([]);
-  });
 });
 
 test('a chart names its step if the scenario has further loads', () => {

@@ -60,7 +60,7 @@ function stepText(each: Step): string {
   parts.push(`quorum ${quorum} waits ${modelMs?.toFixed(1)} ms`);
   if (JSON.stringify(load) !== JSON.stringify(LAB_LOAD)) parts.push(describeLoad(load));
   for (const action of each.restores ?? []) parts.push(`restores ${describeAction(action)}`);
-  if (each.skipsWait) parts.push(`does not wait for the followers${each.skipsReading ? ', or read them' : ''}`);
+  if (each.skipsWait) parts.push('does not wait for the followers');
   if (set.quorum !== null) parts.push(`sets quorum ${set.quorum}`);
   if (set.network !== null) parts.push(`sets ${describeAction({ kind: 'network', change: set.network })}`);
   if (each.kills !== undefined) parts.push(`begins with ${describeAction(each.kills)}`);

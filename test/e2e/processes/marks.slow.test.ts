@@ -16,16 +16,13 @@ async function run(scenario: object) {
   return { exitCode, stdout, result };
 }
 
-test('a restart records its stop, which no delay of 1 µs outlasts, so a limit on the lost writes is inconclusive', async () => {
+test('no write is faster than a delay of 1 µs, so a limit on the lost writes is inconclusive', async () => {
   const { exitCode, stdout, result } = await run({
     metrics: ['lost'],
     cluster: { followers: 2, quorum: 0, delay: 0.001 },
     steps: [{ name: 'crash', load: { writes: 5 }, after: [{ restart: 'leader' }] }],
     expect: { crash: ['lost==0'] },
   });
-  const [restart] = result.marks;
-  expect(restart?.stopped_ms).toBeGreaterThan(restart!.began_ms!);
-  expect(restart?.stopped_ms).toBeLessThan(restart!.at_ms);
   expect(stdout).toContain('Lost writes: none (?).');
   expect([exitCode, result.findings?.[0]?.kind]).toEqual([5, 'missed_fault']);
 });

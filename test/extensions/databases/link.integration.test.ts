@@ -47,6 +47,22 @@ test('what the primary sends arrives after the delay, and in order although the 
   await until('all arrives', () => received === 'first second');
 });
 
+test('a freeze stops the delay of the present connection, and not that of a later one', async () => {
+  link.delayMs = 60_000;
+  link.setFrozen(true);
+  accepted[0]?.write('first');
+  await until('the link has the chunk', () => link.chunks === 1);
+  expect(link.remainingDelayMs).toBeCloseTo(60_000, 5);
+  link.isDelaySkipped = true;
+  const later = connect(link.port, '127.0.0.1');
+  onTestFinished(() => void later.destroy());
+  await until('the primary has the second connection', () => accepted.length === 2);
+  accepted[1]?.write('second');
+  expect([`${(await once(later, 'data'))[0]}`, received]).toEqual(['second', '']);
+  link.setFrozen(false);
+  await until('the chunk arrives', () => received === 'first');
+});
+
 test('what the replica answers is not delayed by the link', async () => {
   link.delayMs = 3_600_000;
   const answer = once(accepted[0] as Socket, 'data');

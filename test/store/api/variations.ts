@@ -19,6 +19,8 @@ export const SAMPLES: Readonly<Record<ChangeName, Sample>> = {
   setQuorum: { query: {}, body: { write_quorum: 2, force: false } },
   promote: { query: {}, body: { dry_run: true, force: true, quorum: 2, gather: 'all', timeout_ms: 60_000 } },
   setNetwork: { query: {}, body: { seed: 7, nodes: { n2: { delay: '1' } } } },
+  freezeNetwork: { query: { after_writes: 1_000_000 }, body: {} },
+  thawNetwork: { query: {}, body: {} },
   markRollbacksSeen: { query: {}, body: { seen: 0 } },
   setCompiler: { query: { mode: 'usual' }, body: {} },
   setFaults: { query: {}, body: { clock_offset_ms: 1, disk: null, disk_delay: '1' } },

@@ -72,3 +72,19 @@ test('a candidate that became leader ignores its own late request for a handover
   cluster.settle();
   expect([n1.replica.phase, n2.replica.phase]).toEqual(['open', 'following']);
 });
+
+test('frozen time counts in no lag, during the freeze and after it', () => {
+  const cluster = bornCluster(2);
+  const n1 = cluster.node('n1');
+  const lagAfter = (ms: number) => {
+    cluster.advanceTo(cluster.now + ms);
+    return n1.replica.leader?.status(cluster.now).followers[0]?.lagMs;
+  };
+  cluster.drive(n1, { t: 'setNetwork', change: { nodes: new Map([['n2', { delay: { kind: 'constant', value: 500 } }]]) } });
+  cluster.drive(n1, { ...WRITE, id: 1 });
+  expect(lagAfter(100)).toBe(100);
+  cluster.drive(n1, { t: 'freeze', order: 'freeze' });
+  expect(lagAfter(1_000)).toBe(100);
+  cluster.drive(n1, { t: 'freeze', order: 'thaw' });
+  expect(lagAfter(50)).toBe(150);
+});

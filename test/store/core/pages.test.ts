@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { INSTANT_LINK } from '../../../src/cluster/simulation/new-replica.ts';
 import { LIMITS } from '../../../src/cluster/simulation/stepped-cluster.ts';
+import { LeaderFreeze } from '../../../src/store/core/freeze.ts';
 import { Link } from '../../../src/store/core/link.ts';
 import type { ReplicateResponse } from '../../../src/store/core/message.ts';
 import { Network } from '../../../src/store/core/network.ts';
@@ -36,6 +37,7 @@ function pageSizes(isWriting: boolean): number[] {
     head: at(ROWS),
     history: [],
     trace: new Trace(at(ROWS), ['n2'], 1),
+    freeze: new LeaderFreeze(),
     install: () => 0,
     replicate: (_: Link, rows: readonly unknown[]) => sizes.push(rows.length),
   };

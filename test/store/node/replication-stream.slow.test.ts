@@ -15,7 +15,7 @@ beforeEach((context) => needs(context, 'shouldUpgradeCallback of Node 24.9'));
 const upgrade = (headers: Readonly<Record<string, string>> = {}) => {
   const all = { host: '127.0.0.1', connection: 'upgrade', upgrade: 'kvctl-replication', 'kvctl-from': 'n1', 'kvctl-to': 'n2', ...headers };
   const lines = Object.entries(all).map(([name, value]) => `${name}: ${value}\r\n`);
-  return `GET /internal/3/replicate HTTP/1.1\r\n${lines.join('')}\r\n`;
+  return `GET /internal/4/replicate HTTP/1.1\r\n${lines.join('')}\r\n`;
 };
 
 const PROBE = { from: 'n1', lineage: 'l', epoch: 1, incarnation: null, start: null, members: [], head: '1.0', committedThrough: '1.0' };
@@ -84,7 +84,7 @@ test('a leader streams its records, and begins again with requests when a stream
 
   const isStreamed = async (value: string) => {
     await put(cluster.leader.port, '/kv/city', JSON.stringify({ value }));
-    return wire.connections.some(({ text }) => text.includes('GET /internal/3/replicate') && text.includes(value));
+    return wire.connections.some(({ text }) => text.includes('GET /internal/4/replicate') && text.includes(value));
   };
   await until('a record in a stream', () => isStreamed('Graz'));
   for (const { socket } of wire.connections.splice(0)) socket.destroy();
@@ -103,7 +103,7 @@ async function overhear(to: number) {
     connections.push(heard);
     socket.on('data', (chunk: Buffer) => {
       heard.text += chunk.toString('latin1');
-      if (unanswered > 0 && heard.text.includes('GET /internal/3/replicate')) {
+      if (unanswered > 0 && heard.text.includes('GET /internal/4/replicate')) {
         unanswered -= 1;
         target.unpipe(socket);
       }

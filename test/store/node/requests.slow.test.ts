@@ -288,7 +288,7 @@ describe('a request that takes too long', () => {
       'request_timeout',
     ],
     ['half of a body that was refused already', `${unfinished}{`, 'bad_request'],
-    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /internal/3/replicate'), 'unauthorized'],
+    ['no body after a refusal', unfinished.replace('PUT /kv/100%', 'POST /internal/4/replicate'), 'unauthorized'],
   ])('with %s gets one answer, and writes nothing (failure 48)', async (_what, bytes, code) => {
     const answers = await answersTo(bytes);
     expect(answers).toHaveLength(1);

@@ -4,6 +4,7 @@
  */
 import { Z95 } from '../../stats/confidence-intervals.ts';
 import { greatestLag } from '../followers/lag.ts';
+import { hasLateCrash } from '../late-crash.ts';
 import { lostIn } from '../loads.ts';
 import type { Bound } from '../metrics/bound.ts';
 import { type Measurement, NO_REQUESTS, readCounts } from '../metrics/measurement.ts';
@@ -58,7 +59,7 @@ export function compareLossTotals(a: readonly RunResult[], b: readonly RunResult
 
 function greatestLossTotal(runs: readonly RunResult[]): Observation | undefined {
   const lost = greatestLoss(runs.map((run) => run.lost_writes));
-  return observe(LOST_TOTAL, { ...NO_REQUESTS, lost });
+  return observe(LOST_TOTAL, { ...NO_REQUESTS, lost, doubts: runs.some(hasLateCrash) ? ['late_crash'] : [] });
 }
 
 function observe(metric: RowMetric, measurement: Measurement): Observation | undefined {

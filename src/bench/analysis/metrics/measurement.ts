@@ -80,8 +80,11 @@ export function toMeasurement(
   };
 }
 
-export function doubtsOf({ caveats, is_ramp_down: isRampDown }: Pick<RowValues, 'caveats' | 'is_ramp_down'>): Doubt[] {
-  return [...caveats.map(({ code }) => code), ...(isRampDown ? (['ramp_down'] as const) : [])];
+export function doubtsOf(row: Pick<RowValues, 'caveats' | 'is_ramp_down' | 'late_crash'>): Doubt[] {
+  const doubts: Doubt[] = row.caveats.map(({ code }) => code);
+  if (row.is_ramp_down) doubts.push('ramp_down');
+  if (row.late_crash !== undefined) doubts.push('late_crash');
+  return doubts;
 }
 
 export function readCounts(reads: RowValues['reads']): Omit<RequestCounts, 'writes' | 'failed'> & Pick<Measurement, 'readsBackwards'> {

@@ -127,7 +127,7 @@ export const runSchema = z.object({
       quorum: number.optional(),
       /** When the action was due; absent for a failover, and if it is unknown. */
       began_ms: number.optional(),
-      /** For a restart, when its nodes had stopped; absent if that is unknown. */
+      /** For a restart, when its nodes had stopped. Only runs of format 5 have it. */
       stopped_ms: number.optional(),
       /** When it had taken effect. */
       at_ms: number,
@@ -135,6 +135,8 @@ export const runSchema = z.object({
       until_ms: numberOrNull,
     }),
   ),
+  /** When the simulated network of a scenario was frozen; absent if it never was. `until_ms` is null if it stayed frozen. */
+  freezes: z.array(z.object({ from_ms: number, until_ms: numberOrNull })).optional(),
   /** Every comparison of the replicas, with a row per node that does not lead. */
   parity: z.array(
     z.object({

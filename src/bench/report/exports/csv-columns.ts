@@ -5,6 +5,7 @@
  * `metrics(…)` looks metrics up by their names in thresholds, and each metric knows the name of its column. docs/run-files.md explains the
  * columns.
  */
+import { reasonsForMarks } from '../../analysis/late-crash.ts';
 import type { Bound } from '../../analysis/metrics/bound.ts';
 import { plainValue, type RowEvidence, type RowMetric, storedEvidence } from '../../analysis/metrics/row-metric.ts';
 import { ROW_METRICS, rowMetric } from '../../analysis/metrics/row-metrics.ts';
@@ -34,7 +35,7 @@ export const WRITE_COLUMNS: readonly CsvColumn[] = [
   { column: 'leader_busy', value: ({ row }) => row.leader_busy },
   ...metrics('dropped'),
   { column: 'verdict', value: ({ row }) => row.verdict },
-  { column: 'reasons', value: ({ row }) => row.reasons.join('; ') },
+  { column: 'reasons', value: ({ row }) => reasonsForMarks(row).join('; ') },
   { column: 'thin', value: ({ row }) => row.thin.join(' ') },
   ...metrics('gap'),
   { column: 'leaders', value: ({ row }) => row.leaders?.join(' ') ?? null },

@@ -4,6 +4,7 @@
  * The `spread` of a `PooledRow` also lists the mean latency of each run. The parity counts the followers that were in sync with the leader.
  */
 
+import { reasonsForMarks } from '../../analysis/late-crash.ts';
 import { withLoads } from '../../analysis/loads.ts';
 import { type MetricValue, toMeasurement } from '../../analysis/metrics/measurement.ts';
 import { canBePooled } from '../../analysis/metrics/pool-values.ts';
@@ -78,7 +79,7 @@ function placedFields(pooled: PooledRow, values: ReadonlyMap<string, MetricValue
     lag_max_ms: numberIn('lag_max_ms'),
     lower_bounds: [...values].flatMap(([column, found]) => (found?.bound?.side === 'lower' ? column : [])).join(' '),
     ...parityFields(parity),
-    reasons: [...new Set(row?.reasons)].join('; '),
+    reasons: [...new Set(row && reasonsForMarks(row))].join('; '),
   };
 }
 

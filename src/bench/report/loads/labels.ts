@@ -13,7 +13,6 @@ import {
   differingConditions,
   sharedConditions,
 } from '../../analysis/conditions.ts';
-import { lateCrashOf } from '../../analysis/late-crash.ts';
 import type { Load, Run } from '../../analysis/loads.ts';
 import type { BenchResult, Mark, Parameter, Phase } from '../../analysis/schemas/result-schema.ts';
 import { beginningOf } from '../../analysis/timeline.ts';
@@ -32,8 +31,6 @@ export interface LabelledLoad extends Load {
   readonly conditions: Conditions;
   /** True if a fault began, or the leader changed, while it ran. */
   readonly hasFault: boolean;
-  /** True if the fault of the leader in its `after` came too late to lose writes. */
-  readonly hasLateCrash: boolean;
 }
 
 export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
@@ -43,8 +40,7 @@ export function labelledLoads({ loads, sweeps, marks }: Run): LabelledLoad[] {
     const row = firstRowOf(load);
     const swept = isSwept(sweep) ? { ...sweep.sweep.fixed, [sweep.sweep.parameter]: row.value } : {};
     const hasFault = marks.some((mark) => isFault(mark) && row.began_ms <= beginningOf(mark) && beginningOf(mark) <= load.lastRow.ended_ms);
-    const hasLateCrash = lateCrashOf(load, { loads, marks }) !== undefined;
-    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault, hasLateCrash };
+    return { ...load, row, step: hasSeveralSteps ? sweep.step : '', swept, conditions: row.conditions, hasFault };
   });
 }
 

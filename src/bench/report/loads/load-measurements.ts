@@ -52,7 +52,7 @@ export function marksInLoad(name: string, load: LabelledLoad): Marks {
 /** A split load has no latencies of its own, because each of its rows ran under other settings. */
 export function wholeMeasurement(load: LabelledLoad): LoadMeasurement {
   const { rows, lastRow, timeline, conditions } = load;
-  const doubts: Doubt[] = [...rows.flatMap(doubtsOf), ...(load.hasLateCrash ? (['late_crash'] as const) : [])];
+  const doubts = rows.flatMap(doubtsOf);
   if (rows.length === 1)
     return { ...toMeasurement(lastRow), load, doubts, down: conditions.down, timed_out: timeline && timeoutsIn(timeline) };
   return {

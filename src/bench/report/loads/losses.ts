@@ -53,7 +53,9 @@ function explainLossesAfterSweep(loads: readonly LabelledLoad[]): string[] {
   return [...steps.values()].flatMap((rows) => {
     const hit = rows.filter(({ lastRow }) => lastRow.lost_writes?.later.lost);
     if (hit.length === 0) return [];
-    const counts = hit.map((load) => `${lostText(load.lastRow.lost_writes?.later as LossCount)}${whereClause(load)}`);
+    const counts = hit.map(
+      (load) => withMarks(lostText(load.lastRow.lost_writes?.later as LossCount), marksInLoad('lost', load)) + whereClause(load),
+    );
     const isOnlyLast = hit[0] === rows.at(-1);
     const advice = isOnlyLast ? ' The other rows did not meet that fault: to repeat it in each row, put it into `after`.' : '';
     return `Lost after the sweep: ${shortList(counts, 'more row')}.${advice}`;

@@ -6,7 +6,7 @@ import type { RowMetric } from '../../analysis/metrics/row-metric.ts';
 import type { RowValues as Row } from '../../analysis/schemas/result-schema.ts';
 import { CAVEAT_MARK } from './table.ts';
 
-const LATE_CRASH = `${CAVEAT_MARK} The leader's fault in \`after\` took effect later than the longest delay, so it may have lost fewer writes: use longer delays.`;
+const LATE_CRASH = `${CAVEAT_MARK} The fault of the leader came late, so the count of lost writes may be too low: use longer delays.`;
 const UNSEEN_LAG = 'A lag of ≥0 ms means that no poll saw a lag. A follower may have lagged between two polls.';
 const MAX_LISTED = 3;
 

@@ -89,7 +89,7 @@ interface ParityLayout {
   readonly remarks: readonly string[];
 }
 
-/** Returns true if the load has no trace, and kvctl skipped the reading of its replicas, because a fault of the leader followed. */
+/** Returns true if the load has neither a trace nor a reading of its replicas. A run of format 5 has none before a fault of the leader. */
 function wasNotRead({ lastRow: { parity_method: method } }: Load): boolean {
   return method?.source === 'read' && method.read_after_ms === null && method.waited_ms === undefined;
 }

@@ -1,4 +1,4 @@
-/** Format 4 is today's shape, without the fields for features that it lacked. Its rows ran as if these had their defaults. */
+/** Format 4 is the shape of format 5, without the fields for features that it lacked. Its rows ran as if these had their defaults. */
 import type { Conditions } from '../../analysis/conditions.ts';
 import type { RunResult } from '../../analysis/schemas/result-schema.ts';
 

@@ -3,6 +3,7 @@
  * the leader, the stale reads and the trace of the writes.
  */
 import type { WriteTrace } from '../../../cluster/model/write-trace.ts';
+import { type Freeze, frozenMsBetween } from '../../../lib/delay-clock.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Sample } from '../../../store/client/sample.ts';
 import { traitsOf } from '../../../traits/traits.ts';
@@ -32,7 +33,8 @@ interface FollowerMetrics {
 }
 
 export function measureFollowers({ cluster, recorder, nowMs }: StepContext, observed: ObservedLoad): FollowerMetrics {
-  const { load, writes, observer, trace, unobservedMs } = observed;
+  const { load, observer, trace, unobservedMs } = observed;
+  const writes = skipFreezes(observed.writes, recorder.freezes, load.beganMs);
   const reads = judgeReads(load.samples, writes);
   // For a real database, the trace has only estimates, and so proves no lag.
   const traced = tracedWrites(traitsOf(cluster.store).hasGateway ? [] : trace, load.samples);
@@ -43,6 +45,14 @@ export function measureFollowers({ cluster, recorder, nowMs }: StepContext, obse
   const coversLoad = traced.coversLoad && unobservedMs === null;
   const lag = provenLag({ polls, pollMs, missedByReads: reads.missed, traced: { ...traced, coversLoad }, writes, startsMs });
   return { samples: reads.samples, lag: thinLag(lag, startsMs) };
+}
+
+/** Moves the writes of earlier steps forward by the freezes since then, because frozen time counts in no lag. */
+function skipFreezes(writes: readonly AcknowledgedWrite[], freezes: readonly Freeze[], beganMs: Ms): readonly AcknowledgedWrite[] {
+  return writes.map((write) => {
+    const frozenMs = frozenMsBetween(freezes, beganMs + write.acknowledgedMs, beganMs);
+    return frozenMs === 0 ? write : { ...write, acknowledgedMs: write.acknowledgedMs + frozenMs };
+  });
 }
 
 function judgeReads(

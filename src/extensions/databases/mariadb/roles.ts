@@ -290,7 +290,9 @@ export async function becomeReplica(server: Connection, port: number, password: 
   await server.query('reset slave all');
   await server.query('set global gtid_slave_pos = @@gtid_binlog_pos');
   const source = `master_host = '127.0.0.1', master_port = ?, master_user = ?, master_password = ?, master_ssl = 0`;
-  await server.query(`change master to ${source}, master_use_gtid = slave_pos, master_connect_retry = 1`, [port, USERS.replica, password]);
+  // The heartbeats let the primary detect a replica that is gone. Their default interval is half of `slave_net_timeout`.
+  const timers = 'master_connect_retry = 1, master_heartbeat_period = 30';
+  await server.query(`change master to ${source}, master_use_gtid = slave_pos, ${timers}`, [port, USERS.replica, password]);
   await resumeReplication(server);
 }
 

@@ -46,6 +46,8 @@ const SETTINGS = [
   '--slave-parallel-threads=4',
   // A replica that stops tells its primary so, and by default waits 5 s for one that is cut off.
   '--rpl-semi-sync-slave-kill-conn-timeout=1',
+  // By default, a replica connects again if its primary is silent for a minute. The new connection would end a freeze. This is a year.
+  '--slave-net-timeout=31536000',
   ...SIZES,
 ];
 

@@ -5,7 +5,6 @@ import { Recorder } from '../../../../src/bench/execute/recorder.ts';
 import type { DataStep, WaitStep } from '../../../../src/bench/plan/plan.ts';
 import { loadScenario } from '../../../../src/bench/scenario/loader.ts';
 import { planScenario } from '../../../../src/bench/scenario/plan-scenario.ts';
-import { Backlog } from '../../../../src/bench/testbeds/cluster/backlog.ts';
 import { runDataStep, runWaitStep } from '../../../../src/bench/testbeds/cluster/data-steps.ts';
 import type { ExperimentCluster } from '../../../../src/bench/testbeds/cluster/open-cluster.ts';
 import type { StepContext } from '../../../../src/bench/testbeds/cluster/step-context.ts';
@@ -41,7 +40,6 @@ async function run(text: string, script: Script, isClosed = false) {
     control,
     recorder,
     audit: new WriteAudit(),
-    backlog: new Backlog(),
     nowMs: () => 0,
     signal: controller.signal,
   } as Partial<StepContext> as StepContext;

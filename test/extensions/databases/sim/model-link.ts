@@ -12,6 +12,7 @@ interface Stream {
   /** How many records the source has sent; null before the handshake. */
   sent: number | null;
   isHeld: boolean;
+  frozenSince: Ms | null;
 }
 
 interface Ends {
@@ -35,6 +36,7 @@ export class ModelLink implements Link {
   readonly #flavor: Flavor;
   readonly #time: Time;
   #stream: Stream | null = null;
+  #isOrderedFrozen = false;
   /** The start of the replica whose connection is under way. A new process does not wait for that of an earlier one. */
   #connectingStart: number | null = null;
 
@@ -59,6 +61,24 @@ export class ModelLink implements Link {
     if (this.#stream !== null) this.#stream.isHeld = isHeld;
   }
 
+  get isFrozen(): boolean {
+    return (this.#stream?.frozenSince ?? null) !== null;
+  }
+
+  /** Like the proxy, it freezes only the present connection, whose records keep the rest of their delays. */
+  setFrozen(isFrozen: boolean): void {
+    if (isFrozen === this.#isOrderedFrozen) return;
+    this.#isOrderedFrozen = isFrozen;
+    const [stream, now] = [this.#stream, this.#time.now()];
+    if (stream === null) return;
+    const frozenMs = now - (stream.frozenSince ?? now);
+    stream.frozenSince = isFrozen ? now : null;
+    for (const queued of frozenMs > 0 ? stream.queue : []) {
+      queued.dueAt += frozenMs;
+      this.#time.after(Math.max(0, queued.dueAt - now) + 1, () => this.advance());
+    }
+  }
+
   reset(): void {
     this.#stream?.source.acks.delete(this.#ends.replica.node);
     this.#stream = null;
@@ -78,7 +98,7 @@ export class ModelLink implements Link {
       if (wantsLog && !isReplaying && this.#connectingStart !== replica.starts) void this.#connect();
       return;
     }
-    if (this.isCut || (this.loss === 1 && !this.isDelaySkipped) || stream.isHeld) return;
+    if (this.isCut || (this.loss === 1 && !this.isDelaySkipped) || stream.isHeld || this.isFrozen) return;
     if (stream.source.state === 'running') this.#send(stream);
     this.#deliver(stream);
   }
@@ -97,7 +117,8 @@ export class ModelLink implements Link {
     const { starts } = replica;
     this.#connectingStart = starts;
     await this.#time.delay(1);
-    if ((await this.admits()) && replica.starts === starts) this.#stream = { source: source(), queue: [], sent: null, isHeld: false };
+    if ((await this.admits()) && replica.starts === starts)
+      this.#stream = { source: source(), queue: [], sent: null, isHeld: false, frozenSince: null };
     this.advance();
     await this.#time.delay(RECONNECT_MS);
     if (this.#connectingStart === starts) this.#connectingStart = null;

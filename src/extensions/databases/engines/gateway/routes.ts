@@ -227,6 +227,13 @@ function adminHandlers({ gateway, node, id }: RouteContext): Handlers {
       return gateway.networkOf(node);
     },
 
+    freezeNetwork: ({ query }) => {
+      if (query.after_writes !== null) throw new KvctlError('bad_request', 'after_writes cannot be used with a database');
+      return gateway.setFrozen(true);
+    },
+
+    thawNetwork: () => gateway.setFrozen(false),
+
     getReplicaStatus: async () => {
       gateway.requireLeader(node);
       const status = await gateway.servers.observe(node, NODE_STATUS_TIMEOUT_MS);

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { RunResult } from '../../../../../src/bench/analysis/schemas/result-schema.ts';
+import { expectWritesOnTheirWayLost } from '../../../../e2e/frozen-crash.ts';
 import { homeOfTest } from '../../../../e2e/home-per-test.ts';
 import { expectRestartWithoutLeader } from '../../../../e2e/restart-without-leader.ts';
 import { expectSafeQuorum } from '../../../../e2e/safe-quorum.ts';
@@ -35,17 +35,28 @@ test('a member of etcd starts without a majority, and the next one completes the
   return expectRestartWithoutLeader({ store: 'etcd' }, [{ kill: 'n1,n2' }], [{ restart: 'n2' }]);
 });
 
-test('the replicas of a database are read after a load, unless a fault of the leader follows', async (context) => {
-  requireEngine(context, 'redis');
-  const home = homeOfTest();
-  const steps = ['n3', 'n1'].map((node) => ({ load: { writes: 5 }, after: [{ pause: node }, { resume: node }] }));
-  const scenario = { name: 's', metrics: ['level'], cluster: { store: 'redis', followers: 2, quorum: 2, delay: 0 }, steps };
-  writeFileSync(join(home.path, 's.yaml'), JSON.stringify(scenario));
-  const { stdout } = await home.kvctl(['run', 's.yaml', '--no-report', '--out', 'run', '--json']);
-  const { sweeps, parity }: RunResult = JSON.parse(stdout);
-  expect(sweeps.map(({ results: [row] }) => [row?.parity_at_last_ack, row?.parity_method?.read_after_ms])).toMatchObject([
-    [{ match: 2 }, expect.any(Number)],
-    [{ match: 0, unknown: 2 }, null],
-  ]);
-  expect(parity.map(({ rows }) => rows.length)).toEqual([2, 0]);
-});
+const FROZEN = ['postgres', 'redis', 'mariadb'] as const;
+
+test.for(FROZEN.flatMap((store) => (['kill', 'pause'] as const).map((fault) => ({ store, fault }))))(
+  'on $store, $fault of the primary loses the writes that were on their way',
+  { timeout: 400_000 },
+  (crash, context) => {
+    requireEngine(context, crash.store);
+    return expectWritesOnTheirWayLost(crash);
+  },
+);
+
+test.for(FROZEN)(
+  'on %s, a restart of the frozen primary loses nothing, and a read does not wait for the network',
+  async (store, context) => {
+    requireEngine(context, store);
+    const home = homeOfTest();
+    const sweep = { sweep: { quorum: [0] }, load: { writes: 5, keys: 100_000 } };
+    const steps = [sweep, { get: { key: 'none', expect: { error: 'key_not_found' } } }, { restart: 'n1' }, 'parity'];
+    const cluster = { store, followers: 2, quorum: 1, delay: 1000 };
+    writeFileSync(join(home.path, 's.yaml'), JSON.stringify({ name: 's', cluster, steps }));
+    const { exitCode, stdout, stderr } = await home.kvctl(['run', 's.yaml', '--no-report', '--initial-warmup', '0', '--json']);
+    expect(exitCode, stdout + stderr).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({ lost_writes: { lost: 0, is_exact: true }, freezes: [expect.anything()] });
+  },
+);

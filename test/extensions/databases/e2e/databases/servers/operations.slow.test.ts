@@ -13,7 +13,7 @@ import {
   senderFor,
 } from '../../../operation-checks.ts';
 
-const ONLY_NODE: readonly ChangeName[] = ['markRollbacksSeen', 'setCompiler', 'setFaults'];
+const ONLY_NODE: readonly ChangeName[] = ['freezeNetwork', 'markRollbacksSeen', 'setCompiler', 'setFaults'];
 
 test('a gateway drops no part of a request', async (context) => {
   requireEngine(context, 'redis');

@@ -1,10 +1,11 @@
-/** The steps after a load begin before its row is judged and stored. */
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+/** The network is frozen between a load and a crash, so the crash loses the writes that were on their way. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import { finished, type Home } from '../../cli/kvctl.ts';
 import { freePorts, until } from '../../cluster/sandbox.ts';
+import { expectWritesOnTheirWayLost } from '../frozen-crash.ts';
 import { homeOfTest } from '../home-per-test.ts';
 
 const OPTIONS = ['--initial-warmup', '0', '--no-report', '--out', 'run'];
@@ -36,6 +37,10 @@ function isOlder(a: string, b: string): boolean {
   const [[epochA = 0, seqA = 0] = [], [epochB = 0, seqB = 0] = []] = [a, b].map((version) => version.split('.').map(Number));
   return epochA < epochB || (epochA === epochB && seqA < seqB);
 }
+
+test.each(['kill', 'pause'] as const)('`%s` of the leader loses the writes that were on their way, also behind other steps', (fault) =>
+  expectWritesOnTheirWayLost({ fault }),
+);
 
 test('in a sweep of delays at quorum 0, each row has lost the writes that a client finds missing at the new leader', async () => {
   const home = homeOfTest();
@@ -73,7 +78,7 @@ test('in a sweep of delays at quorum 0, each row has lost the writes that a clie
   expect(missing.at(-1)).not.toEqual([]);
 });
 
-test('a large row keeps the values of its trace, although the leader is killed before the row is judged', async () => {
+test('a large row keeps the values of its trace, although the leader is killed after it', async () => {
   const home = homeOfTest();
   // n3 is cut off, so what it lacks does not depend on the time of the kill.
   const steps = [
@@ -100,17 +105,40 @@ test('a large row keeps the values of its trace, although the leader is killed b
   expect(total).toMatchObject({ acknowledged: 7001, lost: 0, is_exact: true });
 });
 
-test('a row is stored only after the steps that follow its load, and also if Ctrl-C ends them', async () => {
+test('a row is stored before the steps that follow its load, and is kept if Ctrl-C ends them', async () => {
   const home = homeOfTest();
   const port = await freePorts(3);
   const steps = [{ load: { writes: 30 }, after: [{ promote: 'n2' }, { wait: '10m' }] }];
   const { child, ended } = start(home, { cluster: { followers: 2, delay: 0 }, steps }, '--port', `${port}`);
   await until('n2 leads', async () => (await statusAt(`http://127.0.0.1:${port + 1}`))?.phase === 'open', 120_000);
   const samples = join(home.path, 'run/samples.ndjson');
-  const storedEarly = existsSync(samples) ? readFileSync(samples, 'utf8') : '';
+  const storedEarly = readFileSync(samples, 'utf8');
   child.kill('SIGINT');
   await ended;
-  expect(storedEarly).toBe('');
+  expect(linesOf(storedEarly)).toHaveLength(30);
   expect(summaryOf(home)).toMatchObject({ verdict: 'interrupted', sweeps: [{ results: [{ successes: 30 }] }] });
   expect(linesOf(readFileSync(samples, 'utf8'))).toHaveLength(30);
+});
+
+const LOAD = { load: { writes: 30, keys: 100_000 } };
+const FORCED = { promote: { node: 'n3', force: true } };
+
+test.each([
+  ['a safe promotion', { quorum: 1 }, [{ kill: 'n1' }, { promote: 'n3' }]],
+  ['a forced promotion, at the quorum of all followers', { quorum: 2 }, [{ kill: 'n1' }, FORCED]],
+  ['a promotion while the leader runs', { quorum: 0 }, [{ promote: 'n3' }]],
+  ['a restart of the leader', { quorum: 0 }, [{ restart: 'n1' }]],
+  ['a pause of the leader', { quorum: 0 }, [{ pause: 'n1' }, { wait: '1ms' }, { resume: 'n1' }]],
+  [
+    'a restart of a former leader',
+    { quorum: 1, failover: '1s' },
+    [{ kill: 'n1' }, { wait: { until: 'leader!=none', within: '120s' } }, LOAD, { restart: 'n1' }],
+  ],
+])('no write is lost by %s, and the network runs afterwards', async (_, settings, faults) => {
+  const home = homeOfTest();
+  const steps = [LOAD, ...faults, { restart: 'followers' }, 'parity'];
+  const scenario = { cluster: { followers: 2, delay: '20,n3=300', ...settings }, steps, expect: { all: ['lost_total==0'] } };
+  const { exitCode, stdout, stderr } = await start(home, { ...scenario, accept_inconclusive: true }).ended;
+  expect(exitCode, stdout + stderr).toBe(0);
+  expect(summaryOf(home).lost_writes).toMatchObject({ lost: 0, is_exact: true });
 });

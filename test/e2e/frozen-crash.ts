@@ -1,0 +1,56 @@
+/** The central experiment of kvctl, for each kind of cluster. At 20 writes/s and a delay of 500 ms, a crash at quorum 0 loses 10 writes. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import type { RunResult } from '../../src/bench/analysis/schemas/result-schema.ts';
+import { finished } from '../cli/kvctl.ts';
+import { freePorts, until } from '../cluster/sandbox.ts';
+import { homeOfTest } from './home-per-test.ts';
+
+interface Crash {
+  readonly store?: string;
+  readonly fault?: 'kill' | 'pause';
+  readonly options?: readonly string[];
+}
+
+const FOLLOWERS = 4;
+
+/** On a database, a late request for the freeze may lower the count, which must then have its mark. */
+export async function expectWritesOnTheirWayLost({ store = 'sqlite', fault = 'kill', options = [] }: Crash = {}): Promise<void> {
+  const home = homeOfTest();
+  const port = await freePorts(4 * (FOLLOWERS + 1));
+  const successor = `http://127.0.0.1:${port + 1}`;
+  const after = [{ parity: 'now' }, { kill: 'n3' }, { [fault]: 'n1' }, { promote: { node: 'n2', force: true } }];
+  // The last step keeps the cluster until this test has read the new leader.
+  const steps = [
+    { load: { rate: 20, duration: '2s', keys: 1_000_000 }, after },
+    { get: { key: 'read', expect: { value: 1 }, within: '300s' } },
+  ];
+  const cluster = { store, followers: FOLLOWERS, quorum: 0, delay: 500 };
+  writeFileSync(join(home.path, 's.yaml'), JSON.stringify({ name: 's', metrics: ['lost'], cluster, steps }));
+  const ended = finished(
+    home.start(['run', 's.yaml', '--initial-warmup', '0', '--no-report', '--out', 'run', '--port', `${port}`, ...options]),
+  );
+
+  const leads = async (): Promise<boolean> => {
+    const status = await fetch(`${successor}/status`).then(
+      (response) => response.json() as Promise<{ phase: string }>,
+      () => null,
+    );
+    return status?.phase === 'open';
+  };
+  await until('n2 is the new leader', leads, 600_000);
+  const lines = readFileSync(join(home.path, 'run/samples.ndjson'), 'utf8').trimEnd().split('\n');
+  const keys = lines.map((line): string => JSON.parse(line).key);
+  const statuses = await Promise.all(keys.map(async (key) => (await fetch(`${successor}/kv/${key}`)).status));
+  await fetch(`${successor}/kv/read`, { method: 'PUT', headers: { 'content-type': 'application/json' }, body: '{"value":1}' });
+
+  const { exitCode, stdout, stderr } = await ended;
+  expect(exitCode, stdout + stderr).toBe(0);
+  const { sweeps }: RunResult = JSON.parse(readFileSync(join(home.path, 'run/summary.json'), 'utf8'));
+  const row = sweeps[0]?.results[0];
+  expect([new Set(keys).size, row?.lost]).toEqual([40, statuses.filter((status) => status === 404).length]);
+  expect(row?.parity_at_last_ack).toMatchObject({ match: 0, lag: FOLLOWERS });
+  if (store === 'sqlite') expect(row?.late_crash).toBeUndefined();
+  if (row?.late_crash === undefined) expect(row?.lost).toBeOneOf([9, 10, 11]);
+}
