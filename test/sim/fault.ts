@@ -41,7 +41,10 @@ export const FAULT_KINDS = [
 /** Weight relative to the others: what a change of leader leaves behind needs one in the middle of many writes. */
 const TAKEOVER_WEIGHT = 3;
 
-export type FaultKind = (typeof FAULT_KINDS)[number];
+/** The fraction of the faults `drops` that freeze the leader's network instead. */
+const FROZEN_FRACTION = 0.4;
+
+export type FaultKind = (typeof FAULT_KINDS)[number] | 'frozen-network';
 
 export interface Fault {
   /** Counts from 1 within the seed. */
@@ -74,7 +77,8 @@ export function drawFault({ seed, followers, faultKinds, faultGapMs }: Frame, nu
   const forMs = faultGapMs * (prng.int(5) === 0 ? 10 : 1.5) * (0.1 + prng.next());
   const a = prng.int(followers + 1);
   const b = (a + 1 + prng.int(Math.max(1, followers))) % (followers + 1);
-  return { number, kind, at, forMs, a, b, x: prng.next() };
+  const x = prng.next();
+  return { number, kind: kind === 'drops' && x < FROZEN_FRACTION ? 'frozen-network' : kind, at, forMs, a, b, x };
 }
 
 export function describeFault({ number, kind, forMs, a, b }: Fault): string {
@@ -99,6 +103,7 @@ export function describeFault({ number, kind, forMs, a, b }: Fault): string {
     'slow-disk': `the disk of ${first} is slow for ${ms}`,
     'full-disk': `the disk of ${first} is full for ${ms}`,
     drops: `the product's own loss: half of what the leader sends to ${second}, for ${ms}`,
+    'frozen-network': `the network of the leader is frozen, at once or after some writes, for ${ms}`,
     partition: `the product's own partition: ${first} and ${second}, for ${ms}`,
     quorum: 'the quorum is changed',
     intruder: `a leader of another lineage writes to ${first}`,

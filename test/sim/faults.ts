@@ -137,6 +137,11 @@ export class Faults {
         this.#change(leader, second, { loss: 0.5 });
         return () => this.#change(leader, second, { loss: 0 });
       },
+      'frozen-network': () => {
+        const leader = cluster.leader ?? first;
+        cluster.drive(leader, { t: 'freeze', order: a < b ? 'freeze' : { afterWrites: 1 + b } });
+        return () => cluster.drive(leader, { t: 'freeze', order: 'thaw' });
+      },
       partition: () => {
         this.#partition(first, second, true);
         return () => this.#partition(first, second, false);

@@ -13,6 +13,7 @@ import { Answers } from './answers.ts';
 import { type Frame, isOpening } from './disk.ts';
 import { Epochs } from './epochs.ts';
 import { Failovers } from './failovers.ts';
+import { Freezes } from './freezes.ts';
 import type { Goals } from './goals.ts';
 import { Leadership } from './leadership.ts';
 import { Ledger } from './ledger.ts';
@@ -36,12 +37,14 @@ export class Oracle implements Observer {
   readonly promotions: Promotions;
   readonly #world: World;
   readonly #goals: Goals;
+  readonly #freezes: Freezes;
   readonly #leaderships = new Map<number, Leadership>();
   #watched: Watched | null = null;
 
   constructor(world: World, goals: Goals) {
     this.#world = world;
     this.#goals = goals;
+    this.#freezes = new Freezes(goals);
     // Where too few nodes have data, the ones of the new leader may go on from any epoch.
     const isAlone = (node: SimNode, epoch: number) =>
       this.promotions.isAlone(node) || (this.epochs.opened > 0 && this.epochs.isRefill(epoch));
@@ -76,6 +79,7 @@ export class Oracle implements Observer {
       this.#all.failovers.answered(node, input.request, input.message);
     } else if (input.t === 'request') this.#all.failovers.takes(node, input.message);
     else if (input.t === 'promote') this.promotions.asked(node, input);
+    else if (input.t === 'freeze') this.#freezes.ordered(node, input);
     else if (input.t === 'drain') this.#all.failovers.drains(node);
     else if (input.t === 'stop') this.#all.failovers.stops(node);
     this.requests.input(node, input);
@@ -89,6 +93,7 @@ export class Oracle implements Observer {
     switch (effect.t) {
       case 'send':
         if (effect.message.t === 'replicate') this.#leadership(effect.message.epoch).sends(node, this.#it.node(effect.to), effect.message);
+        this.#freezes.sends(node, effect.message);
         this.epochs.candidacies.asks(node, effect.to, effect.request, effect.message);
         this.#all.failovers.sends(node, effect.to, effect.request, effect.message);
         return this.requests.effect(node, effect);

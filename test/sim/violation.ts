@@ -32,6 +32,7 @@ export const INVARIANTS = {
   I27: 'if a response calls a promotion safe, each write that was acknowledged with an unforced quorum is on a node whose data it uses',
   I28: 'in an unchanged state, a dry run and its promotion have the same verdict',
   floor: "no follower hears of a write before that write's own delay to it is over",
+  frozen: 'a leader whose network is frozen sends no record, no page and no rows of a rollback',
   k_min: 'every message and a majority of the disks know the smallest need that must be honoured',
   core: "no assertion of the core's own fails",
 } as const;

@@ -10,6 +10,7 @@ const NEVER_ABORTED = new AbortController().signal;
 
 export class Client {
   lastError: KvctlError | null = null;
+  #frozenGateway: Gateway | null = null;
   readonly #cluster: ModelCluster;
   readonly #checker: Checker;
   readonly #log: (line: string) => void;
@@ -79,6 +80,19 @@ export class Client {
     }
     this.#checker.networkChanged(node, request);
     this.#checker.checkNetwork(node, gateway.networkOf(node), 'settings stay');
+  }
+
+  setFrozen(isFrozen: boolean): void {
+    const { gateway, links } = this.#cluster;
+    if (gateway === null) return;
+    // A connection that began during a freeze is not frozen.
+    const isChange = !isFrozen || gateway !== this.#frozenGateway;
+    gateway.setFrozen(isFrozen);
+    this.#frozenGateway = isFrozen ? gateway : null;
+    for (const [node, link] of links.entries()) {
+      const isRight = !isChange || link.source === null || link.isFrozen === isFrozen;
+      this.#checker.must(isRight, 'in force', `the link of n${node + 1} is ${link.isFrozen ? '' : 'not '}frozen`);
+    }
   }
 
   async catchUp(turnsHoldOn: boolean): Promise<void> {

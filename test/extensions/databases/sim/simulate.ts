@@ -146,6 +146,9 @@ class Simulation {
       case 'pause':
         if (server.state === 'running') server.disturb({ state: 'paused' });
         return this.#repairAfter(step.forMs, () => server.state === 'paused' && server.disturb({ state: 'running' }));
+      case 'freeze':
+        client.setFrozen(true);
+        return this.#repairAfter(step.forMs, () => client.setFrozen(false));
       case 'block':
         server.disturb({ isBlocked: true });
         return this.#repairAfter(step.forMs, () => server.disturb({ isBlocked: false }));
@@ -168,6 +171,8 @@ class Simulation {
 
   async #rehearse({ node }: ModelServer, request: PromoteRequest): Promise<void> {
     const { servers } = this.#cluster;
+    // A scenario lets the network run before it promotes a follower of a running primary.
+    this.#client.setFrozen(false);
     await this.#rest();
     // The remaining faults last until the end, except those that make responses depend on chance.
     const repairs = [...this.#repairs];

@@ -8,7 +8,7 @@ export type Action =
   | { readonly do: 'write' | 'application write' | 'status' | 'hold' | 'catch-up' | 'rest' | 'heal' | 'copy' | 'get stuck' | 'reset log' }
   /** The next saves of this file fail, each before or after the file is replaced. */
   | { readonly do: 'fail saves'; readonly file: 'term' | 'any'; readonly moments: readonly ('before' | 'after')[] }
-  | { readonly do: 'load' | 'kill' | 'pause' | 'block' | 'restore' | 'crash gateway' | 'crash at next save'; readonly forMs: Ms }
+  | { readonly do: 'load' | 'kill' | 'pause' | 'freeze' | 'block' | 'restore' | 'crash gateway' | 'crash at next save'; readonly forMs: Ms }
   | { readonly do: 'trouble'; readonly slowMs: Ms; readonly failure: number; readonly forMs: Ms }
   | { readonly do: 'quorum'; readonly quorum: number }
   | { readonly do: 'network'; readonly request: NetworkRequest }
@@ -31,7 +31,7 @@ export const STEPS = 50;
 const IMPOSSIBLE: Partial<Record<Flavor, readonly Action['do'][]>> = {
   postgres: ['reset log'],
   redis: ['get stuck', 'reset log'],
-  etcd: ['get stuck', 'reset log', 'restore', 'block', 'hold', 'application write'],
+  etcd: ['get stuck', 'reset log', 'restore', 'block', 'hold', 'application write', 'freeze'],
 };
 
 /**
@@ -63,6 +63,14 @@ function drawDivergence(random: Prng, nodes: number): Step[] {
     ),
     { do: 'rest', node: 0, afterMs: 0 },
   ];
+}
+
+/** In one seed in three, a freeze of the network replaces some of the single writes, so that it meets the faults that follow them. */
+function freezeSome(steps: Step[], random: Prng): void {
+  if (random.next() >= 1 / 3) return;
+  for (const [index, step] of steps.entries()) {
+    if (step.do === 'write' && random.next() < 0.3) steps[index] = { ...step, do: 'freeze', forMs: 100 + random.int(4_000) };
+  }
 }
 
 /** Each seed leaves out some kinds of actions and favours others, so that these meet more often. */
@@ -147,6 +155,7 @@ export function drawSchedule(random: Prng): Schedule {
   const outageShare = pick(0, 0.1, 0.5);
   while (steps.length < STEPS) steps.push(...(random.next() < outageShare ? outage() : [stepOf(pick(...kinds)(), longestPauseMs)]));
   const firstQuorum = quorum();
+  freezeSome(steps, random.fork('freezes'));
   const request = { ...promotion(), ...sometimes(0.4, { force: true }), timeout_ms: 12_000 };
   steps[STEPS - 1] = { do: 'rehearse', request, node: random.int(nodes), afterMs: 0 };
   return { flavor, nodes, quorum: firstQuorum, steps: steps.slice(0, STEPS).filter((step) => !IMPOSSIBLE[flavor]?.includes(step.do)) };
