@@ -27,7 +27,7 @@ steps:
     pause_after: 600ms
     look: >-
       The cluster works again, but about 10 acknowledged writes are lost: the ✓ above them became ✗. This is the risk of quorum 1: if only one follower has a write, it is lost when the leader and
-      this follower fail together.
+      this follower fail together. Click “Same failures, but wait for 2” to compare.
   - say: The power is back. n1 and n2 will restart, and the lost writes are still on their disks.
     ask: Will the cluster get these writes back?
     answers: ['yes, n1 sends them to the others', 'no, n1 and n2 roll them back']
@@ -50,4 +50,5 @@ steps:
     do: [kill leader, kill n2]
     pause_after: 1s
     look: >-
-      Each acknowledged write has three copies, so one is on a node that is still running. Any of these nodes can be promoted: it first collects the missing writes from the others, so force is not needed.
+      Each acknowledged write (✓) has at least three copies, so one is on a node that is still running. Any of these nodes can be promoted without force. A red ! is no loss: this write
+      had only two copies, so it was never acknowledged, and its client got an error.

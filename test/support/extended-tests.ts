@@ -40,6 +40,7 @@ export const EXTENDED_TESTS: readonly string[] = [
   'test/extensions/programs/labs/compose/text.test.ts',
   'test/extensions/programs/labs/submission/mapping.integration.test.ts',
   'test/extensions/programs/labs/submission/submission.integration.test.ts',
+  'test/extensions/pages/browser/comparison.test.ts',
   'test/extensions/pages/browser/evidence.test.ts',
   'test/extensions/pages/browser/lessons.test.ts',
   'test/extensions/pages/dashboard/dashboard.integration.test.ts',

@@ -62,18 +62,24 @@ function clients({ cluster, source }: ShownWithCluster, controls: Controls): VNo
   );
 }
 
-export const MARKS: Readonly<Record<Exclude<Fate, 'waits'>, string>> = { acknowledged: '✓', failed: '!', lost: '✗', unknown: '?' };
-const SAID: Readonly<Record<Fate, string>> = {
+export const MARKS: Readonly<Record<Exclude<Fate, 'waits'>, string>> = {
+  acknowledged: '✓',
+  failed: '!',
+  lost: '✗',
+  unknown: '?',
+  unobserved: '–',
+};
+export const SAID: Readonly<Record<Fate, string>> = {
   waits: 'waits for its quorum',
   acknowledged: 'acknowledged',
   failed: 'failed: the client got an error',
   lost: 'acknowledged, and lost',
   unknown: 'acknowledged, and perhaps lost',
+  unobserved: 'outcome unknown: its response was not seen',
 };
 
-/** What the details of a write add to its result, and say of a node that is not known to have it. */
-const ENDINGS: Partial<Record<Fate, string>> = { lost: ', and lost', unknown: ', and perhaps lost' };
-const ABSENCES: Partial<Record<Fate, string>> = { lost: 'not there', unknown: 'not confirmed' };
+/** What the details of a write say of a node that is not known to have it. */
+const ABSENCES: Partial<Record<Fate, string>> = { lost: 'not there', unknown: 'not confirmed', unobserved: 'not confirmed' };
 
 function squares({ cluster }: ShownWithCluster, { columns, kept = 0 }: Matrix, { tell }: Controls): VNode {
   const open = (write: string): void => tell({ kind: 'set', change: { chosen: { write } } });
@@ -141,7 +147,8 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, column: Col
       el('span', {}, isThere ? `${ms(timeMs)} ms` : (ABSENCES[fate] ?? 'not there yet')),
     );
   });
-  const result = end === null ? 'its client waits' : `${fate === 'failed' ? 'failed' : 'acknowledged'} after ${ms(end)} ms`;
+  // The time belongs to the first word, as in “acknowledged after 5 ms, and lost”.
+  const result = end === null ? SAID[fate] : SAID[fate].replace(/^\w+/, `$& after ${ms(end)} ms`);
   return el(
     'div',
     { class: 'times', role: 'group', 'aria-label': `Write ${write.version}` },
@@ -149,7 +156,7 @@ function times({ cluster, scaleMs, nowMs, state }: ShownWithCluster, column: Col
       'p',
       {},
       el('strong', {}, `Write ${write.version}`),
-      ` ${result}${ENDINGS[fate] ?? ''}`,
+      ` ${result}`,
       button(
         { class: 'close', 'aria-label': 'Show all writes', onClick: () => tell({ kind: 'set', change: { chosen: null } }) },
         icon('close'),
@@ -180,6 +187,7 @@ function legend({ state, cluster, headline }: ShownWithCluster, { stride, column
     hasGrey ? key('full away', 'stored on an unavailable node') : null,
     has('failed') ? el('span', {}, el('b', {}, '!'), 'the client got an error') : null,
     has('unknown') ? el('span', {}, el('b', {}, '?'), SAID.unknown) : null,
+    has('unobserved') ? el('span', {}, el('b', { class: 'unobserved' }, MARKS.unobserved), SAID.unobserved) : null,
     kept > 0 ? el('span', {}, 'left of the line: earlier writes') : null,
   );
 }

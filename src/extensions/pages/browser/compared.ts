@@ -8,12 +8,15 @@ import { lossesIn } from './changes.ts';
 import { COUNTED_MS } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import type { Feed } from './state.ts';
+import { canWrite } from './write-outlook.ts';
 
 export interface ComparedRun {
   readonly cluster: ShownCluster;
   readonly quorum: number;
   /** Mean latency that the last writes before the loss have with this quorum; null if there is no such write. */
   readonly latencyMs: Ms | null;
+  /** True if no write could succeed with this quorum even before the failures. */
+  readonly hasFailedBefore: boolean;
   readonly lost: number;
   /** The same writes in both runs. Null: this run has no such write, because no node accepted it. */
   readonly columns: readonly (Column | null)[];
@@ -57,11 +60,13 @@ export function compare(first: Feed, other: Feed, quorum: number): Compared | nu
     const same = sameWrites.get(write.atMs);
     return same === undefined ? null : holders(same);
   });
-  const [latencyMs, otherMs] = latenciesBefore(lost.write, first.writes, quorum) ?? [null, null];
+  const before = first.clusters.findLast(({ atMs }) => atMs < Math.min(failedMs, lost.write.atMs))?.cluster ?? null;
+  const hasFailedBefore = before?.leader != null && !canWrite(before, quorum);
+  const [latencyMs, otherMs] = (hasFailedBefore ? null : latenciesBefore(lost.write, first.writes, quorum)) ?? [null, null];
   return {
     runs: [
-      { cluster, quorum: lost.write.need, latencyMs, lost: loss.count, columns },
-      { cluster: second, quorum, latencyMs: otherMs, lost: lostAfter(other, lost.write), columns: again },
+      { cluster, quorum: lost.write.need, latencyMs, hasFailedBefore: false, lost: loss.count, columns },
+      { cluster: second, quorum, latencyMs: otherMs, hasFailedBefore, lost: lostAfter(other, lost.write), columns: again },
     ],
     failures: away.reduce((sum, { nodes }) => sum + nodes, 0),
     events: first.marks.filter(({ atMs }) => atMs >= (away[0]?.atMs ?? failedMs)).map(({ text }) => text),

@@ -2,13 +2,15 @@
 import type { VNode } from 'preact';
 import { isAvailable } from '../../../cluster/model/diagnosis.ts';
 import { count, list } from '../../../lib/text.ts';
-import { MARKS, notShownText } from './cluster.ts';
+import { MARKS, notShownText, SAID } from './cluster.ts';
 import { type Compared, type ComparedRun, compare } from './compared.ts';
 import { button, el } from './element.ts';
-import type { Column } from './matrix.ts';
+import type { Column, Fate } from './matrix.ts';
 import { ms } from './milliseconds.ts';
 import { roleOf } from './nodes.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
+import { comparedFeed } from './state.ts';
+import { canWrite, NOTABLE_SHARE, outlookAt } from './write-outlook.ts';
 
 /** More quorums than these cannot be chosen here. */
 const MAX_CHOICES = 8;
@@ -22,11 +24,12 @@ export interface Comparison {
 /** Returns null if nothing is compared, or not yet. */
 export function comparison(shown: ShownWithCluster, controls: Controls): Comparison | null {
   const { replay } = shown.state;
-  const compared = replay?.feed ? compare(shown.feed, replay.feed, replay.quorum) : null;
+  const compared = replay?.feed ? compare(comparedFeed(shown.state, shown.nowMs), replay.feed, replay.quorum) : null;
   if (compared === null) return null;
   const { runs, failures, events } = compared;
   const missing = runs[0].lost - runs[0].columns.filter((column) => column?.fate === 'lost').length;
   const same = failures === 1 ? 'the same failure' : `the same ${failures} failures`;
+  const hasFate = (fate: Fate): boolean => runs.some(({ columns }) => columns.some((column) => column?.fate === fate));
   return {
     ...said(compared),
     picture: el(
@@ -41,6 +44,7 @@ export function comparison(shown: ShownWithCluster, controls: Controls): Compari
         key('✓', 'acknowledged'),
         key('!', 'the client got an error'),
         key('✗', 'acknowledged, and lost'),
+        ...(['unknown', 'unobserved'] as const).filter(hasFate).map((fate) => key(MARKS[fate], SAID[fate])),
         el('span', {}, el('i', { class: 'cell full away' }), 'stored on a node that failed'),
       ),
       choices(shown, compared, controls),
@@ -55,10 +59,6 @@ function key(mark: string, text: string): VNode {
 function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
   const [first, second] = runs;
   const who = count(second.quorum, 'follower');
-  const price =
-    first.latencyMs === null || second.latencyMs === null
-      ? ''
-      : ` The price: ${ms(second.latencyMs)} instead of ${ms(first.latencyMs)} ms per write.`;
   if (second.lost > 0) {
     const them = `${count(second.lost, 'acknowledged write')} ${second.lost === 1 ? 'is' : 'are'}`;
     return { finding: `Waiting for ${who} is not enough: ${them} lost.`, reason: 'Try a higher quorum.' };
@@ -66,12 +66,38 @@ function said({ runs }: Compared): Pick<Comparison, 'finding' | 'reason'> {
   const lost = first.columns.filter((column): column is Column => column?.fate === 'lost');
   const holders = first.cluster.nodes.filter((_, index) => lost.some(({ has }) => has[index])).map(({ id }) => id);
   const isLedSooner = first.columns.some((column, index) => column?.fate === 'lost' && second.columns[index]?.fate === 'acknowledged');
-  const next = isLedSooner ? ' until another node led' : ', and can write again';
+  const again = canWrite(second.cluster, second.quorum) ? ', and can write again' : '';
+  const next = isLedSooner ? ' until another node led' : again;
+  const price = priceOf(first, second);
   const [writes, clients] = first.lost === 1 ? ['write', 'its client'] : [`${first.lost} writes`, 'their clients'];
   return {
     finding: `Waiting for ${who} loses nothing in the same failures.`,
-    reason: `${holders.length === 0 ? 'Too few nodes' : `Only ${list(holders)}`} had the last ${writes}, so ${clients} got an error instead of “stored”${next}.${price}`,
+    reason: `${holders.length === 0 ? 'Too few nodes' : `Only ${list(holders)}`} had the last ${writes}, so ${clients} got an error instead of “stored”${next}.${price === null ? '' : ` The price: ${price}.`}`,
   };
+}
+
+/** Returns the worst consequence of the higher quorum; null if none is known. */
+function priceOf(first: ComparedRun, { cluster, quorum, latencyMs, hasFailedBefore }: ComparedRun): string | null {
+  const outlook = outlookAt(cluster, quorum);
+  const timeout = `${ms(cluster.quorumTimeoutMs)} ms`;
+  switch (outlook.kind) {
+    case 'no leader':
+      return 'no write succeeds until a node leads';
+    case 'too few': {
+      const missing = quorum - outlook.available;
+      const left =
+        outlook.available === 0
+          ? 'no follower is'
+          : `only ${count(outlook.available, 'follower')} ${outlook.available === 1 ? 'is' : 'are'}`;
+      return `no write succeeds until ${missing === 1 ? 'a node returns' : `${missing} nodes return`}, because ${left} left`;
+    }
+    case 'too slow':
+      return `no write succeeds, because the delays exceed the timeout of ${timeout}`;
+    case 'succeeds':
+      if (outlook.timeoutShare >= NOTABLE_SHARE) return `writes can time out, because the delays can exceed ${timeout}`;
+      if (hasFailedBefore) return 'no write succeeded even before the failures';
+      return first.latencyMs === null || latencyMs === null ? null : `${ms(latencyMs)} instead of ${ms(first.latencyMs)} ms per write`;
+  }
 }
 
 function run({ cluster, quorum, latencyMs, lost, columns }: ComparedRun, failures: string): VNode {
@@ -117,7 +143,10 @@ function choices({ cluster, source }: ShownWithCluster, { runs }: Compared, { co
     { class: 'buttons' },
     adopt === null || source !== 'simulated'
       ? null
-      : button({ class: isEnough ? 'main' : '', onClick: () => adopt(second.quorum) }, `Continue from here with ${second.quorum}`),
+      : button(
+          { class: isEnough && canWrite(second.cluster, second.quorum) ? 'main' : '', onClick: () => adopt(second.quorum) },
+          `Continue from here with ${second.quorum}`,
+        ),
     ...higher
       .filter((quorum) => quorum !== second.quorum)
       .slice(0, MAX_CHOICES)

@@ -13,11 +13,14 @@ import type { Ms } from '../../../lib/units.ts';
 import { quorumLimit, traitsOf } from '../../../traits/traits.ts';
 import type { ShownCluster, ShownWrite } from '../model/dashboard-protocol.ts';
 import type { Feed } from './state.ts';
+import { canWrite, outlookAt } from './write-outlook.ts';
 
 export interface Cost {
   readonly quorum: number;
-  /** False if fewer followers are there, so that every write would fail. */
+  /** False if every write would fail. */
   readonly isPossible: boolean;
+  /** The fraction of the writes that would time out although the quorum is possible. */
+  readonly timeoutShare: number;
   /** Mean time until a write is acknowledged; null if there are too few writes. */
   readonly measuredMs: Ms | null;
   /** The part of it that the delays cause which were really drawn for these writes. */
@@ -44,19 +47,20 @@ const ENOUGH = 0.95;
 /** Returns the costs of the quorums from 0 to the highest one of the cluster. */
 export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   const followers = cluster.nodes.length - 1;
-  const there = reachableFollowers(cluster);
-  const ids = there.map(({ id }) => id);
+  const ids = reachableFollowers(cluster).map(({ id }) => id);
   const writes = countedWrites(feed);
   const { most } = quorumLimit(cluster.store, followers);
   const needsMajority = traitsOf(cluster.store).successor !== 'any';
   return Array.from({ length: most + 1 }, (_, quorum) => {
-    const isPossible = quorum <= there.length;
+    const outlook = outlookAt(cluster, quorum);
+    const isPossible = outlook.kind === 'succeeds';
     const taken = writes.map((write) => responseTime(write, quorum)).filter(Number.isFinite);
     const isMeasured = isPossible && taken.length > 0 && taken.length >= writes.length * ENOUGH;
     const drawn = writes.flatMap((write) => drawnDelay(write, ids, quorum) ?? []);
     return {
       quorum,
       isPossible,
+      timeoutShare: isPossible ? outlook.timeoutShare : 0,
       measuredMs: isMeasured ? mean(taken) : null,
       drawnMs: isMeasured && drawn.length > 0 ? mean(drawn) : null,
       predictedMs: predictedMs(cluster, quorum),
@@ -67,11 +71,11 @@ export function costsOf(feed: Feed, cluster: ShownCluster): readonly Cost[] {
   });
 }
 
-/** Returns what a write would take on average if there were only the delays; null if too few followers are there, or a delay is unknown. */
+/** Returns what a write would take on average if there were only the delays; null if every write fails, or a delay is unknown. */
 export function predictedMs(cluster: ShownCluster, quorum = cluster.quorum): Ms | null {
   const delays = delaysOf(cluster);
   const known = delays.filter((delay) => delay !== null);
-  return quorum > delays.length || known.length < delays.length ? null : expectedKth(known, quorum);
+  return !canWrite(cluster, quorum) || known.length < delays.length ? null : expectedKth(known, quorum);
 }
 
 /** Only a leader reports the delays, so without one they are null. */

@@ -20,11 +20,12 @@ import { quorumLimit, traitsOf } from '../../../traits/traits.ts';
 import type { ShownCluster, ShownNode, ShownWrite } from '../model/dashboard-protocol.ts';
 import { epochOf } from '../model/kept-history.ts';
 import type { NodeRead, StoredValue } from '../simulation/timed-cluster.ts';
-import { currentLoss, type Loss } from './changes.ts';
+import { changesIn, currentLoss, type Loss, lossesIn, ROUNDED_MS } from './changes.ts';
 import { type Cost, predictedMs } from './costs.ts';
 import { type Column, holdersAt } from './matrix.ts';
 import { ms } from './milliseconds.ts';
-import { type Feed, followersOf, type PageConnection, type Source } from './state.ts';
+import { type Feed, feedAt, followersOf, type PageConnection, type Source } from './state.ts';
+import { canWrite, NOTABLE_SHARE, outlookAt } from './write-outlook.ts';
 
 export interface PageHeadline {
   readonly finding: string;
@@ -79,6 +80,7 @@ export function headlineOf(facts: PageFacts): PageHeadline {
     quorumUnavailable(cluster) ??
     leaderCut(cluster) ??
     failingWrites(known) ??
+    expectedTimeouts(cluster) ??
     followersUnavailable(cluster) ??
     lowerQuorum(known) ??
     lossyNetwork(known) ??
@@ -135,13 +137,16 @@ function noLeader(facts: FactsOfCluster): PageHeadline {
   const diagnosis = diagnose(cluster);
   const hasNoData = diagnosis?.plans.flat().some(({ kind }) => kind === 'renew') ?? false;
   if (hasNoData && !nodes.every(isAvailable)) return alarm(finding, renewalText(nodes));
-  if (isAvailable(last)) return alarm(finding, returnedLeaderText(last.id, nodes));
+  // A leader that has lost its data does not lead again by itself.
+  const needsSuccessor =
+    last.isBlank === true && diagnosis?.plans.flat().some(({ kind }) => kind === 'promote' || kind === 'ask' || kind === 'wait');
+  if (isAvailable(last) && !needsSuccessor) return alarm(finding, returnedLeaderText(last.id, nodes));
   if (diagnosis?.followersAfterFailover !== undefined)
     return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(recoveryText(diagnosis.plans.flat()))}.`);
   return alarm(finding, adviceWithoutLeader(facts, last, diagnosis ?? { available: 0, plans: [] }));
 }
 
-/** Says what happens next, or what the reader can do, while the last leader is not available. */
+/** Says what happens next, or what the reader can do, while the last leader is not available or has no data. */
 function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available, plans }: Pick<Diagnosis, 'available' | 'plans'>): string {
   const { nodes, failoverMs, hasForcedQuorum } = facts.cluster;
   // A promotion may be safe only after the earlier steps of its plan, but a button promotes at once.
@@ -152,14 +157,19 @@ function adviceWithoutLeader(facts: FactsOfCluster, last: ShownNode, { available
   const steps = offeredPlans.flat();
   const hasStep = (kind: NextStep['kind']): boolean => steps.some((step) => step.kind === kind);
 
-  if (hasStep('wait')) return `${last.id} is ${stateName(last.condition)}. ${failoverText(failoverMs)}`;
+  if (hasStep('wait'))
+    return `${last.id} ${isAvailable(last) ? 'has lost its data' : `is ${stateName(last.condition)}`}. ${failoverText(failoverMs)}`;
   const promotion = steps.find((step) => step.kind === 'promote');
   if (promotion !== undefined && firstPlan.length > 1 && firstPlan.includes(promotion)) return promotionPlanText(firstPlan, promotion);
   const endangered = endangeredWrites(facts);
-  if (endangered.length > 0 && (hasStep('promote') || hasStep('ask'))) return endangeredWritesText(endangered, firstPlan, facts);
+  if (endangered.length > 0 && recoveryText(firstPlan) !== '' && (hasStep('promote') || hasStep('ask')))
+    return endangeredWritesText(endangered, firstPlan, facts);
 
   const recovery = recoveryText(steps);
-  const withAvailable = `With ${available} of ${nodes.length} nodes available`;
+  const hasBlankNode = nodes.some((node) => isAvailable(node) && node.isBlank);
+  const withAvailable = hasBlankNode
+    ? `With data on ${available} of ${nodes.length} nodes`
+    : `With ${available} of ${nodes.length} nodes available`;
   if (promotion !== undefined) {
     const alternative = recovery === '' ? '' : `, or ${recovery}`;
     const risk = isSafeNow && !hasForcedQuorum ? 'no acknowledged write is lost' : 'acknowledged writes may be lost';
@@ -188,7 +198,9 @@ function failoverText(failoverMs: Ms): string {
 /** Returns the acknowledged writes that only unavailable nodes have. */
 function endangeredWrites({ cluster, feed, nowMs }: FactsOfCluster): Column[] {
   const { nodes } = cluster;
-  const isEndangered = ({ has }: Column): boolean => has.includes(true) && !nodes.some((node, index) => has[index] && isAvailable(node));
+  // With fewer known copies than its quorum, a write is also on nodes whose acks the page has not seen.
+  const isEndangered = ({ has, copies, write }: Column): boolean =>
+    has.includes(true) && copies >= write.need && !nodes.some((node, index) => has[index] && isAvailable(node));
   return columnsAt(feed, cluster, nowMs).filter((write) => write.fate === 'acknowledged' && isEndangered(write));
 }
 
@@ -290,7 +302,9 @@ function awaitedText(cluster: ShownCluster): string {
 }
 
 function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
-  const diagnosis = diagnose(cluster);
+  const { kind } = outlookAt(cluster);
+  if (kind === 'too slow') return alarm('Every write fails: too few followers respond in time.', timeoutAdvice(cluster));
+  const diagnosis = kind === 'succeeds' ? null : diagnose(cluster);
   if (diagnosis === null) return null;
   const { failoverMs } = cluster;
   const options = diagnosis.plans.map(planText).filter((option) => option !== '');
@@ -298,6 +312,21 @@ function quorumUnavailable(cluster: ShownCluster): PageHeadline | null {
     return alarm(`${capitalised(describeDiagnosis(cluster, diagnosis))}.`, `${capitalised(options.join(', or '))}.`);
   if (diagnosis.mayFailOver) options.push(`wait ${failoverMs / 1000} to ${(2 * failoverMs) / 1000} s for another leader`);
   return alarm(`Every write fails: ${describeCutOffLeader(diagnosis.cutOffLeader)}.`, `${capitalised(options.join(', or '))}.`);
+}
+
+/** For the time before a write has failed, and for a cluster without writes. */
+function expectedTimeouts(cluster: ShownCluster): PageHeadline | null {
+  const outlook = outlookAt(cluster);
+  if (outlook.kind !== 'succeeds' || outlook.timeoutShare < NOTABLE_SHARE) return null;
+  return calm('Writes can time out, because the delays can exceed the quorum timeout.', timeoutAdvice(cluster));
+}
+
+function timeoutAdvice(cluster: ShownCluster): string {
+  const helpsAlone = (node: ShownNode): boolean =>
+    canWrite({ ...cluster, nodes: cluster.nodes.map((other) => (other === node ? asRunning(node) : other)) });
+  const fastFollower = canWrite(cluster) ? undefined : followersByAvailability(cluster).unavailable.find(helpsAlone);
+  const remedy = fastFollower === undefined ? 'Lower' : `${capitalised(recoveryText(bringBack([fastFollower])))}, or lower`;
+  return `A write times out after ${ms(cluster.quorumTimeoutMs)} ms. ${remedy} the delay or the quorum.`;
 }
 
 /** Returns a plan for a cluster that has a leader; an empty text if the page has no button for it. */
@@ -365,6 +394,18 @@ function lostWrites({ feed, cluster, source }: FactsOfCluster): PageHeadline | n
   return { ...alarm(finding, reason), loss, wayOut: { beforeMs: beforeLoss(feed, writes), quorum: isPossible ? quorum : null } };
 }
 
+/** Returns the last moment at which the headline reported the last loss, and the quorum that it offered; null if it offered none. */
+export function earlierWayOut(facts: PageFacts): { readonly atMs: Ms; readonly quorum: number } | null {
+  const { clusters } = facts.feed;
+  const counted = lossesIn(facts.feed).at(-1)?.counted;
+  if (counted === undefined) return null;
+  const since = clusters.slice(clusters.indexOf(counted));
+  const ends = [changesIn(since)[0], since.find(({ cluster }) => cluster?.leader !== counted.cluster.leader)];
+  const atMs = Math.min(facts.nowMs, ...ends.flatMap((end) => (end === undefined ? [] : end.atMs - 2 * ROUNDED_MS)));
+  const quorum = lostWrites({ ...facts, feed: feedAt(facts.feed, atMs), cluster: counted.cluster })?.wayOut?.quorum ?? null;
+  return quorum === null ? null : { atMs, quorum };
+}
+
 /**
  * Returns the moment before the quorum was lowered to that of the lost writes, if the page still has the writes of that moment: from there
  * on, a higher quorum protects every write. Otherwise the last moment at which all of them were still there.
@@ -397,7 +438,7 @@ function newLeader({ feed, cluster, source }: FactsOfCluster): PageHeadline | nu
   // In a simulation, the reader who sets another quorum has seen the news.
   const isSuperseded = source === 'simulated' && cluster.quorum !== began.cluster.quorum;
   if (atMs - began.atMs > NEWS_MS || isSuperseded || (cluster.lost ?? 0) > 0) return null;
-  if (diagnose(cluster) !== null || isLeaderCut(cluster)) return null;
+  if (!canWrite(cluster) || isLeaderCut(cluster)) return null;
   if (before.lastLeader === cluster.leader)
     return calm(
       `${cluster.leader} leads again, and ${lossText(cluster, cluster.isForced, source)}.`,

@@ -1,10 +1,10 @@
 /** Reports a cluster that runs in the page itself, in the same form as an observer reports processes. */
 
-import { type CoreNode, processOf } from '../../../cluster/simulation/stepped-cluster.ts';
+import { type CoreNode, LIMITS, processOf } from '../../../cluster/simulation/stepped-cluster.ts';
 import type { NodeStatus, TraceResponse } from '../../../store/api/api.ts';
 import { replicasOf, toNetworkResponse, toTraceItem } from '../../../store/api/from-core.ts';
 import { formatVersion, parseVersion, ZERO } from '../../../store/core/version.ts';
-import type { ClusterSnapshot, LeaderReport, NodeSnapshot } from '../model/dashboard-feed.ts';
+import type { ClusterSnapshot, LeaderReport, NodeSnapshot, TraceQuery } from '../model/dashboard-feed.ts';
 import type { NodeReport } from '../model/write-evidence.ts';
 import type { TimedCluster } from '../simulation/timed-cluster.ts';
 
@@ -26,6 +26,7 @@ export function lookAt(cluster: TimedCluster, name: string, reports: ReadonlyMap
     isOwn: true,
     hasProcesses: true,
     failoverMs,
+    quorumTimeoutMs: LIMITS.quorumTimeoutMs,
     hasSuccessor: leader === null && failoverMs > 0 && core.nodes.some(mayTakeOver),
     rate,
     lost: cluster.lost.length - cluster.lostBefore,
@@ -76,11 +77,7 @@ function leaderLook(node: CoreNode, now: number): LeaderReport {
 }
 
 /** Returns what the leader has traced of its writes, as it would answer by HTTP. */
-export function traceOf(
-  { replica }: CoreNode,
-  { since, stride }: { readonly since: string; readonly stride: number },
-  now: number,
-): TraceResponse {
+export function traceOf({ replica }: CoreNode, { since, stride }: TraceQuery, now: number): TraceResponse {
   const followers = replica.status(now).leading?.followers.map(({ node }) => node) ?? [];
   const items = replica.trace(parseVersion(since) ?? ZERO, TRACED, stride).map((row) => toTraceItem(row, followers));
   return { now_ms: now, items, next: null };

@@ -7,13 +7,17 @@ import { isAvailable } from '../../../cluster/model/diagnosis.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { ShownCluster, ShownNode, ShownWrite } from '../model/dashboard-protocol.ts';
 import { epochOf } from '../model/kept-history.ts';
+import { tracedForMs } from '../model/write-endings.ts';
 import { hasHappened, isKeptIn, SAME_MS, storedSince } from '../model/write-evidence.ts';
 import { changesIn, ROUNDED_MS } from './changes.ts';
 import { delaysOf, longestDelay } from './costs.ts';
 import type { Feed } from './state.ts';
 
-/** `lost`: it was acknowledged, and the present leader does not have it. `unknown`: it may not have it. */
-export type Fate = 'waits' | 'acknowledged' | 'failed' | 'lost' | 'unknown';
+/**
+ * `lost`: it was acknowledged, and the present leader does not have it. `unknown`: it may not have it. `unobserved`: the page has not seen how
+ * it ended, and can no longer see whether it still waits.
+ */
+export type Fate = 'waits' | 'acknowledged' | 'failed' | 'lost' | 'unknown' | 'unobserved';
 
 export interface Column {
   readonly write: ShownWrite;
@@ -50,21 +54,22 @@ export function isAway({ leader }: ShownCluster, node: ShownNode): boolean {
 
 /** Returns a function that says of any write which nodes have it at `nowMs`. `cluster` is the state at that moment. */
 export function holdersAt(cluster: ShownCluster, nowMs: Ms): (write: ShownWrite) => Column {
+  const tracedMs = tracedForMs(cluster);
   return (write) => {
     const ageMs = nowMs - write.atMs;
     const isInherited = epochOf(write) < cluster.epoch;
     const sinceMs = cluster.nodes.map(({ id }) => storedSince(write, id, ageMs));
     const has = sinceMs.map((timeMs) => timeMs !== null);
     const copies = cluster.nodes.filter(({ id }, index) => has[index] && id in write.followers).length;
-    return { write, fate: fateOf(write, cluster, ageMs), isInherited, has, sinceMs, copies };
+    return { write, fate: fateOf(write, cluster, ageMs, tracedMs), isInherited, has, sinceMs, copies };
   };
 }
 
-function fateOf(write: ShownWrite, { leader, epoch }: ShownCluster, ageMs: Ms): Fate {
+function fateOf(write: ShownWrite, { leader, epoch }: ShownCluster, ageMs: Ms, tracedMs: Ms): Fate {
   const isInherited = epochOf(write) < epoch;
   if (hasHappened(write.lostMs, ageMs)) return 'lost';
-  // The client of a leader that is gone gets an error.
-  if (!hasHappened(write.endedMs, ageMs)) return isInherited || leader === null ? 'failed' : 'waits';
+  // The leader may have responded after the last reading of its trace.
+  if (!hasHappened(write.endedMs, ageMs)) return isInherited || leader === null || ageMs > tracedMs ? 'unobserved' : 'waits';
   if (write.ended !== 'ok') return 'failed';
   return isInherited && !isKeptIn(write, epoch, ageMs) ? 'unknown' : 'acknowledged';
 }
@@ -89,12 +94,12 @@ export function columnsOf(feed: Feed, cluster: ShownCluster, { nowMs, speed }: P
       if (write.atMs > nowMs) continue;
       const column = columnOf(write);
       // Of a write that its leader did not store before it failed, nothing is left.
-      const hasVanished = column.fate === 'failed' && write.storedMs === null && !column.has.includes(true);
+      const hasVanished = column.fate === 'failed' && !write.isSingle && write.storedMs === null && !column.has.includes(true);
       if (!hasVanished && isWanted(column)) columns.push(column);
     }
     return columns.reverse();
   };
-  const sample = feed.writes.filter((write) => seqOf(write) % stride === 0);
+  const sample = feed.writes.filter((write) => isSampled(write, stride));
   const last = newest(sample, count, () => true);
   // Marked columns stop at the left edge, where they get up to half of the picture. Lost writes get this room first, and none is skipped.
   const lostWrites = feed.writes.filter(({ lostMs }) => lostMs !== undefined);
@@ -135,7 +140,11 @@ function strideOf(feed: Feed, cluster: ShownCluster, speed: number, count: numbe
   const lastLed = feed.clusters.findLast((line) => line.cluster?.leader != null)?.cluster ?? cluster;
   const delayMs = Math.min(longestDelay(delaysOf(cluster.leader === null ? lastLed : cluster)), feed.spanMs / 2);
   const toBeFollowed = (writesPerSecond * Math.min(1, speed)) / FOLLOWED_RATE;
-  const writesUnderWay = (writesPerSecond * delayMs) / 1_000;
+  // A few writes are no steady rate.
+  const fromMs = (feed.writes.at(-1)?.atMs ?? 0) - delayMs;
+  const sent = feed.writes.length - 1 - feed.writes.findLastIndex(({ atMs }) => atMs < fromMs);
+  const steady = ((cluster.rate / cluster.stride) * delayMs) / 1_000;
+  const writesUnderWay = Math.max(steady, Math.min(sent, (writesPerSecond * delayMs) / 1_000));
   const toArrive = writesUnderWay / (ARRIVAL_SHARE * count);
   const doublings = Math.max(0, Math.ceil(Math.log2(Math.max(toBeFollowed, toArrive))));
   return cluster.stride * 2 ** doublings;
@@ -159,11 +168,11 @@ export function nearestEvent({ writes, marks }: Feed, stride: number, nowMs: Ms,
     const observations = [...kept, ...sightings].map(({ afterMs }) => afterMs);
     return [0, storedMs, endedMs, lostMs, ...acks, ...observations].flatMap((time) => (typeof time === 'number' ? atMs + time : []));
   };
-  const shown = writes.filter((write) => seqOf(write) % stride === 0 || write.lostMs !== undefined);
+  const shown = writes.filter((write) => isSampled(write, stride) || write.lostMs !== undefined);
   const times = [...shown.flatMap(timesOf), ...marks.map(({ atMs }) => atMs)].filter((atMs) => (atMs - nowMs) * direction > SAME_MS);
   return times.length === 0 ? null : times.reduce((a, b) => ((b - a) * direction < 0 ? b : a));
 }
 
-function seqOf({ version }: ShownWrite): number {
-  return Number(version.slice(version.indexOf('.') + 1));
+function isSampled({ version, isSingle }: ShownWrite, stride: number): boolean {
+  return isSingle === true || Number(version.slice(version.indexOf('.') + 1)) % stride === 0;
 }

@@ -3,6 +3,7 @@ import type { VNode } from 'preact';
 import type { Ms } from '../../../lib/units.ts';
 import { button, el, icon } from './element.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
+import type { State } from './state.ts';
 
 const SPEEDS: readonly (readonly [number, string])[] = [
   [1, '1×'],
@@ -16,12 +17,12 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
   const { isStill, speed, held } = state;
   const whole = held ?? feed;
   const startMs = whole.atMs - whole.spanMs;
-  const ago = Math.round((whole.atMs - nowMs) / 1_000);
   const isRecorded = source === 'recorded';
-  const shownTime = isRecorded ? `${clock(nowMs - startMs)} of ${clock(whole.spanMs)}` : `${ago} s ago`;
-  // “Back to before the failure” can lead to a moment that is left of the axis.
-  const lastMinute = nowMs < startMs ? [`shown: ${shownTime}`, 'now'] : ['a minute ago', ago === 0 ? 'now: drag to go back' : shownTime];
-  const [begin, end] = isRecorded ? ['0:00', shownTime] : lastMinute;
+  // A real cluster goes on while the page holds a copy of its last minute.
+  const presentMs = source === 'real' ? state.feed.atMs : whole.atMs;
+  const isLive = held === null && state.connection !== 'ended' && state.connection !== 'refused';
+  const shownTime = isRecorded ? `${clock(nowMs - startMs)} of ${clock(whole.spanMs)}` : pastText(presentMs - nowMs, state);
+  const begin = isRecorded ? '0:00' : agoText(presentMs - startMs);
   // Real processes cannot be slowed, but what they did can be shown slower.
   const isFixed = source === 'real' && held === null;
   return el(
@@ -54,7 +55,7 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
         max: whole.spanMs,
         step: 10,
         'aria-label': 'Moment that is shown',
-        'aria-valuetext': ago === 0 && !isRecorded ? 'now' : shownTime,
+        'aria-valuetext': isLive ? 'now' : shownTime,
         onInput: ({ currentTarget }) => goTo(startMs + Number(currentTarget.value)),
       }),
       el(
@@ -62,7 +63,7 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
         { 'aria-hidden': 'true' },
         el('span', {}, begin),
         el('span', {}, 'each dot is a write: the higher, the longer it took'),
-        el('span', {}, end),
+        isLive ? el('span', {}, 'now: drag to go back') : el('span', { class: isRecorded ? '' : 'age' }, shownTime),
       ),
     ),
     el(
@@ -70,9 +71,25 @@ export function minute({ state, feed, nowMs, source }: ShownWithCluster, { tell,
       { class: 'unseen' },
       ...feed.marks
         .filter(({ atMs }) => atMs >= Math.min(startMs, nowMs))
-        .map(({ atMs, text }) => el('li', { key: atMs }, `${Math.round((feed.atMs - atMs) / 1000)} s ago: ${text}`)),
+        .map(({ atMs, text }) =>
+          el('li', { key: atMs }, `${Math.round(((source === 'real' ? presentMs : feed.atMs) - atMs) / 1000)} s ago: ${text}`),
+        ),
     ),
   );
+}
+
+/** Says how old a picture is that is not live. */
+function pastText(ageMs: Ms, { isStill, connection }: State): string {
+  // Without the stream, the page does not know the present time of the dashboard.
+  if (connection === 'ended' || connection === 'refused') return 'not live';
+  const kind = isStill ? 'paused' : 'replay';
+  return ageMs < 500 ? kind : `${kind}: ${agoText(ageMs)}`;
+}
+
+function agoText(ageMs: Ms): string {
+  const seconds = Math.round(ageMs / 1_000);
+  if (seconds === 60) return 'a minute ago';
+  return seconds < 120 ? `${seconds} s ago` : `${Math.floor(seconds / 60)} min ago`;
 }
 
 /** Returns a time like 2:05. */

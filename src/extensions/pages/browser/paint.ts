@@ -200,7 +200,8 @@ function paintWrites(brush: Brush, { xOf, yOf }: MinuteChart, feed: Feed, endMs:
   const failures: Point[] = [];
   context.globalAlpha = 0.55;
   for (const { atMs, endedMs, ended, lostMs } of feed.writes) {
-    if (endedMs === null || !isOver(atMs, endedMs) || ended === 'client_left') continue;
+    // A write with the ending `error` is drawn with the refused ones.
+    if (endedMs === null || !isOver(atMs, endedMs) || ended === 'client_left' || ended === 'error') continue;
     const point = { x: xOf(atMs), y: yOf(endedMs) };
     if (ended === 'ok') drawDot(brush, lostMs === undefined ? 'blue' : 'bad', point, 0.15);
     else failures.push(point);
@@ -256,7 +257,7 @@ function groupByDistance(points: readonly Point[], gap: number): readonly (reado
  */
 function paintPrediction(brush: Brush, { xOf, yOf, left }: MinuteChart, clusters: readonly ClusterLine[], nowMs: Ms): void {
   clusters.forEach(({ atMs, cluster }, index) => {
-    const expectedMs = cluster === null || cluster.leader === null ? null : predictedMs(cluster);
+    const expectedMs = cluster === null ? null : predictedMs(cluster);
     const until = Math.min(nowMs, clusters[index + 1]?.atMs ?? nowMs);
     if (expectedMs === null || xOf(until) <= left || atMs >= until) return;
     const y = yOf(expectedMs);

@@ -2,11 +2,13 @@
 import type { VNode } from 'preact';
 import { majorityOf } from '../../../lib/majority.ts';
 import { count } from '../../../lib/text.ts';
+import { percent } from '../../../lib/units.ts';
 import type { Cost } from './costs.ts';
 import { button, el } from './element.ts';
 import { ms } from './milliseconds.ts';
 import type { Controls, ShownWithCluster } from './shown.ts';
 import { followersOf, isQuestionOpen } from './state.ts';
+import { NOTABLE_SHARE } from './write-outlook.ts';
 
 /** More quorums stand side by side, and only the chosen one has its facts. */
 const MAX_ROWS = 8;
@@ -35,7 +37,7 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
     ),
     el(
       'div',
-      { class: 'list', style: { '--label': Math.max(0, ...costs.map((cost) => priceOf(cost)?.length ?? 0)) } },
+      { class: 'list', style: { '--label': Math.max(0, ...costs.map((cost) => labelLength(cost))) } },
       ...costs.map((cost) => quorum(shown, cost, controls)),
     ),
     isQuestionOpen(shown.state)
@@ -58,24 +60,37 @@ export function quorums(shown: ShownWithCluster, controls: Controls): VNode {
 }
 
 /** Returns the latency without its unit; null if it is unknown. */
-function priceOf({ measuredMs, predictedMs }: Cost): string | null {
+function priceOf({ measuredMs, predictedMs, timeoutShare }: Cost): string | null {
+  if (timeoutShare >= NOTABLE_SHARE) return timeoutText(timeoutShare);
   if (measuredMs !== null) return ms(measuredMs);
   return predictedMs === null ? null : `~${ms(predictedMs)}`;
 }
 
-function isOnlyPredicted({ measuredMs, predictedMs }: Cost): boolean {
-  return measuredMs === null && predictedMs !== null;
+/** The style sheet adds room for the unit, which a fraction does not have. */
+function labelLength(cost: Cost): number {
+  return (priceOf(cost)?.length ?? 0) - (cost.timeoutShare >= NOTABLE_SHARE ? ' ms'.length + 1 : 0);
+}
+
+/** The latency would include acks that come after the timeout. */
+function timeoutText(share: number): string {
+  return `~${percent(Math.min(0.99, Math.round(100 * share) / 100))} fail`;
+}
+
+function isOnlyPredicted({ measuredMs, predictedMs, timeoutShare }: Cost): boolean {
+  return timeoutShare < NOTABLE_SHARE && measuredMs === null && predictedMs !== null;
 }
 
 /** The button shows only the number, because its name must contain all that it shows. The style sheet extends it over the row. */
 function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost, { act }: Controls): VNode {
   if (isQuestionOpen(state)) return hidden(cost, cluster.quorum, { act });
-  const { isPossible, measuredMs, predictedMs } = cost;
+  const { isPossible, measuredMs, predictedMs, timeoutShare } = cost;
+  const timesOut = timeoutShare >= NOTABLE_SHARE;
   const most = Math.max(1, ...costs.flatMap((each) => [each.measuredMs ?? 0, each.predictedMs ?? 0]));
   const shownMs = measuredMs ?? predictedMs;
   // Without what is measured: a screen reader says the name of the button in focus again whenever it changes.
   const withoutPrediction = isPossible ? 'latency unknown' : 'every write fails';
-  const price = predictedMs === null ? withoutPrediction : `about ${ms(predictedMs)} ms`;
+  const latency = predictedMs === null ? withoutPrediction : `about ${ms(predictedMs)} ms`;
+  const price = timesOut ? timeoutText(timeoutShare) : latency;
   const expected = predictedMs === null ? withoutPrediction : `${ms(predictedMs)} ms expected from the delays`;
   const choice = button(
     {
@@ -102,7 +117,7 @@ function quorum({ cluster, costs, state, source }: ShownWithCluster, cost: Cost,
     el(
       'span',
       { class: 'price' },
-      ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [priceOf(cost), el('span', { class: 'unit' }, ' ms')]),
+      ...(shownMs === null ? [isPossible ? '?' : 'fails'] : [priceOf(cost), timesOut ? null : el('span', { class: 'unit' }, ' ms')]),
     ),
     ...FACTS.map(([fact]) => el('span', { class: 'fact', 'aria-hidden': 'true' }, cost[fact])),
   );

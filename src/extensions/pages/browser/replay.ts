@@ -44,12 +44,17 @@ export function* simulateAgain({ settings, actions }: Run, name: string, toMs: M
 
 /** Returns what a real cluster would have answered its clients, had each write waited for this many followers. */
 export function* countAgain(feed: Feed, quorum: number): Replaying {
+  const timeoutMs = feed.clusters.at(-1)?.cluster?.quorumTimeoutMs ?? Number.POSITIVE_INFINITY;
   const writes = feed.writes.map((write): ShownWrite => {
-    if (write.need >= quorum) return write;
+    const hasFailed = write.ended !== null && write.ended !== 'ok';
+    if (write.need >= quorum || hasFailed) return write;
     const { lostMs, ...kept } = write;
     const endedMs = responseTime(write, quorum);
-    if (!Number.isFinite(endedMs)) return { ...kept, need: quorum, ended: null, endedMs: null };
-    return { ...kept, need: quorum, endedMs, ...(lostMs === undefined ? {} : { lostMs }) };
+    if (endedMs <= timeoutMs) return { ...write, need: quorum, ended: 'ok', endedMs };
+    if (Number.isFinite(endedMs)) return { ...kept, need: quorum, ended: 'quorum_not_met', endedMs: timeoutMs };
+    // A write that is not lost has reached further followers, perhaps in time, after the last reading of the trace.
+    if (lostMs === undefined) return { ...kept, need: quorum, ended: null, endedMs: null };
+    return { ...kept, need: quorum, ended: 'error', endedMs: Math.min(lostMs, timeoutMs) };
   });
   const remaining = new Map(lossesIn({ ...feed, writes }).map((loss) => [loss.counted.cluster.epoch, loss.writes.length]));
   const changed = (cluster: ShownCluster): ShownCluster => ({

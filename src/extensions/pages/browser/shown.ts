@@ -28,8 +28,8 @@ export interface Controls {
   readonly pause: () => void;
   readonly resume: () => void;
   readonly goTo: (atMs: Ms) => void;
-  /** Repeats the run that is shown with another quorum, and shows both. */
-  readonly compareWith: (quorum: number) => void;
+  /** Repeats the run that is shown with another quorum, and shows both. `atMs` is an earlier moment at which they are compared. */
+  readonly compareWith: (quorum: number, atMs?: Ms) => void;
   /** Does the first task for the reader; null if there is none. */
   readonly showTask: (() => void) | null;
   /** Goes on with the repeated run instead; null where nothing can be done to the cluster's past. */

@@ -18,6 +18,7 @@ import type { Replaying } from './replay.ts';
 import { type Controls, type RunLink, type Shown, shownOf } from './shown.ts';
 import {
   type Copied,
+  comparedFeed,
   type Feed,
   FIRST_STATE,
   isQuestionOpen,
@@ -26,7 +27,6 @@ import {
   type Replay,
   type Source,
   type State,
-  shownFeed,
   step,
 } from './state.ts';
 import { view } from './view.ts';
@@ -151,12 +151,12 @@ export function start(to: PageMode): void {
     compareWith,
     showTask,
     openLink,
-    adopt: adopt && ((quorum) => adopt(quorum, nowMs)),
+    adopt: adopt && ((quorum) => adopt(quorum, state.replay?.atMs ?? nowMs)),
     link:
       link &&
       ((isEmbedded = false) => {
         const words = [...(state.replay === null ? [] : [`compare=${state.replay.quorum}`]), ...(isEmbedded ? ['embed=1'] : [])];
-        return link(nowMs, words, isQuestionOpen(state));
+        return link(state.replay?.atMs ?? nowMs, words, isQuestionOpen(state));
       }),
   };
   shown = shownOf(state, nowMs, mode.source);
@@ -223,22 +223,23 @@ function goTo(atMs: Ms): void {
   nowMs = Math.min(held.atMs, Math.max(oldestMs, atMs));
 }
 
-function compareWith(quorum: number): void {
+function compareWith(quorum: number, atMs: Ms | undefined = state.replay?.atMs): void {
   if (state.held === null || !state.isStill) pause();
-  dispatch({ kind: 'set', change: { replay: { quorum, part: 0, feed: null } } });
+  dispatch({ kind: 'set', change: { replay: { quorum, part: 0, feed: null, ...(atMs !== undefined && { atMs }) } } });
 }
 
 /** Computes the run that is asked for, for a short time. */
-function computeReplay({ quorum }: Replay): void {
-  if (replaying?.quorum !== quorum) replaying = { quorum, run: mode.replay(quorum, shownFeed(state, nowMs), nowMs) };
+function computeReplay(replay: Replay): void {
+  const { quorum, atMs = nowMs } = replay;
+  if (replaying?.quorum !== quorum) replaying = { quorum, run: mode.replay(quorum, comparedFeed(state, nowMs), atMs) };
   const endMs = performance.now() + REPLAY_BUDGET_MS;
   let next = replaying.run.next();
   while (next.done !== true && performance.now() < endMs) next = replaying.run.next();
-  if (next.done !== true) return dispatch({ kind: 'set', change: { replay: { quorum, part: next.value, feed: null } } });
+  if (next.done !== true) return dispatch({ kind: 'set', change: { replay: { ...replay, part: next.value } } });
   replaying = null;
   // Without a loss there is nothing to compare, and the run is shown alone.
-  const hasLoss = compare(shownFeed(state, nowMs), next.value, quorum) !== null;
-  dispatch({ kind: 'set', change: { replay: hasLoss ? { quorum, part: 1, feed: next.value } : null } });
+  const hasLoss = compare(comparedFeed(state, nowMs), next.value, quorum) !== null;
+  dispatch({ kind: 'set', change: { replay: hasLoss ? { ...replay, part: 1, feed: next.value } : null } });
 }
 
 /** While a simulation stands still, what was done to it is shown nevertheless. */

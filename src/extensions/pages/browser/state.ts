@@ -20,6 +20,7 @@ import type {
 import { keptLines, keptWrites } from '../model/kept-history.ts';
 import type { Lesson } from '../model/lesson.ts';
 import type { NodeRead } from '../simulation/timed-cluster.ts';
+import { canWrite } from './write-outlook.ts';
 
 /** For how long a page keeps all lines, unless it is a recording. */
 const MINUTE_MS: Ms = 60_000;
@@ -50,6 +51,8 @@ export interface LessonProgress extends LessonPosition {
 /** The run that is shown, once more with another quorum. */
 export interface Replay {
   readonly quorum: number;
+  /** The moment at which both runs are compared, if it is before the one that is shown. */
+  readonly atMs?: Ms;
   /** How much of it is computed, 0 to 1. */
   readonly part: number;
   /** What was seen of it; null until it is computed. */
@@ -148,9 +151,11 @@ export const FIRST_STATE: State = {
 export function step(state: State, event: PageEvent): State {
   switch (event.kind) {
     case 'cluster': {
-      const isSettled = state.question !== null && settlesQuestion(state.feed.clusters.at(-1)?.cluster ?? null, event.cluster);
+      const before = state.feed.clusters.at(-1)?.cluster ?? null;
+      const isSettled = state.question !== null && settlesQuestion(before, event.cluster);
+      const failure = state.failure !== null && endsOutage(before, event.cluster) ? null : state.failure;
       const pending = awaitsOnlyLeader(state.pending, event.cluster) ? null : state.pending;
-      return { ...state, feed: withLine(state.feed, event), question: isSettled ? null : state.question, pending };
+      return { ...state, feed: withLine(state.feed, event), question: isSettled ? null : state.question, pending, failure };
     }
     case 'writes':
     case 'mark':
@@ -213,6 +218,11 @@ function settlesQuestion(before: ShownCluster | null, after: ShownCluster | null
   if (before === null || after === null || before.replacedMs !== after.replacedMs) return true;
   const wasAway = (id: string): boolean => before.nodes.some((node) => node.id === id && !isAvailable(node));
   return (after.leader !== null && after.leader !== before.leader) || after.nodes.some((node) => isAvailable(node) && wasAway(node.id));
+}
+
+/** An error from an outage would cover the headline that reports its end. The first start of a cluster is no outage. */
+function endsOutage(before: ShownCluster | null, after: ShownCluster | null): boolean {
+  return before !== null && before.epoch > 0 && after !== null && !canWrite(before) && canWrite(after);
 }
 
 /** A restart waits for a leader, which may need further nodes. The reader has to act then, so the restart is no longer shown as pending. */
@@ -283,6 +293,11 @@ export function feedAt(feed: Feed, nowMs: Ms): Feed {
 /** What the page shows. While it follows the cluster, `nowMs` is never before the last change of the cluster. */
 export function shownFeed({ feed, held }: State, nowMs: Ms): Feed {
   return withoutEarlierClusters(held === null ? feed : feedAt(held, nowMs));
+}
+
+/** Returns the first of the two runs that are compared. */
+export function comparedFeed(state: State, nowMs: Ms): Feed {
+  return shownFeed(state, state.replay?.atMs ?? nowMs);
 }
 
 function withoutEarlierClusters(feed: Feed): Feed {

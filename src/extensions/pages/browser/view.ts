@@ -1,11 +1,11 @@
 /** The whole page as a function of what is shown. It puts the large parts, which have their own files, in reading order. */
 import type { VNode } from 'preact';
-import { percent } from '../../../lib/units.ts';
+import { type Ms, percent } from '../../../lib/units.ts';
 import type { ShownCluster } from '../model/dashboard-protocol.ts';
 import { picture } from './cluster.ts';
 import { type Comparison, comparison } from './comparison.ts';
 import { button, el, icon } from './element.ts';
-import type { PageHeadline, WayOut } from './headline.ts';
+import { earlierWayOut, type PageHeadline } from './headline.ts';
 import { failure, help, question } from './help.ts';
 import { lessonLinks, lessonPanel } from './lesson.ts';
 import { copyLinkButton, embedButton, fullPage, linkField, linkNote, shareButton } from './links.ts';
@@ -48,7 +48,13 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
   const { computed, replay } = state;
   if (compared !== null) {
     const { finding, reason } = compared;
-    return el('header', {}, el('h1', {}, finding), el('div', { class: 'buttons' }, shareButton(shown, controls)), el('p', {}, reason));
+    return el(
+      'header',
+      {},
+      el('h1', {}, finding),
+      el('div', { class: 'buttons' }, shareButton(shown, controls)),
+      el('p', { class: 'consequence' }, reason),
+    );
   }
   const part = computed ?? (replay?.feed === null ? replay.part : null);
   const finding = part === null ? headline.finding : `Computing this run: ${percent(Math.floor(100 * part) / 100)}`;
@@ -56,7 +62,7 @@ function header(shown: Shown, compared: Comparison | null, controls: Controls): 
     'header',
     { class: headline.isAlarm ? 'alarm' : '' },
     el('h1', {}, finding),
-    headline.wayOut === null || isQuestionOpen(state) ? null : waysOut(shown, headline.wayOut, controls),
+    isQuestionOpen(state) ? null : waysOut(shown, controls),
     state.hasTask && controls.showTask !== null ? el('div', { class: 'buttons' }, button({ onClick: controls.showTask }, 'Show me')) : null,
     el('p', {}, isQuestionOpen(state) ? '' : reasonOf(headline, state)),
   );
@@ -69,15 +75,21 @@ function reasonOf({ isAlarm, reason }: PageHeadline, { note, isNoteNext, held, p
   return note === null || isOver ? reason : note;
 }
 
-function waysOut(shown: Shown, { beforeMs, quorum }: WayOut, controls: Controls): VNode {
+function waysOut(shown: Shown, controls: Controls): VNode | null {
+  const compareButton = (quorum: number, atMs?: Ms): VNode =>
+    button({ class: 'main', onClick: () => controls.compareWith(quorum, atMs) }, `Same failures, but wait for ${quorum}`);
+  if (shown.headline.wayOut === null) {
+    // The later steps of a lesson still refer to its loss.
+    const earlier = shown.state.progress === null ? null : earlierWayOut(shown);
+    return earlier === null ? null : el('div', { class: 'buttons' }, compareButton(earlier.quorum, earlier.atMs));
+  }
+  const { beforeMs, quorum } = shown.headline.wayOut;
   // What was done to real processes cannot be undone. Only the picture goes back.
   const back = shown.source === 'simulated' ? 'Back to before the failure' : 'Show the moment before';
   return el(
     'div',
     { class: 'buttons' },
-    quorum === null
-      ? null
-      : button({ class: 'main', onClick: () => controls.compareWith(quorum) }, `Same failures, but wait for ${quorum}`),
+    quorum === null ? null : compareButton(quorum),
     button({ onClick: () => controls.goTo(beforeMs) }, back),
     shareButton(shown, controls),
   );

@@ -3,7 +3,7 @@
 import type { Ms } from '../../../lib/units.ts';
 import { formatVersion } from '../../../store/core/version.ts';
 import { traitsOf } from '../../../traits/traits.ts';
-import { DashboardFeed } from '../model/dashboard-feed.ts';
+import { DashboardFeed, queryFor } from '../model/dashboard-feed.ts';
 import type { DashboardLine } from '../model/dashboard-protocol.ts';
 import type { NodeReport } from '../model/write-evidence.ts';
 import { RowSample, WriteFates } from '../model/write-fates.ts';
@@ -33,6 +33,7 @@ export class WatchedSession {
       if (this.#isObserved) onLines(this.#poll());
     };
     session.onAcknowledged = ({ key, version }) => this.#fates.noteAcknowledged(key, formatVersion(version));
+    session.onReport = (report) => this.#feed.noteOwnWrite(report, session.now);
   }
 
   get #isObserved(): boolean {
@@ -55,6 +56,10 @@ export class WatchedSession {
     if (seen.leader !== null && cluster.leader !== null) {
       const trace = traceOf(cluster.leader, feed.traceQuery(seen.leader, now), now);
       lines.push(...feed.mergeTrace(trace, seen.leader.node, now));
+      for (const version of feed.singlesToTrace(seen.leader.epoch, now)) {
+        const single = traceOf(cluster.leader, queryFor(version), now);
+        lines.push(...feed.mergeTrace({ ...single, items: single.items.slice(0, 1) }, seen.leader.node, now));
+      }
     }
     return [...lines, { kind: 'time', atMs: now }];
   }

@@ -12,6 +12,7 @@ import { resolveNodes } from '../../../cluster/inspect/resolve-nodes.ts';
 import { namedNodes, nodesOf, type PageAction } from '../../../cluster/model/action.ts';
 import { nameOption } from '../../../cluster/spec/names.ts';
 import { linkChanges } from '../../../cluster/spec/runtime-settings.ts';
+import { sleep } from '../../../io/wait.ts';
 import { KvctlError } from '../../../lib/errors.ts';
 import { fail } from '../../../lib/result.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
@@ -29,6 +30,8 @@ export interface ActionsOptions {
   readonly load: Load;
   /** Looks at the cluster, so that the stream tells what an action has done before the action is answered. */
   readonly look: () => Promise<void>;
+  /** Puts the last writes of the leader into the stream. */
+  readonly readTrace: () => Promise<void>;
   /** Prints a warning in the terminal of the dashboard. */
   readonly warn: (text: string) => void;
   readonly signal: AbortSignal;
@@ -41,6 +44,8 @@ export const WHY_NO_READS = 'Only the playground shows reads, because it can pau
 
 const PROMOTE_MS: Ms = 30_000;
 const GRACE_MS: Ms = 2_000;
+/** The time in which a leader usually accepts a write. */
+const ADMISSION_MS: Ms = 30;
 
 const NO_LEADER = 'no node accepts writes now';
 const NO_RESPONSE = 'the last leader does not respond';
@@ -97,8 +102,12 @@ function commandOf(action: ChangeOfCluster, { find, name }: ActionsOptions): str
   return `kvctl ${formatAction(action, option)}`;
 }
 
-async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse> {
-  const written = await load.write();
+async function writeOnce({ load, find, readTrace }: ActionsOptions): Promise<ActionResponse> {
+  const writing = load.write(true);
+  // The leader may fail before the next poll, and the write would then have no column.
+  await Promise.race([writing, sleep(ADMISSION_MS)]);
+  await readTrace();
+  const written = await writing;
   const cluster = find();
   if (written === null || cluster === null) {
     return { ok: false, command: null, error: 'node_failed', message: 'expected a leader that takes the write, but none was seen yet' };
@@ -112,7 +121,7 @@ async function writeOnce({ load, find }: ActionsOptions): Promise<ActionResponse
 
 /** Throws what the command line would print. */
 async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promise<unknown> {
-  const { find, load, name, warn, signal, entry, engines } = options;
+  const { find, load, name, warn, signal, entry, engines, readTrace } = options;
   if (action.kind === 'rate') {
     if (action.rate > MAX_RATE) throw new KvctlError('usage', `expected at most ${MAX_RATE} writes per second, got ${action.rate}`);
     load.rate = action.rate;
@@ -150,6 +159,8 @@ async function carryOut(action: ChangeOfCluster, options: ActionsOptions): Promi
   }
   switch (action.kind) {
     case 'kill':
+      // The trace of a leader ends with its process.
+      await readTrace();
       return killNodes(cluster, ids, 'SIGKILL', { engines, signal });
     case 'restart':
       return restartNodes(cluster, ids, { engines, signal, entry, onLoss: warn });

@@ -5,6 +5,7 @@
 
 import type { Engines } from '../../../cluster/drivers/engines.ts';
 import { nodeEntry } from '../../../io/installation.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import { formatAction } from '../model/action-text.ts';
 import { DashboardFeed } from '../model/dashboard-feed.ts';
 import type { DashboardLine } from '../model/dashboard-protocol.ts';
@@ -49,6 +50,7 @@ export class Dashboard {
       leader: () => this.observer.leader,
       awaitReading: () => losses.awaitReading(this.observer.leader),
       onAcknowledged: (key, version) => losses.fates.noteAcknowledged(key, version),
+      onReport: (report) => this.#feed.noteOwnWrite(report, nowMs()),
       onRefused: (write) => this.#send(this.#feed.recordRefused([write], nowMs())),
     });
     const losses = new LossSearch({
@@ -63,6 +65,10 @@ export class Dashboard {
       rate: () => this.load.rate,
       lostIn: (epoch) => losses.fates.lostIn(epoch),
       onLeader: (leader) => losses.review(leader),
+      beforeTrace: async ({ url, client, store }) => {
+        // The trace of a database has only writes that have ended.
+        if (!traitsOf(store).hasGateway) await this.load.findVersions(url, client);
+      },
       onReplaced: () => losses.forget(),
       onLines: (lines) => this.#send(lines),
     });
@@ -74,6 +80,7 @@ export class Dashboard {
         await setup.cluster.refresh?.();
         await this.observer.refresh();
       },
+      readTrace: () => this.observer.readTrace(),
       warn: setup.warn,
       signal: this.#signal,
       entry: nodeEntry(),

@@ -2,8 +2,10 @@
 
 import { sleep } from '../../../io/wait.ts';
 import type { Ms } from '../../../lib/units.ts';
+import type { KvClient } from '../../../store/client/kv-client.ts';
 import { LoadConnection, type LoadResponse, MAX_OPEN_LOOP_REQUESTS } from '../../../store/client/load-client.ts';
 import type { ShownRefusal } from '../model/dashboard-protocol.ts';
+import type { OwnWriteReport } from '../model/write-endings.ts';
 
 export const MAX_RATE = 10_000;
 /** Timeout of a write. It is longer than the node's quorum timeout. */
@@ -28,6 +30,16 @@ interface LoadHooks {
   readonly awaitReading: () => Promise<void>;
   readonly onAcknowledged: (key: string, version: string) => void;
   readonly onRefused: (write: ShownRefusal) => void;
+  /** Called for each write whose version is known: when that is found, and at the response. */
+  readonly onReport: (report: OwnWriteReport) => void;
+}
+
+/** A write that waits for its response. */
+interface WaitingWrite {
+  readonly value: number;
+  readonly isSingle: boolean;
+  /** Null until it is found. */
+  version: string | null;
 }
 
 export class Load {
@@ -41,6 +53,8 @@ export class Load {
   #epoch = 0;
   #free: LoadConnection[] = [];
   readonly #busy = new Set<LoadConnection>();
+  /** The newest write of each key, until its response. */
+  readonly #waiting = new Map<string, WaitingWrite>();
   #count = 0;
 
   constructor(rate: number, hooks: LoadHooks) {
@@ -60,8 +74,22 @@ export class Load {
     await Promise.all([...this.#free, ...this.#busy].map((connection) => connection.close()));
   }
 
+  /**
+   * Finds the versions of the writes that wait, by reading their keys. An error has no version, so it could not be assigned to a write of
+   * the trace otherwise. A write whose key was written again is not found, and keeps an unknown outcome if its leader fails.
+   */
+  async findVersions(url: string, client: Pick<KvClient, 'get'>): Promise<void> {
+    const find = async ([key, write]: readonly [string, WaitingWrite]): Promise<void> => {
+      const row = await client.get(url, key, { read: 'local' }).catch(() => null);
+      if (row?.value !== write.value || this.#waiting.get(key) !== write) return;
+      write.version = row.version;
+      this.#hooks.onReport({ version: row.version, isSingle: write.isSingle, response: null });
+    };
+    if (url === this.#url) await Promise.all([...this.#waiting].filter(([, { version }]) => version === null).map(find));
+  }
+
   /** Sends one write. Returns null if too many are on their way already, or if no leader was ever seen. */
-  async write(): Promise<{ readonly key: string; readonly value: number; readonly answer: LoadResponse } | null> {
+  async write(isSingle = false): Promise<{ readonly key: string; readonly value: number; readonly answer: LoadResponse } | null> {
     // While there is no leader, the writes go where the last leader was, as those of any client would.
     const { url, epoch } = this.#hooks.leader() ?? { url: this.#url, epoch: this.#epoch };
     if (url !== this.#url || epoch !== this.#epoch) {
@@ -78,11 +106,16 @@ export class Load {
     this.#firstWrite.resolve();
     const value = ++this.#count;
     const key = `dashboard-${value % KEYS}`;
+    const write: WaitingWrite = { value, isSingle, version: null };
+    this.#waiting.set(key, write);
     const answer = await connection.put(key, `${value}`, null);
+    if (this.#waiting.get(key) === write) this.#waiting.delete(key);
     this.#busy.delete(connection);
     if (url === this.#url) this.#free.push(connection);
     else void connection.close();
-    const { error, startMs, endMs, version } = answer;
+    const { error, startMs, endMs } = answer;
+    const version = answer.version ?? write.version;
+    if (version !== null) this.#hooks.onReport({ version, isSingle, response: { atMs: performance.timeOrigin + endMs, error } });
     if (error === null && version !== null) this.#hooks.onAcknowledged(key, version);
     // A write without its quorum was taken, and is in the leader's trace.
     if (error !== null && error !== 'quorum_not_met')

@@ -6,6 +6,7 @@
  * Processes are also observed from outside, because a killed or paused node cannot answer.
  */
 
+import { quorumTimeoutMs } from '../../../bench/analysis/quorums/quorum-timeout.ts';
 import { observeNodes } from '../../../cluster/drivers/select-driver.ts';
 import {
   accessTo,
@@ -25,7 +26,7 @@ import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus } from '../../../store/api/api.ts';
 import type { StoreName } from '../../../store/api/store.ts';
 import { KvClient } from '../../../store/client/kv-client.ts';
-import type { ClusterSnapshot, DashboardFeed, NodeSnapshot } from '../model/dashboard-feed.ts';
+import { type ClusterSnapshot, type DashboardFeed, type NodeSnapshot, queryFor, type TraceQuery } from '../model/dashboard-feed.ts';
 import type { DashboardLine } from '../model/dashboard-protocol.ts';
 import type { NodeReport } from '../model/write-evidence.ts';
 import { type DigestSource, Digests } from './digests.ts';
@@ -44,7 +45,7 @@ const CANDIDACY_INTERVAL_MS: Ms = 5_000;
 
 export interface ObservedLeader extends Leadership {
   readonly store: StoreName;
-  readonly client: Pick<KvClient, 'openDump'>;
+  readonly client: Pick<KvClient, 'openDump' | 'get'>;
 }
 
 export interface ObserverOptions {
@@ -57,7 +58,9 @@ export interface ObserverOptions {
   readonly lostIn: (epoch: number) => number | null;
   /** Called right after the lines of each state with a leader, and of each of its traces. */
   readonly onLeader?: (leader: ObservedLeader) => void;
-  /** Called when another cluster has taken the place of the observed one. */
+  /** Awaited before each trace. */
+  readonly beforeTrace?: (leader: ObservedLeader) => Promise<void>;
+  /** Called when another cluster has taken the place of the observed one, or when it runs again after `down`. */
   readonly onReplaced?: () => void;
   /** Receives every new line, in order. */
   readonly onLines: (lines: readonly DashboardLine[]) => void;
@@ -88,6 +91,10 @@ export class Observer {
   /** A cluster that is created again has another token, or another lineage. */
   #identity: { readonly token: Cluster['token']; readonly lineage: string | null } | null = null;
   #replacedMs: Ms | null = null;
+  /** True while a cluster that was observed does not run. */
+  #isDown = false;
+  #quorumTimeoutMs: Ms = quorumTimeoutMs({});
+  #traceQueue: Promise<void> = Promise.resolve();
   #pollQueue: Promise<void> = Promise.resolve();
   #processes: readonly InspectedNode[] = [];
   /** When everything was asked for; 0 to do so with the next poll. */
@@ -155,23 +162,45 @@ export class Observer {
     else if (isFullPollDue || cluster.target !== 'compose') this.#processes = await inspectNodes(cluster);
     if (cluster === null || (this.#processes.every(({ process }) => process === 'stopped') && !(await wasKilled(cluster)))) {
       this.#leader = null;
+      this.#isDown = this.#identity !== null;
       return onLines(feed.observe(null, nowMs()));
     }
     await this.#switchClientIfNeeded(cluster);
     // `elsewhere`: another machine has started the node, so it may run although it has no process here.
     const running = this.#processes.filter(({ process }) => process === 'running' || process === 'elsewhere');
-    if (isFullPollDue || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(cluster, running);
+    if (isFullPollDue || this.#isDown || this.#leaderWithOpenEpoch(running) === null) await this.#pollFully(cluster, running);
     onLines(feed.observe(this.#snapshot(cluster), nowMs()));
-    const leader = this.#leader;
     const observed = this.leader;
+    if (observed === null) return;
+    onLeader?.(observed);
+    await this.readTrace();
+    onLeader?.(observed);
+  }
+
+  /** Reads the leader's last writes, without waiting for a poll of the nodes. */
+  readTrace(): Promise<void> {
+    // An older trace must not replace a newer one.
+    this.#traceQueue = this.#traceQueue.then(() => this.#readTrace());
+    return this.#traceQueue;
+  }
+
+  async #readTrace(): Promise<void> {
+    const { feed, onLines, beforeTrace } = this.#options;
+    const [leader, observed] = [this.#leader, this.leader];
     if (leader === null || observed === null) return;
-    onLeader?.(observed);
-    const { since, stride } = feed.traceQuery(leader, nowMs());
-    const trace = await this.#client.traceSample(observed.url, since, stride).catch(() => null);
-    // The node may no longer lead, so make the next poll a full one.
-    if (trace === null) this.#lastFullPollMs = 0;
-    else onLines(feed.mergeTrace(trace, `${leader.node} ${leader.pid}`, nowMs()));
-    onLeader?.(observed);
+    await beforeTrace?.({ ...observed, client: this.#client });
+    const merge = async ({ since, stride }: TraceQuery, wanted?: readonly string[]): Promise<void> => {
+      const trace = await this.#client.traceSample(observed.url, since, stride).catch(() => null);
+      if (trace === null) {
+        // The node may no longer lead, so make the next poll a full one.
+        this.#lastFullPollMs = 0;
+        return;
+      }
+      const items = trace.items.filter(({ version }) => wanted?.includes(version) ?? true);
+      onLines(feed.mergeTrace({ ...trace, items }, `${leader.node} ${leader.pid}`, nowMs()));
+    };
+    await merge(feed.traceQuery(leader, nowMs()));
+    for (const version of feed.singlesToTrace(leader.epoch, nowMs())) await merge(queryFor(version), [version]);
   }
 
   async #pollFully(cluster: Cluster, running: readonly InspectedNode[]): Promise<void> {
@@ -183,6 +212,7 @@ export class Observer {
     // If it did not answer, it is asked once more with the others: perhaps this machine slept.
     await this.#fetchStatuses(known.length === 0 ? running : running.filter(({ id }) => id !== previousLeader && !known.includes(id)));
     this.#leader = this.#leaderWithOpenEpoch(running);
+    if (this.#leader !== null) this.#quorumTimeoutMs = quorumTimeoutMs(this.#leader.changed_settings ?? {});
     this.#detectReplacement(cluster);
     const mayBeUnreached = cluster.target === 'remote' && cluster.compose === undefined && this.#leader === null;
     this.#reportedLeader = (mayBeUnreached ? reportedLeaderOf(this.#recentStatuses)?.node : null) ?? null;
@@ -199,7 +229,8 @@ export class Observer {
     const isSameToken = known?.token === token;
     const lineage = this.#leader?.lineage ?? (isSameToken ? (known?.lineage ?? null) : null);
     this.#identity = { token, lineage };
-    if (known === null || (isSameToken && (known.lineage ?? lineage) === lineage)) return;
+    if (known === null || (!this.#isDown && isSameToken && (known.lineage ?? lineage) === lineage)) return;
+    this.#isDown = false;
     this.#replacedMs = nowMs();
     this.#options.onReplaced?.();
   }
@@ -242,6 +273,7 @@ export class Observer {
       ...(isManaged && cluster.forced?.leader === (this.#leader?.node ?? reported?.lastLeader ?? null) && { hasForcedQuorum: true }),
       reported,
       failoverMs: failoverMsOf(cluster),
+      quorumTimeoutMs: this.#quorumTimeoutMs,
       hasSuccessor: this.#hasSuccessor,
       rate: this.#options.rate(),
       lost: this.#leader === null ? null : this.#options.lostIn(this.#leader.epoch),

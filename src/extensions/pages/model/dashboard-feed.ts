@@ -12,13 +12,13 @@
 import { conditionOf, type NodeCondition, type NodeSignals, withPartitions } from '../../../cluster/model/diagnosis.ts';
 import { omitUndefined, trueOrAbsent } from '../../../cluster/model/omit-undefined.ts';
 import { toWriteTrace } from '../../../cluster/model/write-trace.ts';
-import { type Distribution, formatDistribution, parseDistribution, quantileOf } from '../../../lib/distribution.ts';
+import { type Distribution, formatDistribution, parseDistribution } from '../../../lib/distribution.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { NetworkResponse, NodeStatus, ReplicaStatus, TraceItem, TraceResponse } from '../../../store/api/api.ts';
 import { isNewer, parseVersion, type Version, ZERO } from '../../../store/core/version.ts';
-import { traitsOf } from '../../../traits/traits.ts';
 import type { ClusterLine, DashboardLine, MarkLine, ShownCluster, ShownNode, ShownRefusal, ShownWrite } from './dashboard-protocol.ts';
 import { epochOf, keptLines, keptWrites } from './kept-history.ts';
+import { longestAckMs, type OwnResponse, type OwnWriteReport, tracedForMs, withResponse } from './write-endings.ts';
 import { ageAt, type NodeReport, roundUp, WriteEvidence, withKept } from './write-evidence.ts';
 
 /** One node, as far as it can be told from outside. */
@@ -49,6 +49,7 @@ export interface ClusterSnapshot
     | 'hasProcesses'
     | 'reportedLeader'
     | 'failoverMs'
+    | 'quorumTimeoutMs'
     | 'hasSuccessor'
     | 'rate'
     | 'lost'
@@ -68,14 +69,14 @@ export interface ClusterSnapshot
 const RETENTION_MS: Ms = 60_000;
 /** Most writes in the stream, per second. */
 const SHOWN_PER_SECOND = 100;
-/** After this time a write has ended for its client: the quorum timeout of a node, plus the time to detect it. */
-const WRITE_TIMEOUT_MS: Ms = 6_000;
-/** Added to the longest delay, for an ack to arrive and be noticed. */
-const ACK_MARGIN_MS: Ms = 500;
-/** The quantile of a delay distribution that counts as its maximum, because a lognormal delay is unbounded. */
-const MAX_DELAY_QUANTILE = 0.999;
 /** How many past writes are shown if the cluster was running before the dashboard started. */
 const FIRST_WRITES = 200;
+
+/** Every `stride`-th write after the version `since`. */
+export interface TraceQuery {
+  readonly since: string;
+  readonly stride: number;
+}
 
 interface KeptWrite {
   readonly write: ShownWrite;
@@ -88,6 +89,10 @@ export class DashboardFeed {
   #refused: ShownRefusal[] = [];
   /** By version, the oldest first. */
   readonly #writes = new Map<string, KeptWrite>();
+  /** The responses to those of `#writes` that the observer has sent itself, by version. */
+  readonly #responses = new Map<string, OwnResponse>();
+  /** The versions of the writes of the action `write`, with the times when they became known. */
+  readonly #singles = new Map<string, Ms>();
   #evidence = new WriteEvidence();
   /** The version of the newest write that was seen. */
   #newestVersion = '0.0';
@@ -117,6 +122,8 @@ export class DashboardFeed {
     if (snapshot === null || isReplaced) {
       // A recreated cluster begins with the same versions.
       this.#writes.clear();
+      this.#responses.clear();
+      this.#singles.clear();
       this.#evidence = new WriteEvidence();
       this.#newestVersion = '0.0';
       this.#headSamples = [];
@@ -125,7 +132,7 @@ export class DashboardFeed {
     if (snapshot === null) return lines;
     const { nodes, leader, store } = snapshot;
     const observed = nodes.map((node) => ({ id: node.id, isStopped: node.process === 'stopped', report: node.report }));
-    this.#evidence.observe(observed, leader, traitsOf(store).isDurable);
+    this.#evidence.observe(observed, leader, store, atMs);
     // The writes of the present leader are reviewed with its trace, whose acks have the exact times.
     const untraced = this.writes.filter((write) => epochOf(write) !== leader?.epoch);
     return [...lines, ...this.#store(untraced, atMs)];
@@ -147,43 +154,48 @@ export class DashboardFeed {
   }
 
   /** Returns what to ask the leader's trace for: every write that is new or may still change, but not more of them than are shown. */
-  traceQuery({ head }: Pick<LeaderReport, 'head'>, atMs: Ms): { readonly since: string; readonly stride: number } {
+  traceQuery({ head }: Pick<LeaderReport, 'head'>, atMs: Ms): TraceQuery {
     const stride = this.#lastClusterLine?.cluster?.stride ?? 1;
     const { epoch, seq: headSeq } = versionOf(head);
     // The query begins just before the oldest write of this epoch that may still change. Without one, it begins after the newest write
     // that was seen, or in a new epoch so far before the head that `FIRST_WRITES` writes are shown.
-    const changingSeq = this.#oldestChangingSeq(epoch, atMs);
-    if (changingSeq !== null) return { since: `${epoch}.${changingSeq - 1}`, stride };
+    const mayChange = this.#mayChangeAt(atMs);
+    const changing = this.writes.find((write) => epochOf(write) === epoch && !this.#isSkippedSingle(write.version) && mayChange(write));
+    if (changing !== undefined) return { since: `${epoch}.${versionOf(changing.version).seq - 1}`, stride };
     const hasSeenThisEpoch = versionOf(this.#newestVersion).epoch === epoch;
     if (hasSeenThisEpoch) return { since: this.#newestVersion, stride };
     const firstShownSeq = Math.max(0, headSeq - FIRST_WRITES * stride);
     return { since: `${epoch}.${firstShownSeq}`, stride };
   }
 
-  /** Returns the sequence number of the oldest write of this epoch that may still end or get an ack; null if there is none. */
-  #oldestChangingSeq(epoch: number, atMs: Ms): number | null {
-    const nodes = this.#lastClusterLine?.cluster?.nodes ?? [];
-    const delays = nodes.map(({ delay }) => delay).filter((delay) => delay !== null);
-    const running = new Set(nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
-    // The age at which a write normally has the acks of all followers.
-    const longestAckMs = ACK_MARGIN_MS + Math.max(0, ...delays.map((delay) => quantileOf(delay, MAX_DELAY_QUANTILE)));
-    // From this age on, a write counts as final.
-    const finalAgeMs = Math.max(WRITE_TIMEOUT_MS, longestAckMs);
-    const mayChange = ({ atMs: admittedMs, ended, followers }: ShownWrite): boolean => {
+  /** Returns the versions of the single writes of this epoch that are not traced yet, or that the stride skips and may still change. */
+  singlesToTrace(epoch: number, atMs: Ms): string[] {
+    const mayChange = this.#mayChangeAt(atMs);
+    return [...this.#singles.keys()].filter((version) => {
+      const write = this.#writes.get(version)?.write;
+      return epochOf({ version }) === epoch && (write === undefined || (this.#isSkippedSingle(version) && mayChange(write)));
+    });
+  }
+
+  #isSkippedSingle(version: string): boolean {
+    return this.#singles.has(version) && versionOf(version).seq % (this.cluster?.stride ?? 1) !== 0;
+  }
+
+  /** Returns a function that is true for a write that may still end or get an ack. */
+  #mayChangeAt(atMs: Ms): (write: ShownWrite) => boolean {
+    const { cluster } = this;
+    if (cluster === null) return () => false;
+    const running = new Set(cluster.nodes.filter(({ condition }) => condition === 'running').map(({ id }) => id));
+    const [ackedByMs, finalAgeMs] = [longestAckMs(cluster), tracedForMs(cluster)];
+    return ({ atMs: admittedMs, ended, followers }) => {
       const ageMs = atMs - admittedMs;
       if (ageMs >= finalAgeMs) return false;
-      if (ended === null) return ageMs < WRITE_TIMEOUT_MS;
+      if (ended === null) return true;
       const unacked = Object.entries(followers).filter(([, { ackedMs }]) => ackedMs === null);
-      if (ageMs < longestAckMs) return unacked.length > 0;
+      if (ageMs < ackedByMs) return unacked.length > 0;
       // Beyond the normal time, only the ack of a running follower is awaited, because the machine may be busy.
       return unacked.some(([id]) => running.has(id));
     };
-    for (const { write } of this.#writes.values()) {
-      if (!mayChange(write)) continue;
-      const version = versionOf(write.version);
-      if (version.epoch === epoch) return version.seq;
-    }
-    return null;
   }
 
   /** Merges a page of the leader's trace. `process` identifies the process that responded, because each has a separate clock. */
@@ -195,17 +207,32 @@ export class DashboardFeed {
     const traced = new Map<string, ShownWrite>();
     for (const item of items) {
       const known = this.#writes.get(item.version)?.write;
+      const isNewest = isNewer(versionOf(item.version), versionOf(this.#newestVersion));
       // A write that an earlier, larger stride skipped is not added afterwards.
-      if (known === undefined && !isNewer(versionOf(item.version), versionOf(this.#newestVersion))) continue;
+      if (known === undefined && !isNewest && !this.#singles.has(item.version)) continue;
       // The gateway of a database also reports the writes of an earlier leader, and does not report their loss.
-      const write = { ...known, ...toShownWrite(item, known?.atMs ?? roundUp(item.at_ms) + offsetMs) };
-      if (known === undefined) this.#newestVersion = item.version;
+      const write = this.#withOwnReports({ ...known, ...toShownWrite(item, known?.atMs ?? roundUp(item.at_ms) + offsetMs) });
+      if (isNewest && !this.#isSkippedSingle(item.version)) this.#newestVersion = item.version;
       const isNews = known === undefined ? atMs - write.atMs <= RETENTION_MS : JSON.stringify(known) !== JSON.stringify(write);
       if (isNews) traced.set(item.version, write);
     }
     this.#recordHead(this.#newestVersion, atMs);
     const known = this.writes.map((write) => traced.get(write.version) ?? write);
     return this.#store([...known, ...[...traced.values()].filter(({ version }) => !this.#writes.has(version))], atMs);
+  }
+
+  /** Records what the observer knows of a write of its own. The next lines include it. */
+  noteOwnWrite({ version, isSingle, response }: OwnWriteReport, atMs: Ms): void {
+    if (isSingle) this.#singles.set(version, atMs);
+    // A write that is traced only after its response has its ending in the trace.
+    if (response !== null && this.#writes.has(version)) this.#responses.set(version, response);
+  }
+
+  /** Returns the same object if the reports add nothing. */
+  #withOwnReports(write: ShownWrite): ShownWrite {
+    const response = this.#responses.get(write.version);
+    const ended = response === undefined ? write : withResponse(write, response);
+    return this.#singles.has(write.version) && !write.isSingle ? { ...ended, isSingle: true } : ended;
   }
 
   /** Records that the current leader does not have these writes, although they were acknowledged. */
@@ -227,7 +254,7 @@ export class DashboardFeed {
   #store(candidates: Iterable<ShownWrite>, atMs: Ms): DashboardLine[] {
     const writes: ShownWrite[] = [];
     for (const candidate of candidates) {
-      const write = this.#evidence.review(candidate, atMs);
+      const write = this.#evidence.review(this.#withOwnReports(candidate), atMs);
       if (write === this.#writes.get(write.version)?.write) continue;
       this.#writes.set(write.version, { write, changedMs: atMs });
       writes.push(write);
@@ -331,10 +358,18 @@ export class DashboardFeed {
     const { writes } = this;
     const kept = new Set(keptWrites(writes, fromMs));
     for (const write of writes) if (!kept.has(write)) this.#writes.delete(write.version);
+    for (const version of this.#responses.keys()) if (!this.#writes.has(version)) this.#responses.delete(version);
+    for (const [version, notedMs] of this.#singles) if (notedMs < fromMs && !this.#writes.has(version)) this.#singles.delete(version);
     this.#clusterLines = keptLines(this.#clusterLines, fromMs);
     this.#marks = keptLines(this.#marks, fromMs);
     this.#refused = this.#refused.filter(({ atMs }) => atMs >= fromMs);
   }
+}
+
+/** Returns the query whose first item is this write. Its number as the stride leaves out most of the later writes. */
+export function queryFor(version: string): TraceQuery {
+  const { epoch, seq } = versionOf(version);
+  return { since: `${epoch}.${seq - 1}`, stride: seq };
 }
 
 /**

@@ -73,7 +73,7 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly name: string;
   /** The smallest quorum among the writes that some node may still lack. Present only if it is lower than `quorum`. */
   readonly kMin?: number;
-  /** Present if it has replaced another cluster of this name: when that was seen. Earlier lines are not its history. */
+  /** When the cluster was found to be created again, or started again after `down`; otherwise absent. Earlier lines are not its history. */
   readonly replacedMs?: Ms;
   /** Present if a database commits writes without their copies. */
   readonly isUnreplicated?: true;
@@ -91,6 +91,8 @@ export interface ShownCluster extends Required<Omit<SeenCluster, 'kMin' | 'isFir
   readonly isForced: boolean;
   /** Acknowledged writes that were lost when this epoch began, of those that the dashboard has sent or seen; null if that is unknown. */
   readonly lost: number | null;
+  /** How long the leader lets a write wait for its quorum. */
+  readonly quorumTimeoutMs: Ms;
   /** Writes that the leader accepted in the last second, from all clients. */
   readonly writesPerSecond: number;
   /** The stream contains every n-th write: 1, 2, 4, … */
@@ -122,7 +124,7 @@ export interface WritesLine {
   readonly kind: 'writes';
   readonly atMs: Ms;
   readonly writes: readonly ShownWrite[];
-  /** Writes of the dashboard itself that no leader took, and which therefore have no version. */
+  /** Writes of the dashboard itself that failed for another reason than a missed quorum. */
   readonly refused: readonly ShownRefusal[];
 }
 
@@ -130,8 +132,13 @@ export interface WritesLine {
 export interface ShownWrite extends WriteTrace {
   /** When the leader accepted the write; its other times count from here. */
   readonly atMs: Ms;
-  /** How the write ended for its client; null while the client waits. The write may be replicated further in any case. */
-  readonly ended: 'ok' | 'quorum_not_met' | 'client_left' | null;
+  /**
+   * How the write ended for its client (write-endings.ts); null while the client waits, and if the end was not seen. `error` is any other
+   * failure of a write of the dashboard itself, which is also listed as refused. The write may be replicated further in any case.
+   */
+  readonly ended: 'ok' | 'quorum_not_met' | 'client_left' | 'error' | null;
+  /** Present for the write of the action `write`, which is shown whatever the stride is. */
+  readonly isSingle?: true;
   /** When it ended, since `atMs`. */
   readonly endedMs: Ms | null;
   /** When a leader without this acknowledged write was opened; absent if the write is not known to be lost. */

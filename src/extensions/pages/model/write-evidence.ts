@@ -8,7 +8,9 @@
 
 import { versionOf } from '../../../cluster/model/key-verdict.ts';
 import type { Ms } from '../../../lib/units.ts';
-import { isNewer, type Version } from '../../../store/core/version.ts';
+import type { StoreName } from '../../../store/api/store.ts';
+import { isNewer, type Version, ZERO } from '../../../store/core/version.ts';
+import { traitsOf } from '../../../traits/traits.ts';
 import type { ShownWrite } from './dashboard-protocol.ts';
 
 /** What is known of the data of one node at one moment. */
@@ -99,14 +101,16 @@ export class WriteEvidence {
   /** The nodes that lacked a write at its last review. Until an epoch changes or a node drops data, only these need another one. */
   #settled = new WeakMap<ShownWrite, { readonly version: Version; readonly lacking: readonly string[] }>();
 
-  /** @param isDurable false if a node may lose writes when it restarts */
-  observe(nodes: readonly ObservedNode[], leader: LeaderOfEpoch | null, isDurable: boolean): void {
+  observe(nodes: readonly ObservedNode[], leader: LeaderOfEpoch | null, store: StoreName, atMs: Ms): void {
+    const { isDurable } = traitsOf(store);
     const isNewEpoch = leader !== null && leader.epoch !== this.#leader?.epoch;
     // A restart can be too quick to be seen, but the new epoch of a leader gives it away.
     if (!isDurable && isNewEpoch && leader.node === this.#leader?.node) this.#mayHaveDropped.add(leader.node);
     if (isNewEpoch) this.#settled = new WeakMap();
     if (leader !== null) this.#leader = { node: leader.node, epoch: leader.epoch };
     for (const { id, isStopped, report } of nodes) {
+      // A database may have saved some of its data, but the memory store has none without its process.
+      if (isStopped && store === 'memory') this.#empty(id, atMs);
       if (isStopped && !isDurable) this.#mayHaveDropped.add(id);
       if (!isStopped && report !== null) this.#take(id, report);
     }
@@ -131,6 +135,13 @@ export class WriteEvidence {
     }
     this.#settled.set(reviewed, { version, lacking });
     return reviewed;
+  }
+
+  #empty(id: string, atMs: Ms): void {
+    if (this.#nodes.get(id)?.report.isBlank && this.#mayHaveDropped.has(id)) return;
+    const report = { answeredMs: atMs, epoch: 0, watermark: '0.0', isBlank: true, incarnation: null };
+    this.#nodes.set(id, { report, watermark: ZERO, incarnation: null, droppedMs: atMs, predecessor: null });
+    this.#settled = new WeakMap();
   }
 
   #take(id: string, report: NodeReport): void {

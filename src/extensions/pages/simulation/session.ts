@@ -45,6 +45,7 @@ export class PlaygroundSession {
    */
   onPoll: () => void = () => undefined;
   onAcknowledged: TimedCluster['onAcknowledged'] = () => undefined;
+  onReport: TimedCluster['onReport'] = () => undefined;
   /** The oldest first. Those later than `now` are done when their time comes. */
   actions: readonly SessionAction[];
   #present: Track;
@@ -129,6 +130,9 @@ export class PlaygroundSession {
     };
     cluster.onAcknowledged = (write) => {
       if (cluster === this.cluster) this.onAcknowledged(write);
+    };
+    cluster.onReport = (report) => {
+      if (cluster === this.cluster) this.onReport(report);
     };
     return { cluster, performedActions: 0 };
   }

@@ -25,8 +25,10 @@ import { formatAdvice } from '../../../lib/next-step-text.ts';
 import type { Ms } from '../../../lib/units.ts';
 import type { Effect, Input, NodeId, WriteFailure } from '../../../store/core/message.ts';
 import type { LinkSetting } from '../../../store/core/network.ts';
+import type { KvRecord } from '../../../store/core/record.ts';
 import { formatVersion, isNewer, type Version, ZERO } from '../../../store/core/version.ts';
 import type { ShownRefusal } from '../model/dashboard-protocol.ts';
+import type { OwnWriteReport } from '../model/write-endings.ts';
 
 /** What a simulated cluster begins with. */
 export interface Simulation extends Required<Omit<CoreClusterOptions, 'limits'>> {
@@ -82,6 +84,9 @@ interface SimulatedWrite {
   readonly at: CoreNode;
   readonly key: string;
   readonly value: string;
+  readonly isSingle: boolean;
+  /** Null until its leader begins to store it. */
+  version: string | null;
   readonly done: (outcome: ActionOutcome) => void;
 }
 
@@ -107,12 +112,19 @@ export class TimedCluster {
   onPoll: () => void = () => undefined;
   /** Called when a client is told that its write is stored. */
   onAcknowledged: (write: ClientWrite) => void = () => undefined;
+  /** Called for each write that has a version: when it gets the version, and at the response. */
+  onReport: (report: OwnWriteReport) => void = () => undefined;
   readonly #schedule = new EventQueue();
   readonly #delays: Map<NodeId, Distribution>;
   readonly #cut = new Set<NodeId>();
   readonly #writes = new Map<number, SimulatedWrite>();
+  /** The same writes by their values, until they have a version. */
+  readonly #unversioned = new Map<string | null, SimulatedWrite>();
   readonly #operations = new Map<number, (result: { readonly ok: true } | WriteFailure) => void>();
-  #acknowledged: ClientWrite[] = [];
+  /** `isLate`: a later leader had opened before, and has failed. */
+  #acknowledged: (ClientWrite & { readonly isLate: boolean })[] = [];
+  /** The epoch of the last leader that has opened. */
+  #openedEpoch = 0;
   /** The acknowledged write with the highest version. */
   #lastAcknowledged: (ClientWrite & { readonly value: string }) | null = null;
   #lastLeader: CoreNode;
@@ -198,7 +210,7 @@ export class TimedCluster {
     if (unknown !== undefined) return refuse(`expected one of ${ids.join(', ')}, got ${JSON.stringify(unknown)}`);
     switch (action.kind) {
       case 'write':
-        return this.#write(done);
+        return this.#write(true, done);
       case 'rate':
         this.#setRate(action.rate);
         return succeed();
@@ -331,20 +343,22 @@ export class TimedCluster {
     const generation = ++this.#rateGeneration;
     const next = (): void => {
       if (generation !== this.#rateGeneration) return;
-      this.#write(() => undefined);
+      this.#write(false, () => undefined);
       this.#after(1_000 / rate, next);
     };
     if (rate > 0) this.#after(1_000 / rate, next);
   }
 
   /** While there is no leader, writes go where the last leader was, as those of any client would. */
-  #write(done: (outcome: ActionOutcome) => void): void {
+  #write(isSingle: boolean, done: (outcome: ActionOutcome) => void): void {
     const at = this.leader ?? this.#lastLeader;
     this.#lastLeader = at;
     const id = ++this.#lastId;
     const value = ++this.#lastValue;
     const key = KEYS[value % KEYS.length] as string;
-    this.#writes.set(id, { atMs: this.now, at, key, value: `${value}`, done });
+    const write: SimulatedWrite = { atMs: this.now, at, key, value: `${value}`, isSingle, version: null, done };
+    this.#writes.set(id, write);
+    this.#unversioned.set(write.value, write);
     if (!at.isRunning) return this.#failWrite(id, 'unreachable', `${at.id} is down, so nothing was written`);
     this.core.drive(at, { t: 'put', id, key, value: `${value}`, quorum: null, timeoutMs: null, timestampMs: 0 });
     this.#after(CLIENT_TIMEOUT_MS, () => this.#failWrite(id, 'unreachable', `${at.id} did not respond in time: ${UNKNOWN_OUTCOME}`));
@@ -353,9 +367,25 @@ export class TimedCluster {
   #failWrite(id: number, error: string, message: string): void {
     const write = this.#writes.get(id);
     if (write === undefined) return;
-    this.#writes.delete(id);
+    this.#endWrite(id, write, error);
     this.refused.push({ atMs: write.atMs, endedMs: this.now - write.atMs, error });
     write.done({ ok: false, error, message });
+  }
+
+  #endWrite(id: number, { value, version, isSingle }: SimulatedWrite, error: string | null): void {
+    this.#writes.delete(id);
+    this.#unversioned.delete(value);
+    if (version !== null) this.onReport({ version, isSingle, response: { atMs: this.now, error } });
+  }
+
+  #noteVersions(records: readonly KvRecord[]): void {
+    for (const { value, version } of records) {
+      const write = this.#unversioned.get(value);
+      if (write === undefined) continue;
+      this.#unversioned.delete(value);
+      write.version = formatVersion(version);
+      this.onReport({ version: write.version, isSingle: write.isSingle, response: null });
+    }
   }
 
   #after(ms: Ms, run: () => void): void {
@@ -365,6 +395,7 @@ export class TimedCluster {
   /** Schedules the events that follow from an effect of a node. */
   #onEffect(node: CoreNode, effect: Effect, message: VirtualMessage | null): void {
     const { life } = node;
+    if (effect.t === 'persist') this.#noteVersions(effect.records);
     switch (effect.t) {
       case 'persist':
       case 'saveHard':
@@ -397,14 +428,14 @@ export class TimedCluster {
     if (write === undefined) return;
     // A write that missed its quorum does not count as refused: the leader accepted it, and has it in its trace.
     if (!result.ok && result.code !== 'quorum_not_met') return this.#failWrite(id, result.code, this.#describeFailure(result));
-    this.#writes.delete(id);
+    this.#endWrite(id, write, result.ok ? null : result.code);
     if (!result.ok) return write.done({ ok: false, error: result.code, message: this.#describeFailure(result) });
     const acknowledged = { key: write.key, version: result.version };
     this.onAcknowledged(acknowledged);
     if (isNewer(result.version, this.#lastAcknowledged?.version ?? ZERO)) this.#lastAcknowledged = { ...acknowledged, value: write.value };
     // A replaced leader that has not learned of its successor acknowledges writes that will be rolled back.
     if ((this.leader?.replica.epoch ?? 0) > result.version.epoch) this.lost.push(acknowledged);
-    else this.#acknowledged.push(acknowledged);
+    else this.#acknowledged.push({ ...acknowledged, isLate: this.#openedEpoch > result.version.epoch });
     if (this.#acknowledged.length > 2 * RECENT_WRITES) this.#acknowledged = this.#acknowledged.slice(-RECENT_WRITES);
     write.done({ ok: true, version: formatVersion(result.version), written: { key: write.key, value: write.value } });
   }
@@ -413,9 +444,13 @@ export class TimedCluster {
   #onLeaderOpen(node: CoreNode): void {
     this.#lastLeader = node;
     this.candidacies.clear();
-    const lacks = ({ key, version }: ClientWrite) => isNewer(version, node.store.get(key)?.version ?? ZERO);
+    this.#openedEpoch = node.replica.epoch;
     this.lostBefore = this.lost.length;
-    this.lost.push(...this.#acknowledged.filter(lacks));
+    for (const { key, version, isLate } of this.#acknowledged) {
+      const stored = node.store.get(key)?.version ?? ZERO;
+      // The value of a later epoch was written without a late write, so it is not its successor.
+      if (isNewer(version, stored) || (isLate && stored.epoch > version.epoch)) this.lost.push({ key, version });
+    }
     this.#acknowledged = [];
     // A link can name this moment exactly, and no commit ends before it.
     this.#schedule.push(Math.ceil(this.now / MESSAGE_MS) * MESSAGE_MS, () => this.onPoll());

@@ -46,6 +46,7 @@ function watch(random: Prng, seed: number) {
     return isLost && stored.epoch > record.version.epoch ? false : null;
   };
   const seen = { state: FIRST_STATE, early: [] as string[] };
+  const responses = new Map<string, string | null>();
   new WatchedSession(session, 'test', (lines) => {
     seen.state = lines.reduce(step, seen.state);
     const columns = columnsAt(seen.state.feed, session.now);
@@ -55,8 +56,23 @@ function watch(random: Prng, seed: number) {
         (node, index) => processOf(node) === 'running' && column.has[index] && has(node, column.write.version) === false,
       );
       seen.early.push(...lacking.map(({ id }) => `at ${session.now}, ${id} lacks ${textOf(column)}`));
+      const error = responses.get(column.write.version);
+      const isMarkTrue = {
+        failed: typeof error === 'string',
+        acknowledged: error === null,
+        unknown: error === null,
+        lost: error === null,
+        waits: error === undefined,
+        unobserved: true,
+      };
+      if (!isMarkTrue[column.fate]) seen.early.push(`at ${session.now}, the response ${error} contradicts ${textOf(column)}`);
     }
   });
+  const { onReport } = session;
+  session.onReport = (report) => {
+    if (report.response !== null) responses.set(report.version, report.response.error);
+    onReport(report);
+  };
   const act = (text: string, waitMs: number): void => {
     const action = parseAction(text);
     session.act(action.ok ? action.value : expect.fail(action.message), () => undefined);
@@ -65,7 +81,7 @@ function watch(random: Prng, seed: number) {
   return { session, seen, has, act, pick };
 }
 
-test.for(consecutiveSeeds(fewOrAll(8, 100)))('a square is never filled early, and equals the truth in the end (seed %i)', (seed) => {
+test.for(consecutiveSeeds(fewOrAll(8, 100)))('no square or mark is early, and each equals the truth in the end (seed %i)', (seed) => {
   const random = new Prng(seed);
   const { session, seen, has, act, pick } = watch(random, seed);
   const { cluster } = session;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packageRoot } from '#entry';
 import type { CoreNode } from '../../../../src/cluster/simulation/stepped-cluster.ts';
+import { earlierWayOut } from '../../../../src/extensions/pages/browser/headline.ts';
 import { changeOf } from '../../../../src/extensions/pages/browser/lesson-change.ts';
 import { responseOf, runStep, sessionAt } from '../../../../src/extensions/pages/browser/lesson-run.ts';
 import { progressOf } from '../../../../src/extensions/pages/browser/state.ts';
@@ -123,6 +124,12 @@ test.for(allLessons())('each step of $name pauses at a picture that shows what i
     for (const count of [10, 14, 20]) expect.soft(columnsText(shown, count), words).toMatch(columns);
     check?.(step);
   }
+});
+
+test('the lesson about quorum 1 offers the comparison of its loss at every later step', async () => {
+  const offers = [...playLesson(await readLesson('quorum-1'))].map(({ shown }) => earlierWayOut(shown));
+  const [, , loss] = offers;
+  expect(offers).toEqual([null, null, ...Array(4).fill({ quorum: 2, atMs: expect.closeTo(loss?.atMs ?? 0, -1) })]);
 });
 
 test('without `pause_after`, time pauses only after a loss, and the next step waits for a failover', async () => {

@@ -28,6 +28,7 @@ export function makeCluster({ away = {}, ...changes }: ClusterChanges = {}): Sho
     isOwn: false,
     hasProcesses: true,
     failoverMs: 0,
+    quorumTimeoutMs: 5_000,
     hasSuccessor: false,
     lost: null,
     leader,

@@ -57,6 +57,25 @@ test('a write of an earlier epoch is unknown until the present leader is found t
   expect(fatesAt(4_000, 3)).toEqual(['lost', 'unknown']);
 });
 
+test('a write without an end has an unknown outcome once its leader is gone, or is no longer asked for it', () => {
+  const waiting = write({ seq: 1, atMs: 1_000, delayMs: { n2: 100 } });
+  const fateOf = (nowMs: number, changes: Parameters<typeof clusterLine>[1], each = waiting) =>
+    columnsAt(nowMs, writesLine(1_200, [each]), clusterLine(1_300, changes))[0]?.fate;
+  const gone = { leader: null, away: { n1: 'stopped' } } as const;
+  expect([fateOf(2_000, {}), fateOf(9_000, { quorumTimeoutMs: 20_000 })]).toEqual(['waits', 'waits']);
+  expect([fateOf(2_000, gone), fateOf(2_000, { leader: 'n2', epoch: 2 }), fateOf(9_000, {})]).toEqual(Array(3).fill('unobserved'));
+  expect(fateOf(2_000, gone, { ...waiting, ended: 'error', endedMs: 250 })).toBe('failed');
+});
+
+test('a few writes get their columns with a delay of a minute, and a single write with any stride', () => {
+  const nodes = makeCluster().nodes.map((node) => ({ ...node, delay: { kind: 'constant', value: 60_000 } as const }));
+  const first = write({ seq: 1, atMs: 1_000, delayMs: { n2: 5 } });
+  const countOf = (each: typeof first, rate: number) =>
+    columnsOf(after(writesLine(1_100, [each])).feed, makeCluster({ nodes, rate, writesPerSecond: 4 }), { nowMs: 1_100, speed: 1 }, 20)
+      .columns.length;
+  expect([countOf(first, 0), countOf(first, 50), countOf({ ...first, isSingle: true }, 50)]).toEqual([1, 0, 1]);
+});
+
 test('what a node lacks can be counted in the picture', () => {
   const { feed } = after(
     clusterLine(500),

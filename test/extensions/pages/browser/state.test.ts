@@ -49,6 +49,13 @@ test('a restart is no longer in progress once its node is back, and only a leade
   expect(pendingAfter({ leader: null, away: { n2: 'stopped' } })).toBeUndefined();
 });
 
+test('an error of an outage ends with the outage, and no earlier', () => {
+  const failed = after(clusterLine(1_000, { leader: null, away: { n1: 'stopped' } }), { kind: 'set', change: { failure: 'No leader' } });
+  const failureAfter = (changes: Parameters<typeof clusterLine>[1]) => step(failed, clusterLine(2_000, changes)).failure;
+  expect([failureAfter({ leader: null }), failureAfter({ quorum: 5, away: { n6: 'stopped' } })]).toEqual(['No leader', 'No leader']);
+  expect(failureAfter({})).toBeNull();
+});
+
 test('a state in which only numbers have changed keeps the time when it began', () => {
   const state = after(
     clusterLine(1_000, { writesPerSecond: 10 }),

@@ -61,6 +61,7 @@ function lookOf(seen: z.output<z.ZodObject<typeof SEEN>>): ClusterSnapshot {
     isOwn: false,
     hasProcesses: true,
     failoverMs: 0,
+    quorumTimeoutMs: 5_000,
     hasSuccessor: false,
     lost: null,
     rate: 0,
