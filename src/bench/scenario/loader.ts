@@ -14,6 +14,7 @@ import { ENGINES } from '../../store/api/store.ts';
 import { traitsOf } from '../../traits/traits.ts';
 import { duringHint, exampleAt, meantField } from './hints.ts';
 import { findUnindented, type UnindentedFields } from './indentation.ts';
+import { leadingZeroMistakes } from './leading-zero.ts';
 import { withoutEmptySections, withUsualSpelling } from './normalize.ts';
 import { readSource } from './overrides.ts';
 import { ACTION_KINDS, AFTER_KINDS, type Scenario, STEP_KINDS, STEPS, scenarioSchema } from './schema.ts';
@@ -51,7 +52,7 @@ export function loadScenario(text: string, overrides: readonly string[] = []): R
   const normalized = withUsualSpelling(withoutBlanks);
   const parsed = scenarioSchema.safeParse(normalized, WITH_FIELDS);
   const ofSchema = parsed.success ? [] : explainIssues(parsed.error.issues, source);
-  const mistakes = [...ofSchema, ...protoSelectorMistakes(source)];
+  const mistakes = [...ofSchema, ...protoSelectorMistakes(source), ...leadingZeroMistakes(source)];
   if (parsed.success && mistakes.length === 0) return toLoadedScenario(parsed.data, source);
   return fail(formatMistakes(mistakes, source));
 }

@@ -21,6 +21,7 @@ import { parseThresholdWithUnits, scaleWarnings } from '../analysis/metrics/thre
 import { WHOLE_RUN } from '../analysis/verdict/finding.ts';
 import { checkLoad, executorOf, LAB_LOAD, type LoadOptions, totalWrites } from '../plan/load.ts';
 import type { DataExpectation, Expectation, SweptValues } from '../plan/plan.ts';
+import { leadingZeroMistake } from './leading-zero.ts';
 import type { LoadedScenario } from './loader.ts';
 import { storeNamed } from './normalize.ts';
 import { stepNames } from './overrides.ts';
@@ -229,6 +230,8 @@ export function sweepValues(parameter: SweepParameter, given: SweepInput): Resul
   if (values.length > MAX_STEPS) return fail(`expected at most ${MAX_STEPS} values, got more`);
   const normalized: string[] = [];
   for (const value of values) {
+    const zeroMistake = leadingZeroMistake(value);
+    if (zeroMistake !== null) return fail(zeroMistake);
     const parsed = SWEPT_VALUES[parameter].safeParse(numberOrText(parameter === 'store' ? storeNamed(value) : value));
     const [mistake] = parsed.error?.issues ?? [];
     if (mistake !== undefined) return fail(`expected ${expectedBy(mistake)}, got ${JSON.stringify(numberOrText(value))}`);
@@ -259,7 +262,7 @@ function expandValues(text: string): string[] | null {
 
 /** Expands `3` or `3-5`; null for another text. A range that is too long for a sweep is cut just after the limit. */
 function expandRange(text: string): string[] | null {
-  const match = /^(0\d?|[1-9]\d{0,8})(?:\s*-\s*(\d{1,9}))?$/.exec(text);
+  const match = /^(0|[1-9]\d{0,8})(?:\s*-\s*(\d{1,9}))?$/.exec(text);
   if (match === null) return null;
   const [, first, last = first] = match;
   const length = Math.min(Number(last) - Number(first) + 1, MAX_STEPS + 1);

@@ -118,3 +118,9 @@ test('description and its older name why are the same field', () => {
     expect(loaded).toMatchObject({ value: { scenario: { description: 'Text' } } });
   expect(load('description: a\nwhy: b')).toMatchObject({ message: 'why (line 4): expected either description or why, got both' });
 });
+
+test('a swept value may be 0, or begin with 0 and a sign', () => {
+  expect(loadScenario('name: t\nsteps:\n  - sweep: { quorum: [0,1,2], read_share: [0, 0.5], delay: [0-100] }\n')).toMatchObject({
+    ok: true,
+  });
+});
