@@ -10,11 +10,18 @@ import { usage } from './parsers.ts';
 
 export type LabOption = 'quorum' | 'delay';
 
-/** As in a container, the names with `_MS` take precedence over those of the assignment, which may have a unit. */
+const BOUNDS = ['MIN_DELAY_MS', 'MAX_DELAY_MS'];
+
+/** Reads the bounds of the delay as a container does. */
+function readBounds(): ReturnType<typeof translateDelays> {
+  return translateDelays(NATIVE, Object.fromEntries([...BOUNDS, 'MIN_DELAY', 'MAX_DELAY'].map((name) => [name, textOf(name)])));
+}
+
+/** Returns the variables that give the option its value. */
 function variablesOf(option: LabOption): string[] {
   if (option === 'quorum') return ['WRITE_QUORUM'].filter(textOf);
-  const inMs = ['MIN_DELAY_MS', 'MAX_DELAY_MS'].filter(textOf);
-  return inMs.length > 0 ? inMs : ['MIN_DELAY', 'MAX_DELAY'].filter(textOf);
+  const { givenAs } = readBounds();
+  return BOUNDS.map((bound) => givenAs.get(bound) ?? bound).filter(textOf);
 }
 
 /** Returns the variables that are set for those of the options that the user has not typed. */
@@ -47,18 +54,18 @@ export function specWithVariables(
   }
   const values = { quorum: `write quorum ${spec.quorum}`, delay: `delay ${spec.delay} ms` };
   if (taken.length > 0) out.once('note', `using ${taken.map((option) => `${values[option]} from ${sourceOf(option)}`).join(', and ')}`);
+  if (taken.includes('delay')) for (const override of readBounds().overrides) out.once('warn', override);
   return spec;
 }
 
 /** Returns the value of --delay. A bound that is not set has the same default as in a node. Throws `usage`. */
 export function delayOfVariables(): string {
-  const given = Object.fromEntries(variablesOf('delay').map((name) => [name, textOf(name)]));
-  const { environment, givenAs, errors } = translateDelays(NATIVE, given);
+  const { environment, givenAs, errors } = readBounds();
   if (errors.length > 0) throw usage(errors.join('; '));
   const nameOf = (bound: string): string => givenAs.get(bound) ?? bound;
   const boundIn = (bound: string, byDefault: number): number => {
     const range = { ...DELAY_BOUND, default: byDefault };
-    const ms = environment[bound] === undefined ? byDefault : parseNumberSetting(environment[bound], range);
+    const ms = environment[bound] ? parseNumberSetting(environment[bound], range) : byDefault;
     if (ms === null)
       throw usage(`${nameOf(bound)}: expected ${describeNumberSetting(range)}, got ${JSON.stringify(textOf(nameOf(bound)))}`);
     return ms;

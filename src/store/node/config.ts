@@ -73,6 +73,8 @@ export interface NodeConfig {
   readonly defaultLink: LinkSetting;
   /** True if DELAY overrides bounds of the delay that were given, too. */
   readonly hasUnusedBounds: boolean;
+  /** A sentence for each bound of the delay that is given under both of its names. */
+  readonly overrides: readonly string[];
   readonly store: 'sqlite' | 'memory';
   readonly dataDir: string | null;
   readonly token: string | null;
@@ -130,6 +132,7 @@ export function parseEnvironment(given: Environment, storedFollowers = 0): Parse
   const config: NodeConfig = {
     dialect: DIALECTS.get(translated.dialect) ?? null,
     recognisedBy: translated.recognisedBy,
+    overrides: translated.overrides,
     misspelt: findMisspeltVariables(given),
     nodeId,
     isUnnamed,

@@ -250,6 +250,7 @@ function configWarnings(config: NodeConfig): string[] {
     notices.push('this node listens on every interface, as the labs do in their containers; HOST=127.0.0.1 keeps it on this machine');
   for (const [given, meant] of config.misspelt) notices.push(`${given} is set, but no node reads it: is ${meant} meant?`);
   if (config.hasUnusedBounds) notices.push('DELAY is set, so the variables with the minimum and maximum delay are not used');
+  notices.push(...config.overrides);
   if (config.hasFaultInjection)
     notices.push('FAULT_INJECTION is on: clients with the token can inject faults into this node, including its clock (/admin/faults)');
   if (config.token === null) notices.push('CLUSTER_TOKEN is not set: every client that can reach this port can administer the node');

@@ -23,6 +23,8 @@ export interface Translation {
   readonly environment: Environment;
   /** The lab's names for kvctl's variables, if they differ, so that error messages can use the name that the user gave. */
   readonly givenAs: ReadonlyMap<string, string>;
+  /** A sentence for each variable that has no effect, because another one is set. */
+  readonly overrides: readonly string[];
   /** One line for each error: the variable, what was expected, and what it was. */
   readonly errors: readonly string[];
   /** False if it is not clear to which program the environment belongs. `environment` is then not translated. */
@@ -49,21 +51,32 @@ export function translateEnvironment(given: Environment): Translation {
   const { dialect, lab, by } = recognised;
   const errors = contradictions(given, recognised);
   const isClear = errors.length === 0;
-  const untouched = { dialect, recognisedBy: by, environment: given, givenAs: new Map<string, string>(), errors, isClear };
+  const untouched = { dialect, recognisedBy: by, environment: given, givenAs: new Map<string, string>(), overrides: [], errors, isClear };
   if (isClear && hasLabDelays(given)) return { ...untouched, ...translateDelays(dialect, given) };
   return isClear && lab !== null ? { ...untouched, ...translate(lab, by, given) } : untouched;
 }
 
-/** MIN_DELAY and MAX_DELAY are seconds in two labs, and whole milliseconds in a third. Without such a dialect, a fraction means seconds. */
-export function translateDelays(dialect: string, given: Environment): Pick<Translation, 'environment' | 'givenAs' | 'errors'> {
+/**
+ * Chooses the bounds of the delay for the command line and for kvctl's own containers, and returns them as MIN_DELAY_MS and MAX_DELAY_MS.
+ * Each bound is chosen separately, and its name with `_MS` wins.
+ *
+ * MIN_DELAY and MAX_DELAY are seconds in two labs, and whole milliseconds in a third. Without such a dialect, a fraction in either of them
+ * means seconds for both, even if that one is overridden.
+ */
+export function translateDelays(
+  dialect: string,
+  given: Environment,
+): Pick<Translation, 'environment' | 'givenAs' | 'overrides' | 'errors'> {
   const names = ['MIN_DELAY', 'MAX_DELAY'].filter((name) => isGiven(given, name));
+  const { used = [], overridden = [] } = Object.groupBy(names, (name) => (isGiven(given, `${name}_MS`) ? 'overridden' : 'used'));
   const ofDialect = LAB_ENVIRONMENTS.find(({ name, delay }) => name === dialect && delay.min === 'MIN_DELAY')?.delay.unit;
   const { expected, toMs } = UNITS[ofDialect ?? (names.some((name) => /^\d*\.\d*$/.test(given[name] ?? '')) ? 's' : 'whole ms')];
   const msOf = (name: string): string | null => durationInMs(given[name]) ?? toMs(given[name] ?? '');
   return {
-    environment: { ...given, ...Object.fromEntries(names.map((name) => [`${name}_MS`, msOf(name) ?? ''])) },
-    givenAs: new Map(names.map((name) => [`${name}_MS`, name])),
-    errors: names.flatMap((name) => (msOf(name) === null ? `${name}: expected ${expected}, got ${JSON.stringify(given[name])}` : [])),
+    environment: { ...given, ...Object.fromEntries(used.map((name) => [`${name}_MS`, msOf(name) ?? ''])) },
+    givenAs: new Map(used.map((name) => [`${name}_MS`, name])),
+    overrides: overridden.map((name) => `${name} is not used, because ${name}_MS is set`),
+    errors: used.flatMap((name) => (msOf(name) === null ? `${name}: expected ${expected}, got ${JSON.stringify(given[name])}` : [])),
   };
 }
 

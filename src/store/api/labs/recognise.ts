@@ -107,14 +107,13 @@ export function contradictions(given: Environment, { lab, dialect, by }: Recogni
   );
 }
 
-/** With NODES, as in kvctl's Compose file, the bounds of the delay may have the names of any lab, but only of one. */
+/** With NODES, as in kvctl's Compose file, the bounds of the delay may have the names of any lab. */
 function nativeReads(given: Environment): readonly string[] {
   return hasLabDelays(given) ? [...NATIVE_READS, 'MIN_DELAY', 'MAX_DELAY'] : NATIVE_READS;
 }
 
 export function hasLabDelays(given: Environment): boolean {
-  const hasAny = (...names: readonly string[]): boolean => names.some((name) => isGiven(given, name));
-  return hasAny('NODES') && hasAny('MIN_DELAY', 'MAX_DELAY') && !hasAny('MIN_DELAY_MS', 'MAX_DELAY_MS');
+  return isGiven(given, 'NODES') && (isGiven(given, 'MIN_DELAY') || isGiven(given, 'MAX_DELAY'));
 }
 
 function readsOf({ role, followerName, followers, delay }: LabEnvironment): string[] {

@@ -109,6 +109,9 @@ test.each([
   [{ MIN_DELAY: '10', MAX_DELAY: '50' }, 10, 50],
   [{ MIN_DELAY: '0.0001', MAX_DELAY: '1' }, 0.1, 1000],
   [{ MIN_DELAY: '0.1s', MAX_DELAY: '500' }, 100, 500],
+  [{ MIN_DELAY_MS: '100', MAX_DELAY: '500ms' }, 100, 500],
+  [{ MAX_DELAY: 'long', MAX_DELAY_MS: '60' }, 0, 60],
+  [{ MIN_DELAY_MS: '100', MIN_DELAY: '0.01', MAX_DELAY: '2' }, 100, 2000],
   [{ DIALECT: 'lab-3', MAX_DELAY: '500ms' }, 0, 500],
   [{ DIALECT: 'lab-3', MAX_DELAY: '2' }, 0, 2000],
 ])('with %o, the nodes of docker-compose.yml delay messages by %d to %d ms', (variables, min, max) => {
@@ -116,7 +119,7 @@ test.each([
     expect(parseEnvironment(environment as Record<string, string>)).toMatchObject({ config: { defaultLink: { delay: { min, max } } } });
 });
 
-test.each([{ MAX_DELAY: 'long' }, { MAX_DELAY: '50', MAX_DELAY_MS: '60' }])(
+test.each([{ MAX_DELAY: 'long' }, { MAX_DELAY: 'long', MIN_DELAY_MS: '60' }])(
   'with %o, a node of docker-compose.yml names the wrong variable',
   (variables) => {
     const environment = read(PACKAGE_FILE, variables).services['n1']?.environment as Record<string, string>;
