@@ -36,6 +36,7 @@ export const PRIMARY_UNUSED = [
 export function unusedAddressError(variable: string, substitutes: readonly VariablePlace[]): KvctlError {
   return otherServerError(
     `nothing connected to ${variable}, so the command may have used the server of ${list(substitutes.map(placeOf))}`,
+    'Connections through N2_DATABASE_URL and the variables of the other nodes are not counted.',
     'Check the data of that server. The command may load the file over the environment, or have an address in its code.',
     ...(variable === 'DATABASE_URL' ? [] : ['If the command needs no replica, omit --hold.']),
     GUARD_ADVICE,

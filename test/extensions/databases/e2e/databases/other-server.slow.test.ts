@@ -116,7 +116,8 @@ describe('exec', () => {
       line: `${EXEC} -- sh -c 'export DIRECT_URL="$DATABASE_URL"; . ./.env; sh test.sh'`,
       files: { '.env': 'DIRECT_URL=OTHER\n', 'test.sh': ask('DIRECT_URL') },
       code: 125,
-      message: 'nothing connected to DATABASE_URL, so the command may have used the server of DIRECT_URL in .env\nCheck the data',
+      message:
+        'nothing connected to DATABASE_URL, so the command may have used the server of DIRECT_URL in .env\nConnections through N2_DATABASE_URL',
     },
     {
       way: 'the tests have a fixed address, and a file has a login',
