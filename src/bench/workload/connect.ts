@@ -1,6 +1,7 @@
 /** Makes the connections of a load. To a node of kvctl they use HTTP, and the engines provide those to a database. */
 import type { ConnectedCluster, Connector, Engines } from '../../cluster/drivers/engines.ts';
 import type { Ms } from '../../lib/units.ts';
+import { NUMBER_SETTINGS } from '../../store/api/settings.ts';
 import type { StoreName } from '../../store/api/store.ts';
 import { type LoadClient, LoadConnection } from '../../store/client/load-client.ts';
 import { traitsOf } from '../../traits/traits.ts';
@@ -8,29 +9,33 @@ import { traitsOf } from '../../traits/traits.ts';
 /** Returns a new connection to one node. */
 export type Connect = () => LoadClient;
 
-/**
- * Timeout of a request. It is far above the quorum timeout of the nodes (5 s), so only a node that is stuck reaches it. A load never ends
- * later than this after its duration.
- */
+/** Timeout of a request with the default quorum timeout (5 s). It is far above that, so only a node that is stuck reaches it. */
 export const REQUEST_TIMEOUT_MS: Ms = 30_000;
 /** Timeout of a read that waits for no other node. */
 export const READ_TIMEOUT_MS: Ms = 5_000;
 
-export const OWN_CONNECTOR: Connector = {
-  toLeader: async ({ url }) => toNode(url),
-  forReads:
-    ({ url }) =>
-    () =>
-      new LoadConnection(url, READ_TIMEOUT_MS, { readsLocally: true }),
-};
-
-export async function connectorOf(cluster: ConnectedCluster & { readonly store: StoreName }, engines: Engines): Promise<Connector> {
-  const { engine } = traitsOf(cluster.store);
-  return engine === null ? OWN_CONNECTOR : engines.connector(engine, cluster);
+/** Extends the timeout of a client by as much as the quorum timeout exceeds its default, so that the leader always gives up first. */
+export function clientTimeoutMs(usualMs: Ms, quorumTimeoutMs: Ms): Ms {
+  return usualMs + Math.max(0, quorumTimeoutMs - NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default);
 }
 
-export function toNode(url: string): Connect {
-  return () => new LoadConnection(url, REQUEST_TIMEOUT_MS);
+export async function connectorOf(
+  cluster: ConnectedCluster & { readonly store: StoreName },
+  engines: Engines,
+  quorumTimeoutMs: Ms = NUMBER_SETTINGS.QUORUM_TIMEOUT_MS.default,
+): Promise<Connector> {
+  const { engine } = traitsOf(cluster.store);
+  if (engine !== null) return engines.connector(engine, cluster);
+  const timeoutMs = clientTimeoutMs(REQUEST_TIMEOUT_MS, quorumTimeoutMs);
+  return { toLeader: async ({ url }) => toNode(url, timeoutMs), forReads: ({ url }) => forLocalReads(url) };
+}
+
+export function toNode(url: string, timeoutMs = REQUEST_TIMEOUT_MS): Connect {
+  return () => new LoadConnection(url, timeoutMs);
+}
+
+export function forLocalReads(url: string): Connect {
+  return () => new LoadConnection(url, READ_TIMEOUT_MS, { readsLocally: true });
 }
 
 /**

@@ -40,9 +40,10 @@ import { formatPlans } from '../../../lib/next-step-text.ts';
 import type { SettingPlace } from '../../../lib/setting-advice.ts';
 import { suggest } from '../../../lib/suggested-command.ts';
 import type { NetworkRequest, NetworkResponse } from '../../../store/api/api.ts';
-import { KvClient } from '../../../store/client/kv-client.ts';
+import { DEFAULT_TIMEOUT_MS, KvClient } from '../../../store/client/kv-client.ts';
+import { quorumTimeoutMs } from '../../analysis/quorums/quorum-timeout.ts';
 import type { ClusterView } from '../../plan/plan.ts';
-import { connectorOf } from '../../workload/connect.ts';
+import { clientTimeoutMs, connectorOf } from '../../workload/connect.ts';
 import { unreachableFollowers } from './away-nodes.ts';
 import { ownPrefix } from './benchmark-keys.ts';
 
@@ -57,6 +58,8 @@ export interface ExperimentCluster extends ControlledCluster {
   readonly mayChangeLeader: boolean;
   /** The timeout of an automatic failover; 0 if it is off. */
   readonly failoverMs: number;
+  /** How long the leader lets a write wait for its quorum. */
+  readonly quorumTimeoutMs: number;
   readonly followers: readonly NodeAddress[];
   /** The state of a running cluster when the run began; absent for a temporary cluster. */
   readonly found?: Cluster;
@@ -84,6 +87,7 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
   const { engines, entry, waitTimeoutMs } = options;
   const nodes = state.nodes.map(({ id, url }) => ({ id, url }));
   const access = accessTo(state);
+  const timeoutMs = quorumTimeoutMs(spec.settings);
   return withFollowers({
     name: spec.name,
     access,
@@ -91,10 +95,11 @@ export async function startTemporaryCluster(spec: ClusterSpec, options: OpenOpti
     place: whereNodesRun(state),
     mayChangeLeader: failoverMsOf(state) > 0,
     failoverMs: failoverMsOf(state),
+    quorumTimeoutMs: timeoutMs,
     engines,
     entry,
     waitTimeoutMs,
-    client: new KvClient(access),
+    client: clientFor(access, timeoutMs),
     nodes,
     leader: nodes[0] as NodeAddress,
     keyPrefix: '',
@@ -113,6 +118,8 @@ export async function openRunningCluster(
   const atLeader = createAtLeader(cluster);
   // `atLeader` finds the leader, and calls a function with it.
   const initial = await atLeader(async (target) => target);
+  const { changed_settings: changed = {} } = await atLeader(({ client, leader }) => client.status(leader.url));
+  const timeoutMs = quorumTimeoutMs(changed);
   const watchdog = watchSettings(initial);
   // The lease reserves the cluster for this benchmark, and saves the settings that its release restores.
   let lease: SettingsLease | null = null;
@@ -124,7 +131,7 @@ export async function openRunningCluster(
   // Another benchmark has taken the cluster since the wait.
   if (lease === null) return openRunningCluster(cluster, { engines, signal }, onWait);
   const access = accessTo(initial.cluster);
-  const client = new KvClient(access);
+  const client = clientFor(access, timeoutMs);
   return withFollowers({
     name: cluster.name,
     access,
@@ -134,6 +141,7 @@ export async function openRunningCluster(
     mayChangeLeader: true,
     engines,
     failoverMs: failoverMsOf(cluster),
+    quorumTimeoutMs: timeoutMs,
     client,
     nodes: cluster.nodes.map(({ id, url }) => ({ id, url })),
     leader: initial.leader,
@@ -197,6 +205,11 @@ async function requireMajority({ cluster, client, leader }: ClusterWithLeader, o
   throw new KvctlError('node_failed', { message, outline: { lacks: 'leader' } });
 }
 
+/** The steps `put` and `del` use this client, too. */
+function clientFor(access: ExperimentCluster['access'], quorumTimeout: number): KvClient {
+  return new KvClient({ ...access, timeoutMs: clientTimeoutMs(DEFAULT_TIMEOUT_MS, quorumTimeout) });
+}
+
 function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
   if (cluster.target === 'local') return 'processes';
   return areProcessesKnown(cluster) ? 'containers' : 'unknown';
@@ -206,7 +219,7 @@ function whereNodesRun(cluster: Cluster): ExperimentCluster['place'] {
 async function withFollowers(parts: Omit<ExperimentCluster, 'followers' | 'connector'>): Promise<ExperimentCluster> {
   const cluster: ExperimentCluster = {
     ...parts,
-    connector: await connectorOf(parts, parts.engines),
+    connector: await connectorOf(parts, parts.engines, parts.quorumTimeoutMs),
     get followers() {
       return this.nodes.filter(({ id }) => id !== this.leader.id);
     },

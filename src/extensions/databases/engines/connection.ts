@@ -3,7 +3,7 @@
  * the database, and the writes per second would be the gateway's.
  */
 import { expectedKth } from '../../../bench/stats/order-statistic.ts';
-import { OWN_CONNECTOR, READ_TIMEOUT_MS, REQUEST_TIMEOUT_MS, toNode } from '../../../bench/workload/connect.ts';
+import { forLocalReads, READ_TIMEOUT_MS, REQUEST_TIMEOUT_MS, toNode } from '../../../bench/workload/connect.ts';
 import type { ConnectedCluster, Connector, WriteSettings } from '../../../cluster/drivers/engines.ts';
 import { databasePortOf } from '../../../cluster/spec/node-plan.ts';
 import type { NodeAddress } from '../../../cluster/state/cluster-state.ts';
@@ -43,7 +43,7 @@ export async function databaseConnector(engine: EngineName, cluster: ConnectedCl
     // Writes use the gateway only while the database waits for fewer replicas than the quorum says.
     toLeader: (leader, settings) => viaGatewayIfWeakened(cluster, leader, toServer(leader, settings), toNode(leader.url)),
     // A new client cannot sign in at a member of etcd that is cut off, because that needs a majority. The gateway stays signed in.
-    forReads: (node) => (engine === 'etcd' ? OWN_CONNECTOR.forReads(node) : toServer(node, { quorum: 0, delays: [], onlyReads: true })),
+    forReads: (node) => (engine === 'etcd' ? forLocalReads(node.url) : toServer(node, { quorum: 0, delays: [], onlyReads: true })),
   };
 }
 
