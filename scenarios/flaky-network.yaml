@@ -21,4 +21,5 @@ expect:
   quorum=1: [med<120]
   # All five records arrive at once in a third of the cases (0.8^5). Other writes wait for a retransmission.
   quorum=5: [p(75)>200]
+accept_inconclusive: true
 accept_slow_machine: true

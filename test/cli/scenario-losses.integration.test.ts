@@ -57,7 +57,7 @@ test('a scenario shows the metrics that it names, also those that need the singl
   const [row] = result.sweeps[0]?.results ?? [];
   expect(row?.metrics?.['p100']).toBe(row?.max_latency_ms);
   expect(row?.metrics?.['min']).toBeLessThan(row?.median_latency_ms ?? 0);
-  expect(screen).toMatch(/^Lost writes: 3 writes, .* load lost min ms p100 ms max ms load 0 [\d.]+ ([\d.]+) \1 Lost writes: none\. ok/);
+  expect(screen).toMatch(/^Lost writes: 3 writes, .* load lost min ms p100 ms max ms load 0 \S+ (\S+) \1 (\? .*)?Lost writes: none\. ok/);
 });
 
 const RESTART_WITHOUT_DATA = ['put: { key: a, value: 1, quorum: 1 }', 'kill: all', 'restart: all'];

@@ -1,7 +1,7 @@
 /** `kvctl compare A B`: shows whether run B was better or worse than run A. With a limit it is a check for scripts. */
 
 import { type Command, Option } from 'commander';
-import { hadBusyMachine, latencyDoubtOf } from '../../bench/analysis/compare/bounds.ts';
+import { latencyDoubtOf } from '../../bench/analysis/compare/bounds.ts';
 import { compareConditions, describeDifference } from '../../bench/analysis/compare/conditions.ts';
 import { COMPARED_LATENCIES } from '../../bench/analysis/compare/latencies.ts';
 import { exitCodeOfLimits, judgeLimit, type Limit, parseLimit } from '../../bench/analysis/compare/limits.ts';
@@ -18,6 +18,7 @@ import {
 } from '../../bench/analysis/compare/runs.ts';
 import { withLoads } from '../../bench/analysis/loads.ts';
 import { fragmentsToLeaveOut, withoutRows } from '../../bench/analysis/pool-runs.ts';
+import { hadBusyMachine } from '../../bench/analysis/rows/row-reliability.ts';
 import { hasOnlyFailures, hasOnlyReads, isUntimed } from '../../bench/analysis/rows/row-values.ts';
 import type { Row, RunResult } from '../../bench/analysis/schemas/result-schema.ts';
 import { missingNumberText } from '../../bench/analysis/verdict/series.ts';

@@ -19,7 +19,7 @@ test('on a cluster that keeps data, bench names a slow disk, and its command mea
   const home = homeOfTest();
   await home.kvctl(`up --followers 1 --delay 5 --set FAULT_INJECTION=on --port ${await freePorts(2)}`.split(' '));
   const state = loadState('default', home.path);
-  for (const { url } of state.nodes) await new KvClient(accessTo(state)).setFaults(url, { disk_delay: '19' });
+  for (const { url } of state.nodes) await new KvClient(accessTo(state)).setFaults(url, { disk_delay: '150' });
   const { cluster, results } = await measure(home, 'bench');
   expect(cluster).not.toHaveProperty('fsync');
   const reasons = results.flatMap((row) => row.reasons).join('\n');

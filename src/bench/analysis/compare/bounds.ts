@@ -6,7 +6,7 @@
  */
 import { VARYING_FRACTION } from '../metrics/noise.ts';
 import type { Caveat } from '../rows/caveats.ts';
-import { BUSY_MACHINE_FRACTION } from '../rows/row-reliability.ts';
+import { hadBusyMachine } from '../rows/row-reliability.ts';
 import { hasOnlyFailures } from '../rows/row-values.ts';
 import type { Row } from '../schemas/result-schema.ts';
 
@@ -76,14 +76,9 @@ export function latencyDoubtOf(row: Row, timeouts = 0): LatencyDoubt {
   };
 }
 
-export function hadBusyMachine(row: Row): boolean {
-  return (row.others_busy ?? 0) > BUSY_MACHINE_FRACTION;
-}
-
 /** Returns the `overheadFraction` of a row. */
 function overheadFractionInDoubt(row: Row, effects: ReadonlySet<CaveatEffect>): number {
-  // A busy machine puts all overhead in doubt, even without a caveat. The exception is a row with faults or lost messages, whose
-  // `overhead_ms` is null: its time above the floor is the effect that the row measures.
+  // A busy machine puts all overhead in doubt, even if it is too small for a caveat.
   const hasOverhead = row.overhead_ms !== null;
   if (effects.has('disturbed') || (hadBusyMachine(row) && hasOverhead)) return 1;
   if (!effects.has('kvctl overhead')) return 0;

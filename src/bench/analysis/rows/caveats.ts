@@ -69,7 +69,7 @@ export function reasonsWhere({ reasons, caveats }: Omit<Reliability, 'verdict'>,
 /** The finding and the advice for a machine that is too slow for the load. An earlier one may be the cause of the later ones. */
 const OVERLOADS = {
   generator_stalled: ['the load generator did not run for more than a second, as when the machine sleeps', 'run it again'],
-  machine_busy: ['other programs kept the processors busy, which may have slowed the writes', 'run it again on an idle machine'],
+  machine_busy: ['other programs kept the processors busy, which may have slowed the requests', 'run it again on an idle machine'],
   short_delays: ['the overhead of a write is more than a fifth of the simulated wait for followers', 'use longer delays'],
   leader_busy: ['the leader was busy more than 80 % of the time, so writes may have queued', 'reduce the load'],
   generator_busy: [

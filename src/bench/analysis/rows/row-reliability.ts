@@ -3,6 +3,7 @@
  * percentile of too few values is marked in its cell, and neighbouring quorums whose means cannot be distinguished are listed.
  */
 import { percentileRank } from '../../../lib/quantile.ts';
+import type { Ms } from '../../../lib/units.ts';
 import type { Phase, ReadResult, Row } from '../schemas/result-schema.ts';
 import { type Caveat, type Reliability, reliabilityOf } from './caveats.ts';
 
@@ -14,9 +15,13 @@ const MIN_WAIT_PER_OVERHEAD = 5;
 /** Largest fraction of busy time. Above it requests queue for the event loop, and latency depends on the load more than on the quorum. */
 const MAX_BUSY = 0.8;
 /** The machine counts as busy if other programs use more than this fraction of its processors. */
-export const BUSY_MACHINE_FRACTION = 0.2;
+const BUSY_MACHINE_FRACTION = 0.2;
 /** A busy machine delays the load generator by some ms, or some hundred; a longer pause means that kvctl was suspended. */
 const SUSPENSION_MS = 1_000;
+/** A slow disk counts as the cause of a high overhead only if the syncs of a write take this fraction of the overhead. */
+const MIN_SYNC_FRACTION = 0.5;
+/** A write waits for the sync that is under way when it arrives, and then for its own. */
+const SYNCS_PER_WRITE = 2;
 /** Largest fraction of failed writes. The writes that wait longest fail first, so with more the mean of the others is too low. */
 export const MAX_FAILED_SHARE = 0.01;
 
@@ -38,18 +43,24 @@ type JudgedRow = Pick<
   /** The mean number of writes in flight; null for an open loop, which has no clients. */
   readonly inFlight?: number | null;
   readonly plansOnlyReads?: boolean;
+  /** True if a read succeeded. */
+  readonly hasReads?: boolean;
 };
 
-/**
- * @param outsideCaveats what the row's values do not show, such as a change by another client during the load
- * @param slowDisk set if the disk is slow; it then explains a high overhead
- */
-export function judgeRow(row: JudgedRow, outsideCaveats: readonly Caveat[] = [], slowDisk: Caveat | null = null): Reliability {
+/** A disk that is slow by the limit of `kvctl doctor`. */
+export interface SlowDisk {
+  readonly syncMs: Ms;
+  readonly caveat: Caveat;
+}
+
+/** @param outsideCaveats what the row's values do not show, such as a change by another client during the load */
+export function judgeRow(row: JudgedRow, outsideCaveats: readonly Caveat[] = [], slowDisk: SlowDisk | null = null): Reliability {
   const wasSuspended = (row.still_ms ?? 0) > SUSPENSION_MS;
   const caveats = [...outsideCaveats];
   // That every write fails is a clear result, unless kvctl was suspended. run-verdict.ts decides whether the scenario expects it.
   if (row.requests > 0 && row.successes === 0) {
     if (wasSuspended) caveats.push({ code: 'generator_stalled' });
+    else if (row.hasReads && hadBusyMachine(row)) caveats.push({ code: 'machine_busy' });
     return reliabilityOf(caveats);
   }
   if (row.requests === 0 && !row.plansOnlyReads) caveats.push({ code: 'no_writes' });
@@ -62,21 +73,23 @@ export function judgeRow(row: JudgedRow, outsideCaveats: readonly Caveat[] = [],
  * A suspension of kvctl or a busy machine slows everything, and so explains a high overhead, a busy generator and a busy leader. These
  * three symptoms therefore get their own caveats only if neither cause is present. A slow disk is named in either case.
  */
-function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat | null): Caveat[] {
-  const isOverheadHigh = hasHighOverhead(row);
+function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: SlowDisk | null): Caveat[] {
+  const overhead = overheadOf(row);
+  // Quorum 0 waits for no follower, so on an idle machine its overhead is the result that was asked for.
+  const isOverheadHigh = overhead !== null && !overhead.isSmall && row.quorum > 0;
   const isGeneratorBusy = row.generator_busy > MAX_BUSY;
   const isLeaderBusy = (row.leader_busy ?? 0) > MAX_BUSY;
-  const isMachineBusy = (row.others_busy ?? 0) > BUSY_MACHINE_FRACTION;
-  const diskCaveats = isOverheadHigh && slowDisk !== null ? [slowDisk] : [];
+  const isDiskCause = isOverheadHigh && slowDisk !== null && SYNCS_PER_WRITE * slowDisk.syncMs >= MIN_SYNC_FRACTION * overhead.ms;
+  const diskCaveats = isDiskCause ? [slowDisk.caveat] : [];
   if (wasSuspended) return [{ code: 'generator_stalled' }, ...diskCaveats];
-  if (isMachineBusy) {
-    // A busy machine is a caveat only if the row shows an effect of it.
-    const hasSymptom = isOverheadHigh || isGeneratorBusy || isLeaderBusy;
-    return hasSymptom ? [{ code: 'machine_busy' }, ...diskCaveats] : [];
+  if (hadBusyMachine(row)) {
+    // Only a measured overhead can show that the other programs did no harm.
+    const isUnaffected = overhead?.isSmall === true && !isGeneratorBusy && !isLeaderBusy;
+    return isUnaffected ? [] : [{ code: 'machine_busy' }, ...diskCaveats];
   }
 
   const caveats = [...diskCaveats];
-  if (isOverheadHigh && slowDisk === null) {
+  if (isOverheadHigh && !isDiskCause) {
     // Writes queue at a busy generator or leader only if several are in flight. A single client does not wait for another client.
     const isQueued = (isGeneratorBusy || isLeaderBusy) && (row.inFlight ?? 0) > 1;
     caveats.push(isQueued ? { code: 'short_delays', is_queued: true } : { code: 'short_delays' });
@@ -86,11 +99,21 @@ function overloadCaveats(row: JudgedRow, wasSuspended: boolean, slowDisk: Caveat
   return caveats;
 }
 
-/** For example, an overhead of 3 ms is too high if the delays predict a wait of less than 15 ms. */
-function hasHighOverhead({ quorum, model_ms: modelMs, overhead_ms: overhead, row_locks_ms: locksMs = 0 }: JudgedRow): boolean {
-  // Waiting for a lock does not count as a cost of the machine: it grows with the delays. Quorum 0 waits for no follower.
-  const costMs = overhead === null || quorum === 0 ? 0 : overhead.mean - locksMs;
-  return modelMs !== null && modelMs < MIN_WAIT_PER_OVERHEAD * costMs;
+/** Returns false also if it is unknown what other programs did. */
+export function hadBusyMachine({ others_busy: othersBusy }: Pick<Row, 'others_busy'>): boolean {
+  return (othersBusy ?? 0) > BUSY_MACHINE_FRACTION;
+}
+
+/**
+ * Returns the mean overhead of a write; null if it or the wait for the followers is unknown, as with a fault or lost messages. For example,
+ * an overhead of 3 ms is small if the delays predict a wait of at least 15 ms.
+ */
+function overheadOf(row: JudgedRow): { readonly ms: Ms; readonly isSmall: boolean } | null {
+  const { model_ms: modelMs, overhead_ms: overhead, row_locks_ms: locksMs = 0 } = row;
+  if (overhead === null || modelMs === null) return null;
+  // Waiting for a lock does not count as a cost of the machine: it grows with the delays.
+  const ms = overhead.mean - locksMs;
+  return { ms, isSmall: modelMs >= MIN_WAIT_PER_OVERHEAD * ms };
 }
 
 /** Marks the mean of a phase by the same ratio as that of a row. `overheadMs` is the mean overhead of a write of its load. */

@@ -19,7 +19,7 @@ import type { ReadResult, RowValues } from '../schemas/result-schema.ts';
 import { longestGap } from '../write-outage.ts';
 import type { Caveat } from './caveats.ts';
 import { correlatedInterval, isMostlyRampDown } from './method-limits.ts';
-import { judgeRow, LATENCY_PERCENTILES, thinFields } from './row-reliability.ts';
+import { judgeRow, LATENCY_PERCENTILES, type SlowDisk, thinFields } from './row-reliability.ts';
 import { toleratedOutagesIn } from './row-values.ts';
 
 interface RowInput {
@@ -67,8 +67,8 @@ interface RowInput {
   readonly leaderBusy: number | null;
   /** Fraction of this machine's processors that other programs took; null if it is not known. */
   readonly othersBusy: number | null;
-  /** Set if the disk is known to be slow. This caveat then explains a high overhead. */
-  readonly slowDisk?: Caveat | null;
+  /** Set if the disk is known to be slow. */
+  readonly slowDisk?: SlowDisk | null;
   /** The longest time in which the load generator did not run at all. */
   readonly longestStallMs: Ms;
   /** Time from the first intended start to the last answer, without the warm-up. */
@@ -115,7 +115,8 @@ export function summarizeRow(input: RowInput): RowValues {
     still_ms: input.longestStallMs,
   };
   const inFlight = meanWritesInFlight(input, latencies);
-  const judged = { ...judgedFields, inFlight, plansOnlyReads: input.readShare === 1 };
+  const hasReads = measured(input.samples, 'get').some(({ ok }) => ok);
+  const judged = { ...judgedFields, inFlight, plansOnlyReads: input.readShare === 1, hasReads };
   const reliability = judgeRow(judged, input.outsideCaveats, input.slowDisk);
 
   return {

@@ -133,7 +133,9 @@ function marksWithBeginnings(result: RunResult, actions: PlannedActions): Mark[]
 function inferCaveats(row: StoredRow): Caveat[] {
   const parsed = row.reasons.map(parseCaveat);
   const uncoded = parsed.filter(({ code }) => code === 'recorded');
-  const { caveats: found } = judgeRow(row);
+  const { caveats } = judgeRow(row);
+  // These releases named a busy machine in fewer cases.
+  const found = caveats.length > uncoded.length ? caveats.filter(({ code }) => code !== 'machine_busy') : caveats;
   return found.length === uncoded.length ? parsed.map((caveat) => found[uncoded.indexOf(caveat)] ?? caveat) : parsed;
 }
 

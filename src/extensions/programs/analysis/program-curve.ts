@@ -2,12 +2,13 @@
  * Judges the mean latencies of the user's own program by a curve: the latency at each quorum that a kind of leader would have.
  *
  * A leader with a mistake, such as one that waits for all followers, is far from the curve of a correct leader on any machine. So
- * infer-fan-out.ts first finds the kind of leader whose curve fits. Only a mean far above that curve is blamed on a busy machine.
+ * infer-fan-out.ts first finds the kind of leader whose curve fits. The distance from that curve stands for the overhead of a write,
+ * which a program does not report.
  */
 
-import { hadBusyMachine } from '../../../bench/analysis/compare/bounds.ts';
 import { type Caveat, reliabilityOf } from '../../../bench/analysis/rows/caveats.ts';
 import { withBatchInterval } from '../../../bench/analysis/rows/method-limits.ts';
+import { hadBusyMachine } from '../../../bench/analysis/rows/row-reliability.ts';
 import type { BenchResult, Row } from '../../../bench/analysis/schemas/result-schema.ts';
 import { expectedKth } from '../../../bench/stats/order-statistic.ts';
 import type { LabResult } from '../../../extensions/programs/schema.ts';
@@ -45,21 +46,24 @@ export function labCurveOf(lab: LabFindings, { results, cluster, workload }: Ben
   return { ...evidence, rows, fanOut: inferFanOut(evidence) };
 }
 
-/** The fit is repeated after each row, so a caveat from an earlier fit does not exclude a row. */
+/** The fit allows for a busy machine, so the caveats that `judgedByCurve` decides do not exclude a row. */
 function isUsableForFit({ successes, caveats }: Row): boolean {
-  return successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve');
+  return successes >= MIN_WRITES && caveats.every(({ code }) => code === 'above_curve' || code === 'machine_busy');
 }
 
-/** Returns the rows of a sweep. Those that are far above the curve that fits, on a busy machine, are inconclusive. */
+/** Returns the rows of a sweep. On a busy machine, a row is reliable only if it waits for followers, and is near a curve that fits. */
 export function judgedByCurve(lab: LabFindings, sweep: BenchResult): Row[] {
   const curve = labCurveOf(lab, sweep);
   return sweep.results.map((row) => {
     if (!curve.rows.includes(row)) return row;
-    const curveMs = curve.fanOut && predictedLatencyMs(curve.fanOut, curve, row.quorum);
-    const isFarAbove = curveMs !== null && sideOfCurve(row, curveMs, curve) === 'above';
-    const caveats: Caveat[] = isFarAbove && hadBusyMachine(row) ? [{ code: 'above_curve' }] : [];
-    return { ...row, ...reliabilityOf(caveats) };
+    return { ...row, ...reliabilityOf(hadBusyMachine(row) ? caveatsOnBusyMachine(row, curve) : []) };
   });
+}
+
+function caveatsOnBusyMachine(row: Row, curve: LabCurve): Caveat[] {
+  const curveMs = curve.fanOut && predictedLatencyMs(curve.fanOut, curve, row.quorum);
+  if (curveMs === null || row.quorum === 0) return [{ code: 'machine_busy' }];
+  return sideOfCurve(row, curveMs, curve) === 'above' ? [{ code: 'above_curve' }] : [];
 }
 
 /** Returns the rows that are far above, or far below, the model of a correct leader. */

@@ -6,7 +6,7 @@
  * writes.
  */
 
-import { hadBusyMachine } from '../../../bench/analysis/compare/bounds.ts';
+import { hadBusyMachine } from '../../../bench/analysis/rows/row-reliability.ts';
 import type { Row } from '../../../bench/analysis/schemas/result-schema.ts';
 import { ms, msRange, quorums } from '../../../bench/report/format.ts';
 import { expectedKth } from '../../../bench/stats/order-statistic.ts';

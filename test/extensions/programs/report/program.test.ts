@@ -94,7 +94,7 @@ function causesOf(experiments: readonly Experiment[], isInSyncAtFullQuorum = tru
   return explainDifferences({ differences: [differenceOf('a', 'b')], experiments }, { followers: 5, rows }).join(' ');
 }
 
-test('a row is unreliable only if it is far above the curve that fits, on a busy machine', () => {
+test('on a busy machine, a row is reliable only if it is near a curve that fits', () => {
   const doubted = (means: readonly number[], change: () => Partial<Row>): number[] => {
     const { lab, sweeps } = runOf((quorum) => means[quorum - 1] as number, singleWrites(850, ALL), change);
     return judgedByCurve(lab as LabResult, sweeps[0] as BenchResult).flatMap(({ quorum, verdict }) => (verdict === 'ok' ? [] : [quorum]));
@@ -102,7 +102,7 @@ test('a row is unreliable only if it is far above the curve that fits, on a busy
   expect(doubted([890, 950, 900, 940, 880], BUSY)).toEqual([]);
   expect(doubted([890, 950, 1_900, 940, 880], BUSY)).toEqual([3]);
   expect(doubted([890, 950, 1_900, 940, 880], () => ({ others_busy: 0.1 }))).toEqual([]);
-  expect(doubted([4_000, 950, 1_900, 3_000, 880], BUSY)).toEqual([]);
+  expect(doubted([4_000, 950, 1_900, 3_000, 880], BUSY)).toEqual([1, 2, 3, 4, 5]);
 });
 
 test('the suggested command has the path and the options that were given', () => {

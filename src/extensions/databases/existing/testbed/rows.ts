@@ -104,14 +104,14 @@ export function summarizeDatabaseRow(
     settleMs: parity.settleMs,
     generatorBusy: load.busy,
     leaderBusy: null,
-    othersBusy,
+    // `summarizeRow` would take a database on this machine for other programs.
+    othersBusy: null,
   });
   const waitMs = meanReplicaWaitMs(circumstances, step.quorum);
   const isMachineBusy = (othersBusy ?? 0) > BUSY_FRACTION;
   const dependsOnMachine = (waitMs ?? 0) < WAITING_FRACTION * (row.avg_latency_ms ?? 0);
-  const withModel = { ...row, model_ms: waitMs };
-  if (isMachineBusy && dependsOnMachine && row.verdict === 'ok') return { ...withModel, ...reliabilityOf([{ code: 'machine_busy' }]) };
-  return withModel;
+  const withModel = { ...row, model_ms: waitMs, others_busy: othersBusy };
+  return isMachineBusy && dependsOnMachine ? { ...withModel, ...reliabilityOf([...row.caveats, { code: 'machine_busy' }]) } : withModel;
 }
 
 /**
