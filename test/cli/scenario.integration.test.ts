@@ -55,6 +55,7 @@ test('a run shows its marks, rows and unmet expectations, and its raw data give 
   writeFileSync(file, SCENARIO);
   const ran = await runHere(home, ['run', file, '--out', folder, '--no-report', '-o', 'json'], { env: { KVCTL_WARM_UP_WRITES: '1' } });
   expect(ran.exitCode, ran.stderr).toBe(99);
+  expect(ran.stderr).toMatch(/^not as expected: /m);
   expect(ran.stderr).toMatch(/get: expected value==2, got 1/);
   expect(ran.stderr).toMatch(/crash: expected n==1, got 30/);
   const result = JSON.parse(ran.stdout) as RunResult;

@@ -80,15 +80,10 @@ export function violationHeadline(reason: string): Headline {
   return { text: `Violation: ${reason}.`, reason: '', isBad: true };
 }
 
-/** Returns null for a run that is `ok` and has no finding, and if the table explains the verdict. */
+/** Returns null for a run that is `ok` and has no finding. */
 export function loadVerdict(result: RunResult): TonedLine | null {
   const { verdict, findings = [] } = result;
-  return (verdict === 'ok' && findings.length === 0) || isExplainedInTable(findings, [result]) ? null : verdictLine(result);
-}
-
-/** An unreliable mean has its mark and its note in the table, so it gets a further line only if the user has set limits. */
-export function isExplainedInTable(findings: readonly Finding[], runs: readonly RunResult[]): boolean {
-  return decidingFindings(findings)[0]?.kind === 'unreliable_mean' && runs.every((run) => statedExpectations(run).length === 0);
+  return verdict === 'ok' && findings.length === 0 ? null : verdictLine(result);
 }
 
 /** Returns true for a benchmark of a cluster whose rows have the error codes of their failed writes. */

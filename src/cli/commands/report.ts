@@ -77,8 +77,8 @@ async function redrawSeries({ out }: Context, series: SavedResult, target: RunDi
   const results = runs.map(({ result }) => result);
   // This command ends with 0 whatever the verdict is.
   const outcomes = results.map((result) => ({ result, exitCode: 0 }));
-  const { verdict, reason, findings } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, missingNumber, error: null });
-  const input = { pooled: poolRuns(results), plannedRuns, verdict, reason, findings, startedAt, environment, command };
+  const { verdict, reason } = concludeSeries(outcomes, { isInterrupted: runs.length < plannedRuns, missingNumber, error: null });
+  const input = { pooled: poolRuns(results), plannedRuns, verdict, reason, startedAt, environment, command };
   const report = await reportSeries(out, target, input);
   out.result(showSeries(out, { input, runFolders: runs.map(({ dir }) => dir), report }));
   return report?.folder ?? null;

@@ -10,6 +10,7 @@ import { poolRuns } from '../../bench/analysis/pool-runs.ts';
 import { hasMeasurements } from '../../bench/analysis/verdict/run-verdict.ts';
 import { concludeSeries } from '../../bench/analysis/verdict/series.ts';
 import { afterEarlierRun } from '../../bench/plan/warm-up.ts';
+import { withVerdict } from '../../bench/report/verdict.ts';
 import { type FinishedRun, runExperiment } from '../../bench/run-experiment.ts';
 import { RunDirectory } from '../../bench/run-folder/layout.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
@@ -49,15 +50,16 @@ export async function runRepeatedly(context: Context, options: ExperimentOptions
       break;
     }
   }
-  const { verdict, reason, findings, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
+  const { verdict, reason, exitCode } = concludeSeries(runs, { isInterrupted: signal.aborted, error: failure });
   const { startedAt = '', environment = {}, command = '' } = runs[0]?.about ?? {};
   const results = runs.map(({ result }) => result);
-  const input = { pooled: poolRuns(results), plannedRuns: times, verdict, reason, findings, startedAt, environment, command };
+  const input = { pooled: poolRuns(results), plannedRuns: times, verdict, reason, startedAt, environment, command };
   const series = { input, runFolders: runs.map(({ folder }) => folder) };
   const report = results.some(hasMeasurements) ? await tryWriteReport(context, options, series) : null;
   // An empty line separates the result from the list of steps.
   if (out.format === 'table') out.note('');
   out.result(showSeries(out, { ...series, report }));
+  if (exitCode !== 0) out.verdict(withVerdict(verdict, reason));
   await noteKeptKeys(context, options.plan);
   const opened = report ?? runs.findLast(({ hasReport }) => hasReport);
   if (options.openReport && opened) await openPage(context, reportPath(opened.folder));

@@ -1,6 +1,7 @@
 /** Runs a plan for `bench`, `run` and `chaos`, shows its progress, and prints the result. */
 
 import { stepOfError, withoutCause } from '../../bench/analysis/verdict/failed-step.ts';
+import { withVerdict } from '../../bench/report/verdict.ts';
 import { type Experiment, type RunObserver, runExperiment } from '../../bench/run-experiment.ts';
 import { reportPath } from '../../bench/run-folder/write-report.ts';
 import type { Context } from '../context.ts';
@@ -48,6 +49,7 @@ async function runAndPrintResult(context: Context, options: ExperimentOptions, r
   // The result lists the expectations, and an error that belongs to no step, so warnings are only for a result that is redirected or in another format.
   const isListed = out.format === 'table' && out.isTty;
   if (!isListed) for (const warning of runWarnings(view.result, out.format === 'table' || out.format === 'md')) out.warn(warning);
+  if (exitCode !== 0) out.verdict(withVerdict(view.result.verdict, view.result.reason));
   // The result has the cause of a diagnosis, but not its next step.
   if (error !== null && (isOfStep || error.isDiagnosed || !(isListed && view.result.verdict === 'failed'))) out.failure(error);
   // Writes may have failed, or the leader may have ended during the last load, without an error that has ended the run.

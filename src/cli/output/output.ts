@@ -197,6 +197,11 @@ export class Output {
     if (!this.isQuiet) this.#printToStderr(text);
   }
 
+  /** Prints the verdict of a run on stderr, even with --quiet, unless the result is a table, which has that line. */
+  verdict(text: string): void {
+    if (this.format !== 'table') this.#printToStderr(text);
+  }
+
   /** Prints a warning on stderr, even with --quiet. Its further lines are indented, so that they cannot pass for another warning. */
   warn(text: string): void {
     this.#printToStderr(`${this.#paintStderr('yellow', 'warning:')} ${text.replace(/\n(?=\S)/g, '\n  ')}`);

@@ -182,6 +182,6 @@ test('an unreliable mean has its mark and one note, and no mark in the title of 
   const document = documentOf(run);
   expect(cellsOf(firstTable(run), 'mean').map((cell) => cell.endsWith('?'))).toEqual([true, false, false, false, false]);
   expect(firstTable(run).notes.filter((note) => note.startsWith('?'))).toHaveLength(1);
-  expect(document.verdict).toBeNull();
+  expect(document.verdict?.text).toMatch(/^inconclusive: /);
   expect(titleText(chartsOf(document)[0]!)).toMatch(/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5$/);
 });

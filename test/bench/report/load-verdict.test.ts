@@ -7,7 +7,7 @@ import { makeBenchRun } from './run-fixture.ts';
 const LIMIT = { step: 'quorum=1', threshold: 'failed==0', got: 0, is_met: true };
 
 test.each([
-  ['bench', [], undefined],
+  ['bench', [], 'inconclusive: the latencies that are marked ? are not reliable'],
   ['bench', [LIMIT], 'ok: the expectation is met'],
   ['run', [LIMIT], 'ok: the expectation is met'],
   [

@@ -3,7 +3,7 @@
  * each write of an open loop with ten writes per second: `.` succeeds after 10 ms, `x` fails after 10 ms, and `w` waits for the next `.`.
  * `s` succeeds after a simulated delay of 1.5 s, and `o` after 10 ms that are mostly overhead. `t` times out after 5 s.
  * `u` fails as unreplicated.
- * The indented lines below it are its events, each with its time in ms.
+ * The indented lines below it are its events, each with its time in ms. With `busy`, other programs have kept the machine busy.
  */
 import { z } from 'zod';
 import type { Mark, Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
@@ -64,9 +64,9 @@ function timedColumns({ columns, rows }: Table): Table {
 }
 
 const run = command({
-  options: { lost: numbers.default([]), old: flag, expect: z.string().optional() },
+  options: { lost: numbers.default([]), old: flag, busy: flag, expect: z.string().optional() },
   body: 'required',
-  run: ({ lost, old, expect, body }) => {
+  run: ({ lost, old, busy, expect, body }) => {
     const rows = body.split(/\n(?=\S)/).map((text) => text.split('\n'));
     const made = makeRun({ sweeps: [quorumSweep({ name: 'load', values: rows.map((_, i) => `${i + 1}`), followers: 3, delay: '0-20' })] });
     const sweep = made.result.sweeps[0]!;
@@ -77,7 +77,9 @@ const run = command({
       const fails = own.filter(({ ok }) => !ok).length;
       const leaders = ['n1', ...rows[i]!.flatMap((line) => /n\d(?= took)|(?<=promote )n\d/.exec(line) ?? [])];
       const counts = { requests: own.length, fails, successes: own.length - fails, errors: fails === 0 ? {} : { unreachable: fails } };
-      const caveats = fails === 0 ? [] : [{ code: 'failed_writes' } as const];
+      const caveats = [...(fails === 0 ? [] : ['failed_writes' as const]), ...(busy ? ['machine_busy' as const] : [])].map((code) => ({
+        code,
+      }));
       const times = { began_ms: i * ROW_MS, ended_ms: i * ROW_MS + own.at(-1)!.endMs, avg_latency_ms: 10 };
       return {
         ...row,

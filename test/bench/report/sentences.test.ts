@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { sweepCaption } from '../../../src/bench/report/captions.ts';
 import { explainRowLocks } from '../../../src/bench/report/explain/engine.ts';
-import { explainConclusion, explainQuorumZero, explainReplication, explainRise } from '../../../src/bench/report/explain/latency.ts';
+import { explainConclusion, explainModel, explainQuorumZero, explainReplication } from '../../../src/bench/report/explain/latency.ts';
 import { explainFailures } from '../../../src/bench/report/explain/load.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from '../../../src/bench/report/explain/model.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
@@ -53,7 +53,7 @@ function panelTitle(name: keyof typeof PANELS, options: Experiment): string {
 const TEXTS: Readonly<Record<string, (facts: SweepFacts) => string | null>> = {
   conclusion: (facts) =>
     [...explainConclusion(facts), ...explainRequests(withLoads({ ...NOTHING, kind: 'bench', sweeps: [facts.result] }))].join(' '),
-  rise: explainRise,
+  rise: explainModel,
   replication: explainReplication,
   'quorum-zero': explainQuorumZero,
   overhead: explainOverhead,

@@ -18,6 +18,9 @@ import type { Home } from '../kvctl.ts';
 
 /** Prints each step with all that a terminal shows of it, one after the other. */
 class Watched extends Output {
+  /** Whether a run is inconclusive depends on the machine. */
+  override verdict(): void {}
+
   override async steps(steps: readonly ShownStep[]): Promise<void> {
     for (const { title, run } of steps) {
       const said = [title];

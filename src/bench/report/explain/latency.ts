@@ -78,26 +78,28 @@ function predictedChangeClause({ changeMs, noiseMs, expectedChangeMs, ends }: Sw
   return isNotable ? `, although the delays predict a change of ${ms(Math.abs(expectedChangeMs))}` : '';
 }
 
-/**
- * Explains why the latency rises with the quorum. Returns null unless the simulated delays are the cause: each mean must be at least its
- * floor, which is what the drawn delays alone cost.
- */
-export function explainRise(facts: SweepFacts): string | null {
-  const { trend, expectsRise, compared, isQuorumSweep, isUnreliable } = facts;
-  const risesAsDelaysPredict = isQuorumSweep && trend === 'rising' && expectsRise;
-  if (!risesAsDelaysPredict) return null;
-
-  const areAllAtLeastFloor = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
-  if (!areAllAtLeastFloor) return null;
-
-  // A busy machine adds to each write, but the delays still explain the rise while they are most of the latency.
-  const areMostlyDelays = compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
-  if (isUnreliable && !areMostlyDelays) return null;
-
+/** Explains the model of a sweep of the quorum, whatever was measured. Returns null unless the rows have a model with delays. */
+export function explainModel(facts: SweepFacts): string | null {
+  const { isQuorumSweep, measured } = facts;
+  if (!isQuorumSweep || measured.length < 2 || !measured.some(({ model_ms: model }) => (model ?? 0) > 0)) return null;
   return (
     'The leader sends a write to all followers at once, and acknowledges it when k of them have stored it. ' +
-    `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}`
+    `So at quorum k, a write waits for the k-th smallest of its simulated delays.${slopeText(facts)}` +
+    (isTooDisturbed(facts) ? ' This run was too disturbed to confirm the model.' : '')
   );
+}
+
+/** Returns true if the simulated delays are the cause of a rise: each mean must be at least its floor, which the drawn delays alone cost. */
+export function risesByDelays(facts: SweepFacts): boolean {
+  const { trend, expectsRise, compared, isQuorumSweep } = facts;
+  const areAllAtLeastFloor = compared.every(({ overhead_ms: overhead }) => overhead !== null && overhead.mean >= 0);
+  return isQuorumSweep && trend === 'rising' && expectsRise && areAllAtLeastFloor && !isTooDisturbed(facts);
+}
+
+/** A busy machine adds to each write, but the means still confirm the model while they follow it, and consist mostly of the delays. */
+function isTooDisturbed({ isUnreliable, compared, trend, expectsRise }: SweepFacts): boolean {
+  const areMostlyDelays = compared.every(({ fails, floor_ms: drawn, avg_latency_ms: mean }) => fails === 0 && (drawn ?? 0) > mean / 2);
+  return isUnreliable && !(areMostlyDelays && (trend === 'rising') === expectsRise);
 }
 
 /**

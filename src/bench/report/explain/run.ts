@@ -3,7 +3,7 @@ import { count, list } from '../../../lib/text.ts';
 import { type BenchResult, INTERRUPTED, type RunResult } from '../../analysis/schemas/result-schema.ts';
 import { analyseSweep, type SweepFacts } from '../sweep-analysis.ts';
 import { explainSurprises } from './engine.ts';
-import { explainQuorumZero, explainReplication, explainRise } from './latency.ts';
+import { explainModel, explainQuorumZero, explainReplication } from './latency.ts';
 import { explainBelowFloor, explainLoss, explainOverhead } from './model.ts';
 import { explainJump } from './recommendation.ts';
 
@@ -29,9 +29,9 @@ function explainSkippedSteps({ steps }: RunResult): string | null {
   return `The run ended early: ${skipped} of ${count(steps.length, 'step')} never began.`;
 }
 
-/** Returns the sentences that explain why the latency of a sweep rises, and why it jumps or else differs from the model. */
+/** Returns the sentences that explain the model of a sweep, and why the latency jumps or else differs from it. */
 export function explainLatency(sweep: BenchResult): readonly string[] {
-  return applyExplanations(sweep, [explainRise, (facts) => explainJump(sweep.answer) ?? explainOverhead(facts)]);
+  return applyExplanations(sweep, [explainModel, (facts) => explainJump(sweep.answer) ?? explainOverhead(facts)]);
 }
 
 /** Returns what the tables of a sweep do not show. */

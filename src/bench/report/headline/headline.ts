@@ -44,7 +44,12 @@ export function loadsHeadline(run: Run): Headline {
   const [first] = run.metrics ?? [];
   const results =
     first === undefined
-      ? [...explainOutages(loads), ...explainUnknownLosses(run, loads), ...explainQuorumSweeps(run, loads), ...explainRequests(run, loads)]
+      ? [
+          ...explainOutages(loads, run.marks),
+          ...explainUnknownLosses(run, loads),
+          ...explainQuorumSweeps(run, loads),
+          ...explainRequests(run, loads),
+        ]
       : explainFirstMetric(first, run, loads, losses.length > 0);
   const extremes = claim.length > 0 ? [] : [...explainCrossedLoads(first ?? 'mean', crossed), ...explainCrossedStaleSteps(run, first)];
   const facts = [...failures, ...losses, ...claim, ...extremes, ...results];
@@ -69,7 +74,7 @@ function failureOf(run: Run): readonly string[] {
 
 export function explainLossesAndOutages(run: Run): string[] {
   const loads = withoutCrossedSteps(labelledLoads(run));
-  return [...lossSentences(run, loads), ...explainOutages(loads), ...explainUnknownLosses(run, loads)];
+  return [...lossSentences(run, loads), ...explainOutages(loads, run.marks), ...explainUnknownLosses(run, loads)];
 }
 
 /** The lost writes, and the mean in a steady sweep of the quorum, have their own sentences. */

@@ -5,6 +5,8 @@
  */
 
 import { capitalised, count, list } from '../../../lib/text.ts';
+import { hadIntactQuorum } from '../../analysis/intact-quorum.ts';
+import type { Mark } from '../../analysis/schemas/result-schema.ts';
 import { msRange } from '../format.ts';
 import { eventsText, type LabelledLoad, whereClause } from '../loads/labels.ts';
 import { marksInLoad } from '../loads/load-measurements.ts';
@@ -18,14 +20,14 @@ interface ShownOutage {
   readonly load: LabelledLoad;
   readonly ms: number;
   readonly hasEnded: boolean;
-  /** Like `after "kill n1"`. Empty if it began in the first phase. */
+  /** Like `after "kill n1"`. Empty if it began in the first phase, or if the event does not explain it. */
   readonly when: string;
 }
 
 /** Returns for each step a sentence about its outages that did not end, and one about those that did. */
-export function explainOutages(loads: readonly LabelledLoad[]): string[] {
+export function explainOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): string[] {
   return [...Map.groupBy(loads, ({ step }) => step)].flatMap(([step, loadsOfStep]) => {
-    const outages = findOutages(loadsOfStep);
+    const outages = findOutages(loadsOfStep, marks);
     const unended = outages.filter(({ hasEnded }) => !hasEnded);
     const ended = outages.filter(({ hasEnded }) => hasEnded);
     const clauses: string[] = [];
@@ -35,11 +37,14 @@ export function explainOutages(loads: readonly LabelledLoad[]): string[] {
   });
 }
 
-function findOutages(loads: readonly LabelledLoad[]): ShownOutage[] {
+function findOutages(loads: readonly LabelledLoad[], marks: readonly Mark[]): ShownOutage[] {
   return loads.flatMap((load) =>
-    (load.timeline?.outages ?? []).map(({ ms, began_in: beganIn, ended_in: endedIn }) => {
-      const phase = load.timeline?.phases[beganIn];
-      return { load, ms, hasEnded: endedIn !== null, when: phase?.events.length ? `after "${eventsText(phase)}"` : '' };
+    (load.timeline?.outages ?? []).map((outage) => {
+      const phase = load.timeline?.phases[outage.began_in];
+      // What has made the length unreliable, such as a busy machine, may be the whole cause of a stall.
+      const isUnexplained = marksInLoad('gap', load).isUnreliable && hadIntactQuorum(load, outage, marks);
+      const when = phase?.events.length && !isUnexplained ? `after "${eventsText(phase)}"` : '';
+      return { load, ms: outage.ms, hasEnded: outage.ended_in !== null, when };
     }),
   );
 }

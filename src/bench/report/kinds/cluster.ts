@@ -25,7 +25,7 @@ import {
   textBlocks,
   titledBlocks,
 } from '../document.ts';
-import { explainRise } from '../explain/latency.ts';
+import { risesByDelays } from '../explain/latency.ts';
 import { explainChance } from '../explain/model.ts';
 import { isRecommendationProminent, recommendationLines } from '../explain/recommendation.ts';
 import { explainDetails, explainLatency } from '../explain/run.ts';
@@ -194,7 +194,7 @@ function layOut(
 
 /** Returns a part about the latency, and one about the replicas if there are any. */
 function sweepParts(result: Run, sweep: BenchResult, latency: readonly Block[], parity: readonly Block[]): ReportPart[] {
-  const isRiseExplained = explainRise(analyseSweep(sweep)) !== null;
+  const isRiseExplained = risesByDelays(analyseSweep(sweep));
   // The counts of replication messages that arrived out of order; null if none did.
   const reordering = totalReordering(sweep.results);
   const request = sweep.results.every(hasOnlyReads) ? 'read' : 'write';

@@ -21,12 +21,10 @@ import { referenceSections, startText } from '../reference.ts';
 import { analyseSweep } from '../sweep-analysis.ts';
 import { repeatedParityTable } from '../tables/parity-table.ts';
 import { estimateNotes, seriesTable } from '../tables/series-table.ts';
-import { isExplainedInTable, uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
+import { uncheckedBlocks, VERDICT_TONES, violationHeadline, withVerdict } from '../verdict.ts';
 import { measuredSweeps } from './loads.ts';
 
-export interface SeriesInput
-  extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>,
-    Pick<RunResult, 'verdict' | 'reason' | 'findings'> {
+export interface SeriesInput extends Pick<ReportInput, 'environment' | 'startedAt' | 'command'>, Pick<RunResult, 'verdict' | 'reason'> {
   readonly pooled: PooledRuns;
   readonly plannedRuns: number;
 }
@@ -60,10 +58,7 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
       ...uncheckedBlocks(...results),
     ],
     advice: [],
-    verdict:
-      verdict === 'ok' || isExplainedInTable(input.findings ?? [], results)
-        ? null
-        : { text: withVerdict(verdict, reason), tone: VERDICT_TONES[verdict] },
+    verdict: verdict === 'ok' ? null : { text: withVerdict(verdict, reason), tone: VERDICT_TONES[verdict] },
     circumstances: [...caption, startText(input.startedAt)],
     sections: referenceSections(METHOD, { ...input, command: `${input.command} --runs ${input.plannedRuns}` }, results[0]),
   };

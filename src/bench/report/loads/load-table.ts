@@ -20,7 +20,7 @@ import { isDisturbed, type Run } from '../../analysis/loads.ts';
 import { canChange } from '../../analysis/metrics/marks.ts';
 import { namedRowMetrics, rowMetric } from '../../analysis/metrics/row-metrics.ts';
 import { withCaveatsWhere, withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
-import type { BenchResult, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
+import type { BenchResult, Phase, Row, Timeline } from '../../analysis/schemas/result-schema.ts';
 import { unacceptedFindings } from '../../analysis/verdict/decide.ts';
 import { actionLines, conditionColumn, titleWithConditions } from '../captions.ts';
 import { isScenario } from '../classify.ts';
@@ -53,6 +53,9 @@ interface Contents {
 
 /** The table of all phases has the whole text of longer events. */
 const MAX_EVENTS_LENGTH = 26;
+
+/** A fault that takes longer than this has both of its times in the label of its phase. */
+const PROMPT_FAULT_MS = 100;
 
 /** The name of an engine stands for these conditions. A database has constant delays in place of the planned ones, as its chart says. */
 const OF_ENGINE: readonly ConditionName[] = ['store', 'settings', 'delay'];
@@ -233,9 +236,15 @@ function labelColumns(lines: readonly Line[], names: readonly ConditionName[], r
 function nameColumn(maxEventsLength: number): LoadColumn {
   const value = ({ load, phase }: Line): string => {
     if (phase === undefined) return load.sweep.step;
-    return phase.index === 0 ? 'at first' : `+${secondsText(phase.from_ms)} s ${shortened(eventsText(phase), maxEventsLength - 1)}`;
+    return phase.index === 0 ? 'at first' : `+${phaseTimes(phase)} s ${shortened(eventsText(phase), maxEventsLength - 1)}`;
   };
   return { heading: 'load', value, isIndented: ({ phase }) => phase !== undefined };
+}
+
+/** The successful requests before a fault is done count in the earlier phase, so a slow fault gets a text like `0.5 to 2.5`. */
+function phaseTimes({ from_ms: fromMs, done_ms: doneMs, events }: Phase): string {
+  const isLate = events.some(isFault) && doneMs - fromMs > PROMPT_FAULT_MS;
+  return isLate ? `${secondsText(fromMs)} to ${secondsText(doneMs)}` : secondsText(fromMs);
 }
 
 /**

@@ -4,6 +4,7 @@
  * A finding is *open* if nothing in the scenario file accepts it.
  */
 
+import { count } from '../../../lib/text.ts';
 import type { Run } from '../../analysis/loads.ts';
 import { withoutFailureCaveat } from '../../analysis/rows/caveats.ts';
 import type { Row, RunResult } from '../../analysis/schemas/result-schema.ts';
@@ -28,12 +29,13 @@ export function failureSentences(result: Run): readonly string[] {
   return [`Expectation not met: ${missed.threshold}${place}, which got ${explainGot(missed, result)}.`];
 }
 
-/** Returns null if the headline has the error that ended a step. */
+/** Does not repeat the error that ended a step, because the headline has it. */
 export function scenarioVerdict(result: RunResult): TonedLine | null {
   const { verdict, steps, findings } = result;
   // Without findings, it is unknown what was checked, so the success is not repeated.
   if (verdict === 'ok' && findings === undefined) return null;
-  return verdict === 'failed' && steps.some(({ status }) => status === 'failed') ? null : verdictLine(result);
+  const failed = verdict === 'failed' ? steps.filter(({ status }) => status === 'failed').length : 0;
+  return verdictLine(failed === 0 ? result : { ...result, reason: `${count(failed, 'step')} did not succeed` });
 }
 
 /** Returns true if the scenario's `shows` may be the headline. Of all doubts about a run, only an unreliable mean permits that. */

@@ -255,9 +255,10 @@ function phaseCells(load: RawLoad, run: RawRun): Cells[] {
   });
 }
 
-/** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut. */
+/** Accepts a text like `+0.5 s kill n3 + quorum 1`, which may be cut, or `+0.5 to 0.8 s kill n3`. */
 function namesPhase(cell: string, { fromMs, events }: RawPhase): boolean {
-  const [, time = '', named = ''] = /^> \+([\d.]+) s (.*)/.exec(cell) ?? [];
+  const [, time = '', done, named = ''] = /^> \+([\d.]+)(?: to ([\d.]+))? s (.*)/.exec(cell) ?? [];
+  if (done !== undefined && Number(done) <= Number(time)) return false;
   const text = [...new Set(events.map((event) => event.text))].join(' + ');
   return isFigure(time, fromMs / 1000) && (named.endsWith('…') ? text.startsWith(named.slice(0, -1)) : named === text);
 }
