@@ -286,7 +286,7 @@ export interface PrimaryControl {
   retire?(node: number): Promise<void>;
   /** True if a replica can receive the log without applying it. Otherwise the gateway has to keep the log back. */
   readonly pausesReplay: boolean;
-  /** Holds or releases a replica (gateway/hold.ts), or prepares it for a link that stays silent. It can be repeated. */
+  /** Holds or releases a replica that `pausesReplay` (gateway/hold.ts). It can be repeated. */
   setHeld(node: number, isHeld: boolean): Promise<void>;
 }
 

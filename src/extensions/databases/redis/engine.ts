@@ -141,10 +141,6 @@ for i = 1, #versions, 2 do
 end
 return rows`;
 
-/** By default, a replica connects again if its primary is silent for a minute. This is a year. */
-const NO_TIMEOUT = ['CONFIG', 'SET', 'repl-timeout', '31536000'];
-
-/** By the first word of an error. */
 /** By the beginning of the error. */
 const REFUSALS: Readonly<Record<string, Refusal>> = {
   'READONLY ': 'not_leader',
@@ -165,8 +161,8 @@ export class RedisEngine implements Engine {
     isLogRequest: (message) => message.includes('SYNC\r\n'),
     connectForSnapshot: async (_, epoch) => this.#snapshotReader(epoch),
     pausesReplay: false,
-    setHeld: async (node, isHeld) =>
-      void (isHeld && (await this.#connections.withControl(node, (client) => client.sendCommand(NO_TIMEOUT)))),
+    // The link keeps the log back, and no timeout ends a silent connection (server.ts).
+    setHeld: async () => {},
   };
   readonly #options: EngineOptions;
   readonly #connections: Connections<Client>;

@@ -48,6 +48,8 @@ function redisConfiguration(node: ServerNode, password: string): string {
     'appendfsync everysec',
     // By default a replica that joins waits for others to join with it, and the first writes wait with it.
     'repl-diskless-sync no',
+    // By default a replica connects again if its primary is silent for a minute, which would end a hold or a freeze. This is a year.
+    'repl-timeout 31536000',
     // By default a primary that is told to end waits for its replicas, for up to 10 s.
     'shutdown-timeout 0',
   ].join('\n')}\n`;
