@@ -4,15 +4,14 @@ import type { Command } from 'commander';
 import type { UserProject } from '../../cluster/drivers/compose/user-project.ts';
 import type { Engines } from '../../cluster/drivers/engines.ts';
 import { driverOf } from '../../cluster/drivers/select-driver.ts';
-import { isClusterAddress } from '../../cluster/inspect/cluster-address.ts';
+import { shellVariableNotes } from '../../cluster/inspect/cluster-address.ts';
 import { nodesWithoutFiles } from '../../cluster/inspect/data-files.ts';
-import { readGatewayStatus } from '../../cluster/inspect/gateway-status.ts';
+import { stopRemarks } from '../../cluster/inspect/database-remarks.ts';
 import { type DownOutcome, down, purgeOwned } from '../../cluster/lifecycle/down.ts';
 import { findOrphans } from '../../cluster/lifecycle/orphans.ts';
 import { watchedOwner } from '../../cluster/lifecycle/watchdog.ts';
-import { driftWarnings } from '../../cluster/model/drift-text.ts';
 import { DEFAULT_NAME, nameOption } from '../../cluster/spec/names.ts';
-import { type ClusterState, nodeIdsOf } from '../../cluster/state/cluster-state.ts';
+import { nodeIdsOf } from '../../cluster/state/cluster-state.ts';
 import { isOwnerAlive } from '../../cluster/state/observe.ts';
 import { clusterPaths, stateHome } from '../../cluster/state/paths.ts';
 import { hasState, listNames, readState } from '../../cluster/state/state-file.ts';
@@ -31,8 +30,8 @@ interface DownOptions {
 }
 
 interface Stopped extends DownOutcome {
-  /** True if settings of its database were changed outside kvctl. */
-  readonly hasDrifted?: boolean;
+  /** Replaces "its data is kept". */
+  readonly kept?: string | null;
   /** The nodes whose data should be kept, but were not found. */
   readonly withoutData?: readonly string[];
 }
@@ -145,27 +144,12 @@ function isInUse(name: string): boolean {
 }
 
 async function stop(context: Context, name: string, options: DownOptions): Promise<Stopped> {
-  const variable = findVariableOfCluster(name);
+  const notes = shellVariableNotes(name);
   const outcome = await stopOrPurge(context, name, options);
   const { leftPaths } = outcome;
   if (leftPaths.length > 0) context.out.warn(`--purge follows no link, so it has left ${leftPaths.join(', ')}`);
-  if (variable !== undefined)
-    context.out.note(
-      `this shell's variables, such as ${variable}, still point to cluster "${name}": open a new shell to use another server`,
-    );
+  for (const note of notes) context.out.note(note);
   return outcome;
-}
-
-/** Returns a variable of `kvctl env` that leads to the cluster in the calling shell. Call it before the state file is deleted. */
-function findVariableOfCluster(name: string): string | undefined {
-  let state: ClusterState | null;
-  try {
-    state = readState(clusterPaths(name));
-  } catch {
-    // --purge also deletes a cluster whose state file is damaged.
-    return undefined;
-  }
-  return ['DATABASE_URL', 'KVCTL_URL'].find((variable) => state !== null && isClusterAddress(state, process.env[variable] ?? ''));
 }
 
 async function stopOrPurge({ out, signal, engines }: Context, name: string, { purge = false }: DownOptions): Promise<Stopped> {
@@ -173,15 +157,15 @@ async function stopOrPurge({ out, signal, engines }: Context, name: string, { pu
   if (!purge) readState(clusterPaths(name));
   // Without a state file there are no nodes to stop, but perhaps files to remove.
   if (!hasState(clusterPaths(name))) return down(name, { purge, signal, engines });
-  const drifts = purge ? [] : await findDrifts(name);
-  for (const drift of drifts) out.warn(drift);
+  const { warnings, kept } = await stopRemarks(purge ? null : readState(clusterPaths(name)));
+  for (const warning of warnings) out.warn(warning);
   const hasChanged = ({ ended }: DownOutcome): boolean => purge || ended.length > 0;
   const outcome = await out.change(
     `stopping cluster "${name}"`,
     (progress) => down(name, { purge, signal, engines, onStep: progress.detail }),
     hasChanged,
   );
-  return { ...outcome, hasDrifted: drifts.length > 0, withoutData: await findNodesWithoutData(name, outcome, engines) };
+  return { ...outcome, kept, withoutData: await findNodesWithoutData(name, outcome, engines) };
 }
 
 async function findNodesWithoutData(name: string, { ended }: DownOutcome, engines: Engines): Promise<string[]> {
@@ -193,13 +177,6 @@ async function findNodesWithoutData(name: string, { ended }: DownOutcome, engine
   if (ended.length > 0) return [];
   const driver = await driverOf(state, engines);
   return (await driver.hasData(state, paths)) ? [] : nodeIdsOf(state);
-}
-
-/** Returns a warning for each setting of a running database that was changed outside kvctl. */
-async function findDrifts(name: string): Promise<string[]> {
-  const state = readState(clusterPaths(name));
-  const status = state && (await readGatewayStatus(state));
-  return status === null ? [] : driftWarnings(status, nameOption(name));
 }
 
 function toResultRow(name: string, { store, ended, isPurged, leftPaths, withoutData = [] }: Stopped): object {
@@ -217,7 +194,7 @@ function sentence(name: string, outcome: Stopped): string {
 }
 
 /** Says what the next start will find. */
-function describeData(name: string, { store, hasDrifted, withoutData = [] }: Stopped): string {
+function describeData(name: string, { store, kept, withoutData = [] }: Stopped): string {
   const up = suggest('up', nameOption(name));
   if (store === 'memory') return `its data was in memory, and ${up} starts it again without any`;
   const state = readState(clusterPaths(name));
@@ -225,6 +202,5 @@ function describeData(name: string, { store, hasDrifted, withoutData = [] }: Sto
   if (withoutData.length > 0) return `the data of ${withoutData.join(', ')} was not found, and that of the other nodes is kept`;
   const temporary = state && describeTemporary(state, 'stopped');
   if (temporary !== null) return temporary;
-  const kept = hasDrifted ? 'its files are kept, with the writes that the changed settings have stored' : 'its data is kept';
-  return `${kept}: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
+  return `${kept ?? 'its data is kept'}: ${up} starts it again, ${suggest('down --purge', nameOption(name))} deletes the data`;
 }

@@ -46,7 +46,7 @@ const COLUMNS = [
 const DEFAULT_WAIT = '30s';
 /** Reading fewer rows takes less than about a second. */
 const MANY_ROWS = 10_000;
-/** A database reads all rows for its digest, too, and tells their number only afterwards. So a terminal also shows the step after this time. */
+/** A node may report the number of its rows only after it has read them. So a terminal also shows the step after this time. */
 const LONG_MS = 1_000;
 
 export function describe(command: Command): void {

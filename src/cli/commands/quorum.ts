@@ -2,15 +2,15 @@
 
 import type { Command } from 'commander';
 import { changeQuorum } from '../../cluster/admin/change-settings.ts';
-import { type Cluster, describeUnusedQuorumVariable, failoverMsOf, optionOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
-import { driftWarnings } from '../../cluster/model/drift-text.ts';
+import { type Cluster, describeUnusedQuorumVariable, failoverMsOf, storeOf } from '../../cluster/inspect/cluster-ref.ts';
+import { quorumRemarks } from '../../cluster/inspect/database-remarks.ts';
 import { failoverWarning } from '../../cluster/model/failover-warning.ts';
 import { DEFAULT_NAME } from '../../cluster/spec/names.ts';
 import { DEFAULT_BASE_PORT } from '../../cluster/spec/spec.ts';
 import { promotionOf } from '../../lib/majority.ts';
 import type { NodeStatus } from '../../store/api/api.ts';
 import { quorumCurl } from '../../store/api/curl.ts';
-import { quorumCaveat, traitsOf } from '../../traits/traits.ts';
+import { traitsOf } from '../../traits/traits.ts';
 import type { Context } from '../context.ts';
 import { noteFailingWrites } from '../failing-writes.ts';
 import { warnOfLongDelay } from '../long-delays.ts';
@@ -66,20 +66,13 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
     if (isChange) return null;
     throw error;
   });
-  if (status !== null) for (const warning of driftWarnings(status, optionOf(cluster))) context.out.warn(warning);
+  const remarks = quorumRemarks(cluster, write_quorum, status);
+  for (const warning of remarks.warnings) context.out.warn(warning);
 
-  // A database may wait for fewer followers than its quorum, as after a timeout of MariaDB's semi-synchronous replication.
-  const effective = status?.effective_quorum ?? write_quorum;
-  const isUnreplicated = status?.is_unreplicated === true;
+  const { effective } = remarks;
   const setting = isChange ? describeChange(previous, k) : `quorum ${write_quorum}`;
   const heading = effective === write_quorum ? setting : `${setting}, but ${effective} is in force`;
-  const hasExternalReplica = effective < write_quorum && !isUnreplicated;
-  const meaning = hasExternalReplica
-    ? `kvctl's writes still wait for ${write_quorum} of ${followers} followers, but an application's may reach only ${effective}`
-    : meaningOf(effective, followers);
-  const lines = [`${context.out.paint('bold', heading)}: ${meaning}`];
-  const caveat = quorumCaveat(storeOf(cluster), effective);
-  if (caveat !== null) lines.push(caveat);
+  const lines = [`${context.out.paint('bold', heading)}: ${remarks.meaning ?? meaningOf(effective, followers)}`, ...remarks.lines];
 
   const promotionAt = (quorum: number): Promotion => promotionOf(quorum, followers, traitsOf(storeOf(cluster)).successor !== 'any');
   // After a raise from 1 to 3, a promotion must still protect the writes of quorum 1, until all followers have them.
@@ -101,9 +94,7 @@ export async function run(context: Context, options: QuorumOptions, k: number | 
       lossless_promotion_needs_now: promotionAt(kMin).lossless_promotion_needs,
     },
   });
-  // If a database commits without copies, the result and the warnings have said so.
-  const commitsWithoutCopies = isUnreplicated && effective !== write_quorum;
-  if (isChange && !commitsWithoutCopies) await noteFailingWrites(context, cluster);
+  if (isChange && !remarks.explainsFailingWrites) await noteFailingWrites(context, cluster);
   if (isChange) await warnOfLongDelay(context, cluster);
 }
 
