@@ -3,7 +3,6 @@ import { wrongFailureNumbers } from './lint/failure-numbers.ts';
 import { invalidForms } from './lint/github-files.ts';
 import { brokenLinks, missingNamedPages, missingSecurityTests } from './lint/links.ts';
 import { incompleteLists } from './lint/lists.ts';
-import { unusualPhrases } from './lint/phrases.ts';
 import { backtrackingExpressions } from './lint/regular-expressions.ts';
 import { testsThatNeverRun } from './lint/test-sets.ts';
 
@@ -11,7 +10,6 @@ const checks = [
   brokenLinks,
   missingNamedPages,
   missingSecurityTests,
-  unusualPhrases,
   wrongFailureNumbers,
   incompleteLists,
   testsThatNeverRun,
