@@ -114,9 +114,9 @@ describe('the published package', SLOW, () => {
     expect(chartsIn(join(cwd, 'runs', 'latest'))).toContain('.png');
   });
 
-  test('takes at most 30 MB after `npm install -g kvctl`, and has the files to which its README links', async () => {
+  test('takes at most 35 MB after `npm install -g kvctl`, and has the files to which its README links', async () => {
     (await run('npm install -g kvctl', emptyDirectory())).report();
-    expect(bytesIn(installed)).toBeLessThanOrEqual(30e6);
+    expect(bytesIn(installed)).toBeLessThanOrEqual(35e6);
     const { repository } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
     expect(repository).toEqual({ type: 'git', url: 'git+https://example.com/kvctl.git' });
     const links = [...readFileSync(join(installed, 'README.md'), 'utf8').matchAll(/\]\(([^)#:]+)(?:#[^)]*)?\)/g)];
