@@ -191,7 +191,7 @@ test('the failures, the reads and the lag that a series prints are in its CSV an
   const { spread } = JSON.parse(await succeed(home, 'report', dir, '--json'));
   expectSameFigures(printed, readFileSync(join(dir, 'summary.csv'), 'utf8'), spread);
   expect(readFileSync(join(dir, 'charts', 'reads_stale_share-vs-quorum.vl.json'), 'utf8')).toContain(
-    `"high": ${100 * spread[0].stale_share_ci95_high}`,
+    `"high": ${spread[0].stale_share_ci95_high}`,
   );
 
   for (const run of ['1', '2', '3']) rmSync(join(dir, run), { recursive: true });

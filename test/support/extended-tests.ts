@@ -10,6 +10,7 @@ export const EXTENDED_TESTS: readonly string[] = [
   'test/bench/report/audit.test.ts',
   'test/bench/report/layout.test.ts',
   'test/bench/report/marks.test.ts',
+  'test/bench/report/chart-points.test.ts',
   'test/bench/report/charts.test.ts',
   'test/bench/report/run-report.test.ts',
   'test/bench/report/sentences.test.ts',

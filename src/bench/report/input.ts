@@ -45,6 +45,6 @@ export interface LatencyDistribution {
   readonly row: string;
   /** Latencies of the successful writes in ms, in any order. */
   readonly latencies: readonly number[];
-  /** Returns the probability that the k-th smallest delay is at most `ms`. Null where the model does not apply, as with simulated loss. */
-  readonly modelCdf: ((ms: number) => number) | null;
+  /** Returns a percentile of the k-th smallest delay in ms. Null where the model does not apply, as with simulated loss. */
+  readonly modelPercentile: ((rank: number) => number) | null;
 }

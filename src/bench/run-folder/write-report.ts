@@ -8,16 +8,16 @@ import { latencyOf, measured, type Sample } from '../../store/client/sample.ts';
 import { followersOf } from '../analysis/rows/row-values.ts';
 import type { Row, RunResult } from '../analysis/schemas/result-schema.ts';
 import type { Chart } from '../report/charts/chart.ts';
-import { chartName } from '../report/charts/metric-panels.ts';
+import { DURABILITY_CHART } from '../report/charts/durability-chart.ts';
+import { chartName } from '../report/charts/metric-plot.ts';
 import { chartsOf } from '../report/document.ts';
-import { DURABILITY_CHART } from '../report/durability.ts';
 import { REPORT_FILE, reportFiles } from '../report/files.ts';
 import type { Pictures } from '../report/formats/html.ts';
 import type { LatencyDistribution, RawRequest, ReportInput } from '../report/input.ts';
 import type { RunKind } from '../report/kinds/run-kind.ts';
 import { documentOf } from '../report/report.ts';
 import { hasCurve } from '../report/sweep.ts';
-import { cdfKth } from '../stats/order-statistic.ts';
+import { quantileKth } from '../stats/order-statistic.ts';
 import type { RunDirectory } from './layout.ts';
 
 type SamplesByRow = ReadonlyMap<string, readonly Sample[]>;
@@ -138,15 +138,16 @@ function distributionOf(row: Row, samples: readonly Sample[]): LatencyDistributi
   const latencies = measured(samples, 'put')
     .filter((sample) => sample.ok)
     .map(latencyOf);
-  return { row: row.row, latencies, modelCdf: modelCdfOf(row) };
+  return { row: row.row, latencies, modelPercentile: modelPercentileOf(row) };
 }
 
 /**
  * Returns the distribution of the latency that the simulated delays predict: at quorum k, that of the k-th smallest delay. Its mean is the
  * row's `model_ms`.
  */
-function modelCdfOf(row: Row): LatencyDistribution['modelCdf'] {
-  if (row.model_ms === null) return null;
+function modelPercentileOf(row: Row): LatencyDistribution['modelPercentile'] {
+  // At quorum 0 a write waits for no delay, so there is nothing to predict.
+  if (row.model_ms === null || row.quorum === 0) return null;
   const delays = listDelays(recordedDelays(row.delay), followersOf(row));
-  return row.quorum > delays.length ? null : (ms) => cdfKth(delays, row.quorum, ms);
+  return row.quorum > delays.length ? null : (rank) => quantileKth(delays, row.quorum, rank / 100);
 }

@@ -19,7 +19,7 @@ import type {
 } from '../../../src/bench/analysis/schemas/result-schema.ts';
 import type { LatencyDistribution } from '../../../src/bench/report/input.ts';
 import type { RowSample } from '../../../src/bench/run-folder/reader.ts';
-import { cdfKth } from '../../../src/bench/stats/order-statistic.ts';
+import { quantileKth } from '../../../src/bench/stats/order-statistic.ts';
 import type { ParityRow } from '../../../src/cluster/model/parity-schema.ts';
 import { parityTotals } from '../../../src/cluster/model/replica-diff.ts';
 import type { WriteTrace } from '../../../src/cluster/model/write-trace.ts';
@@ -299,8 +299,9 @@ function simulate(lab: Lab, name: string, beganMs: number): Simulated {
   const latencies = measured(samples, 'put')
     .filter((sample) => sample.ok)
     .map(latencyOf);
-  const modelCdf = (lab.loss ?? 0) > 0 ? null : (ms: number) => cdfKth(distributions, quorum, ms);
-  return { row, samples, trace, parity, distribution: { row: name, latencies, modelCdf } };
+  const hasModel = (lab.loss ?? 0) === 0 && quorum > 0 && quorum <= distributions.length;
+  const modelPercentile = hasModel ? (rank: number) => quantileKth(distributions, quorum, rank / 100) : null;
+  return { row, samples, trace, parity, distribution: { row: name, latencies, modelPercentile } };
 }
 
 /** Returns how all followers compare with the leader at a moment, from the newest write of each key and the newest one that arrived. */

@@ -1,7 +1,7 @@
 /** The charts of very different runs, for tests of what holds for all charts. */
 import type { Chart } from '../../../src/bench/report/charts/chart.ts';
+import { durabilityChart } from '../../../src/bench/report/charts/durability-chart.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
-import { durabilityChart } from '../../../src/bench/report/durability.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { type Lab, makeBench } from './bench-fixture.ts';
 import { type DurabilityLab, makeDurability } from './durability-fixture.ts';

@@ -5,6 +5,7 @@ import { Ajv, type ValidateFunction } from 'ajv';
 import { compile, type TopLevelSpec } from 'vega-lite';
 import { expect } from 'vitest';
 import type { Chart, ChartSpec } from '../../../src/bench/report/charts/chart.ts';
+import type { Datum } from '../../../src/bench/report/charts/point.ts';
 
 const schemaFile = createRequire(import.meta.url).resolve('vega-lite/vega-lite-schema.json');
 // The formats in the schema (uri, color-hex) do not matter for the structure. The other options shorten the compilation.
@@ -29,6 +30,35 @@ export function expectSelfContained({ name, spec }: Chart): void {
 /** Returns the title of a chart in one line. */
 export function titleText({ spec }: Pick<Chart, 'spec'>): string {
   return [(spec['title'] as { text: string | string[] }).text].flat().join(' ');
+}
+
+/** Returns the table of points in the specification of a plot. */
+export function dataOf({ spec }: Pick<Chart, 'spec'>): readonly Datum[] {
+  return (spec['data'] as { values: Datum[] }).values;
+}
+
+interface Layer {
+  readonly mark?: { readonly type: string };
+  readonly data?: { readonly values: readonly Readonly<Record<string, unknown>>[] };
+  readonly layer?: readonly Layer[];
+}
+
+/** Returns the layers that draw something, each with the data that it has or inherits. */
+export function layersOf(view: object, inherited: Layer['data'] = { values: [] }) {
+  const { mark, data = inherited, layer = [] } = view as Layer;
+  const own: { type: string; values: typeof data.values }[] = mark === undefined ? [] : [{ type: mark.type, values: data.values }];
+  for (const each of layer) own.push(...layersOf(each, data));
+  return own;
+}
+
+/** Returns the values of all layers of a type. */
+export function valuesOf(view: object, type: string): Readonly<Record<string, unknown>>[] {
+  return [...new Set(layersOf(view).flatMap((layer) => (layer.type === type ? layer.values : [])))];
+}
+
+/** Returns the strips of a timeline. */
+export function stripsOf({ spec }: Pick<Chart, 'spec'>) {
+  return spec['vconcat'] as { title: { text: string }; height: number }[];
 }
 
 export function expectNamed(all: readonly Chart[]): void {

@@ -1,18 +1,16 @@
-/** What holds for all charts. testdata/charts.txt has what one of each kind draws. */
+/** What holds for all charts. chart-points.test.ts compares their points with the results. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { withLoads } from '../../../src/bench/analysis/loads.ts';
 import { STALE_SHARE } from '../../../src/bench/analysis/metrics/step-metrics.ts';
 import type { Mark, StaleReads } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { roundUp, spreadLabels } from '../../../src/bench/report/charts/axes.ts';
-import { staleCurvesChart } from '../../../src/bench/report/charts/stale-reads.ts';
-import { sweptAxis } from '../../../src/bench/report/charts/swept-axis.ts';
-import { thinOut, timeChart } from '../../../src/bench/report/charts/time.ts';
-import { assignLanes, type Span } from '../../../src/bench/report/charts/time-marks.ts';
-import { analyseSweep } from '../../../src/bench/report/sweep-analysis.ts';
-import { makeBench } from './bench-fixture.ts';
+import { assignLanes, type Span } from '../../../src/bench/report/charts/event-lanes.ts';
+import { spreadLabels } from '../../../src/bench/report/charts/labels.ts';
+import { staleCurvesChart } from '../../../src/bench/report/charts/stale-charts.ts';
+import { thinOut } from '../../../src/bench/report/charts/thin-out.ts';
+import { timeChart } from '../../../src/bench/report/loads/timelines.ts';
 import { CHARTS, chartsOfLab } from './chart-cases.ts';
-import { expectNamed, expectSelfContained, expectValid, titleText } from './chart-checks.ts';
+import { expectNamed, expectSelfContained, expectValid, stripsOf, titleText, valuesOf } from './chart-checks.ts';
 import { makeRun, makeStale, markOf, type Story, singleLoad } from './run-fixture.ts';
 
 test.each(CHARTS)(
@@ -34,17 +32,6 @@ test('a long list of delays takes a second line of small print, and does not wid
     for (const line of [subtitle].flat()) expect(line.length).toBeLessThan(135);
     expect([subtitle].flat().join(' ')).toContain('n6=lognormal:800,0.5 ms · sqlite');
   }
-});
-
-test('the distribution holds every write, in its bins or beyond them, and the outline all of the model', () => {
-  const spec = chartsOfLab({ quorums: [2], writes: 997 }).find((chart) => chart.name === 'latency-distribution')!.spec;
-  const [bars, outline] = (spec['layer'] as { data: { values: { base: number; high: number }[] } }[]).map((layer) => layer.data.values);
-  const height = (values: { base: number; high?: number }[], of: (value: { base: number; high: number }) => number) =>
-    values.reduce((sum, value) => sum + of(value as { base: number; high: number }), 0);
-  // Both are drawn to one scale and stand for all writes, so their areas are equal.
-  const measured = height(bars!, (bar) => bar.high - bar.base);
-  const expected = height(outline!.slice(0, -1), (corner) => corner.base);
-  expect(measured / expected).toBeCloseTo(1, 1);
 });
 
 describe('labels', () => {
@@ -70,21 +57,6 @@ describe('labels', () => {
   });
 });
 
-test('an axis ends at a round number that is not below the largest value', async () => {
-  await fc.assert(
-    fc.property(fc.double({ min: 1e-6, max: 1e9, noNaN: true }), (value) => {
-      expect(roundUp(value)).toBeGreaterThanOrEqual(value * (1 - 1e-9));
-      expect(roundUp(value)).toBeLessThanOrEqual(value * 1.5);
-    }),
-  );
-  expect([0, 995, 1000, 1001, 0.97].map(roundUp)).toEqual([1, 1000, 1000, 1200, 1]);
-});
-
-interface Layer {
-  readonly mark: { readonly type: string };
-  readonly data?: { readonly values: readonly object[] };
-}
-
 describe('the time chart', () => {
   const timeOf = (story: Story) => {
     const { result, input } = makeRun(story);
@@ -98,7 +70,7 @@ describe('the time chart', () => {
       { ...markOf('restart', 'restart n6', 3000), began_ms: 2000 },
     ];
     const { spec } = timeOf({ sweeps: [down, singleLoad('up')], marks });
-    expect(spec['title']).toMatchObject({ text: '10 of 110 writes failed' });
+    expect(spec['title']).toMatchObject({ text: ['10 of 110 writes failed'] });
     expect(JSON.stringify(spec)).toContain('{"s":0.2,"to":2,');
   });
 
@@ -110,15 +82,14 @@ describe('the time chart', () => {
       markOf('resume', 'resume n6', 500),
       markOf('restart', 'restart n2', 700),
     ];
-    const { spec } = timeOf({ sweeps: [singleLoad('up')], marks });
-    const labels = JSON.stringify(spec).match(/(?<="text":")[^"]+(?=","color")/g);
-    expect(new Set(labels)).toEqual(new Set(['kill', 'pause', 'n6', 'restart', 'n2']));
+    const labels = valuesOf(stripsOf(timeOf({ sweeps: [singleLoad('up')], marks }))[0]!, 'text').map(({ text }) => text);
+    expect(new Set(labels)).toEqual(new Set(['', 'kill', 'pause', 'n6', 'restart', 'n2', 'up']));
   });
 
   test('says when its axis is logarithmic', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load')] });
     const withOutlier = input.requests.with(0, { ...input.requests[0]!, latency_ms: 100_000 });
-    expect(JSON.stringify(timeChart(withLoads(result), withOutlier))).toContain('latency of a write, ms; logarithmic axis');
+    expect(JSON.stringify(timeChart(withLoads(result), withOutlier))).toContain('Latency of each write, ms; logarithmic axis');
     expect(JSON.stringify(timeChart(withLoads(result), input.requests))).not.toContain('logarithmic');
   });
 
@@ -126,12 +97,11 @@ describe('the time chart', () => {
     const { result, input } = makeRun({ sweeps: [singleLoad('load', { writes: 10_000, concurrency: 50, delay: '0-100' })] });
     const outlier = { ...input.requests[5_000]!, latency_ms: 400 };
     const { spec } = timeChart(withLoads(result), input.requests.with(5_000, outlier))!;
-    const [plot] = (spec['vconcat'] as readonly { readonly layer: readonly Layer[] }[]).slice(-1);
-    const shown = plot!.layer.flatMap(({ mark, data }) => (mark.type === 'point' ? (data?.values ?? []) : []));
+    const shown = valuesOf(stripsOf({ spec })[0]!, 'point');
     expect(shown.length).toBeGreaterThan(500);
     expect(shown.length).toBeLessThanOrEqual(2_500);
-    expect(shown).toContainEqual({ s: outlier.at_ms / 1000, ms: 400 });
-    expect((spec['title'] as { subtitle: string[] }).subtitle.join(' ')).toContain('of points that cover each other one is drawn');
+    expect(shown).toContainEqual(expect.objectContaining({ s: outlier.at_ms / 1000, ms: 400 }));
+    expect((spec['title'] as { subtitle: string[] }).subtitle.join(' ')).toContain('Of points that cover each other, one is drawn');
   });
 });
 
@@ -202,28 +172,18 @@ test('the title of stale reads is the finding', () => {
   expect(titleOf(makeStale({ afterMs: [0, 10] }).stale)).toMatch(/right after its ack, and still \d+ % after 10\.0 ms$/);
 });
 
-test('the quorum axis is linear with 31 followers, and has room for its labels', () => {
-  const quorums = Array.from({ length: 31 }, (_, index) => index + 1);
-  const { scale, axis } = sweptAxis(analyseSweep(makeBench({ followers: 31, quorums, writes: 2 }).result), 290).encoding as Record<
-    string,
-    object
-  >;
-  expect(scale).not.toHaveProperty('type');
-  expect(axis).toHaveProperty('values', [1, 4, 7, 10, 13, 16, 19, 22, 25, 28, 31]);
-});
-
-test('an unreplicated write is drawn as a triangle, and another failed write as a cross', () => {
+test('an unreplicated write is told apart from another failed write', () => {
   const { result, input } = makeRun();
   const failed = { ...input.requests[0]!, ok: false };
-  const { spec, alt } = timeChart(withLoads(result), [
+  const chart = timeChart(withLoads(result), [
     { ...failed, at_ms: 1000 },
     { ...failed, at_ms: 2000, isUnreplicated: true },
   ])!;
-  const layerOf = (shape: string, s: number) =>
-    expect.objectContaining({ mark: expect.objectContaining({ shape }), data: { values: [{ s, ms: expect.any(Number) }] } });
-  const views = spec['vconcat'] as { layer: unknown[] }[];
-  expect(views.at(-1)?.layer).toEqual(expect.arrayContaining([layerOf('cross', 1), layerOf('triangle-up', 2)]));
-  expect(alt).toContain('All 2 writes failed, 1 of them unreplicated');
+  expect(valuesOf(stripsOf(chart)[0]!, 'point')).toMatchObject([
+    { s: 1, series: 'failed' },
+    { s: 2, series: 'unreplicated' },
+  ]);
+  expect(chart.alt).toContain('All 2 writes failed, 1 of them unreplicated');
 });
 
 test('the description of a chart with a single failed write does not speak of all writes', () => {

@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest';
 import { type DurabilityTrial, durabilityOf } from '../../../src/bench/analysis/durability.ts';
-import { durabilityChart, durabilityChartTitle, durabilitySentence, durabilityTable } from '../../../src/bench/report/durability.ts';
+import { durabilityChart } from '../../../src/bench/report/charts/durability-chart.ts';
+import { durabilityChartTitle, durabilitySentence, durabilityTable } from '../../../src/bench/report/durability.ts';
 import { markdownTable } from '../../../src/bench/report/formats/markdown.ts';
 import { command, flag, number } from '../../support/datadriven/command.ts';
 import { goldenTests } from '../../support/datadriven/golden-tests.ts';
@@ -27,12 +28,7 @@ const durability = command({
     const result = { ...made, results };
     const chart = durabilityChart(result);
     if (chart === null) return durabilitySentence(result);
-    const labels = JSON.stringify(chart.spec).match(/(?<="text":")k = [^}]*/g) ?? [];
-    return [
-      durabilitySentence(result),
-      markdownTable(durabilityTable(result), true),
-      [`chart: ${titleText(chart)}`, ...labels.map((label) => `label: ${label.replaceAll('"', '').replaceAll(',', ', ')}`)].join('\n'),
-    ].join('\n\n');
+    return [durabilitySentence(result), markdownTable(durabilityTable(result), true), `chart: ${titleText(chart)}`].join('\n\n');
   },
 });
 

@@ -43,7 +43,7 @@ describe('a comparison of databases', () => {
       'writes/s',
       'increase',
     ]);
-    expect(JSON.stringify(chart.spec)).toContain('model: 833');
+    expect(JSON.stringify(chart.spec)).toContain('model 833');
   });
 
   test.for([

@@ -174,7 +174,7 @@ test('the headline has the failed requests, and otherwise the result of a parity
   expect(headlineWith(0, step)).toBe('At step "check", 1 of 3 followers matched the leader, and 1 could not be compared.');
 });
 
-test('an unreliable mean has its mark and one note, and no mark in the title of the plot', () => {
+test('an unreliable mean has its mark and one note, and its mark in the title of the plot', () => {
   const [unreliable] = makeBenchRun({ busy: { generator: 0.95 } }).result.sweeps[0]!.results;
   const { input } = makeBenchRun({ override: ({ quorum }) => (quorum === 1 ? unreliable! : {}) });
   const findings = [runFinding('unreliable_mean', 'the load generator was busy')];
@@ -183,5 +183,5 @@ test('an unreliable mean has its mark and one note, and no mark in the title of 
   expect(cellsOf(firstTable(run), 'mean').map((cell) => cell.endsWith('?'))).toEqual([true, false, false, false, false]);
   expect(firstTable(run).notes.filter((note) => note.startsWith('?'))).toHaveLength(1);
   expect(document.verdict?.text).toMatch(/^inconclusive: /);
-  expect(titleText(chartsOf(document)[0]!)).toMatch(/^The mean latency rises from \d+ ms at quorum 1 to \d+ ms at quorum 5$/);
+  expect(titleText(chartsOf(document)[0]!)).toMatch(/^The mean latency rises from \d+ ms \(\?\) at quorum 1 to \d+ ms at quorum 5$/);
 });

@@ -13,6 +13,7 @@ import { chartsOf, mainBlocks, type ReportDocument } from '../../../src/bench/re
 import { seriesRows } from '../../../src/bench/report/exports/series-rows.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import type { SweptLab } from './bench-fixture.ts';
+import { stripsOf, valuesOf } from './chart-checks.ts';
 import { makeBenchRun, makeRun, makeStale, quorumSweep, singleLoad } from './run-fixture.ts';
 
 const SMALL = { followers: 3, writes: 10, concurrency: 2, delay: '50-150' };
@@ -53,7 +54,7 @@ describe.each(['machine_busy', 'generator_stalled'] as const)('with the caveat %
       headline: signsIn(headlineOf(document)),
       chart: signsIn(alt),
       notes: signsIn(notes.map((note) => note[0]).join()),
-      caption: signsIn(onPage!.subtitle.join()),
+      caption: signsIn(onPage!.legend.join()),
     }).toEqual({ headline: signs, chart: signs, notes: signs, caption });
   });
 });
@@ -71,7 +72,7 @@ test.each([
 
 test('the timeline of a single load has the marked value in its caption', () => {
   const [timeline] = chartsOf(reportOf(['p99'], [singleLoad('one', { ...SMALL, override: doubted('machine_busy') })]));
-  expect(timeline!.onPage!.subtitle.at(-1)).toMatch(/^p99 latency of a write: \d+ ms \(\*\?\) · \? not reliable · \* too few/);
+  expect(timeline!.onPage!.legend.join(' · ')).toMatch(/^p99 latency of a write: \d+ ms \(\*\?\) · \? not reliable · \* too few/);
 });
 
 test('a series has a column for each metric that can be pooled, after its other columns', () => {
@@ -103,9 +104,9 @@ describe('a row in which every write failed', () => {
   });
 
   test('has a cross in the colour of its line', () => {
-    const [{ spec, onPage } = { spec: {} }] = chartsOf(reportOf(['p95'], [sweep({ name: 'sound' }), failing]));
-    expect(JSON.stringify(spec).match(/\{[^{]*"text":"×"[^}]*\}/g)).toEqual(['{"x":2,"y":0,"text":"×","color":"#9B6900","dx":0}']);
-    expect(onPage!.subtitle.join()).toContain('× writes failed');
+    const { spec, onPage } = chartsOf(reportOf(['p95'], [sweep({ name: 'sound' }), failing]))[0]!;
+    expect(valuesOf(spec, 'text').filter(({ text }) => text === '×')).toMatchObject([{ color: '#9B6900' }]);
+    expect(onPage!.legend).toContain('× writes failed');
   });
 });
 
@@ -153,7 +154,6 @@ test.each([
   const { input, result } = makeRun({ expectations: [], sweeps: [singleLoad('one', { ...SMALL, readShare: 0.5 })] });
   const lag = new Map([['one quorum=3', [0, 100].map((atMs) => ({ node: 'n2', atMs, lagMs: 40 }))]]);
   const [timeline] = chartsOf(documentOf({ ...input, lag, result: { ...result, metrics: [name] } }));
-  const [header, ...views] = timeline!.spec['vconcat'] as { height: number }[];
-  expect(JSON.stringify(header)).toMatch(heading);
-  expect(views.filter((_, index) => index % 2 === 0).map(({ height }) => height)).toEqual([240, 80, 80]);
+  expect(stripsOf(timeline!)[0]!.title.text).toMatch(heading);
+  expect(stripsOf(timeline!).map(({ height }) => height)).toEqual([200, 80, 80]);
 });

@@ -9,6 +9,7 @@ import { chartsOf, mainBlocks, type ReportDocument } from '../../../src/bench/re
 import { documentOf } from '../../../src/bench/report/report.ts';
 import { headingOf, splitTable } from '../../../src/bench/report/tables/table.ts';
 import { loadFacts, type SweptLab } from './bench-fixture.ts';
+import { dataOf, layersOf, stripsOf, valuesOf } from './chart-checks.ts';
 import { makeRun, makeStale, quorumSweep, type Story, singleLoad, stepOf } from './run-fixture.ts';
 
 const SMALL = { followers: 3, writes: 20, delay: '50-150' };
@@ -28,7 +29,6 @@ function tablesOf(document: ReportDocument) {
 }
 
 const chartNamed = (document: ReportDocument, name: string) => chartsOf(document).find((chart) => chart.name === name)!;
-const marksOf = (spec: object): string[] => [...JSON.stringify(spec).matchAll(/"type":"(bar|line)"/g)].map(([, type]) => type!);
 
 /** Quorums 1 and 2 lose all their writes in `after`. */
 function losing({ quorum, conditions }: Row): Partial<Row> {
@@ -173,13 +173,15 @@ test('each part of a split table has the columns that tell its rows apart', () =
 
 test('the latency of several lines has a percentile only if the list names it', () => {
   const story = { sweeps: [sweep({ name: 'a' }), sweep({ name: 'b', delay: '200' })] };
-  const linesWith = (metrics: string[]): number => marksOf(chartNamed(reportOf(metrics, story), 'latency-vs-quorum').spec).length;
+  const linesWith = (metrics: string[]): number =>
+    new Set(dataOf(chartNamed(reportOf(metrics, story), 'latency-vs-quorum')).map(({ name }) => name)).size;
   expect([linesWith(['mean']), linesWith(['mean', 'p(95)'])]).toEqual([2, 4]);
 });
 
 test('stores get bars, and no line', () => {
   const stores = sweep({ parameter: 'store', values: ['sqlite', 'memory'], each: () => ({ ...SMALL, quorums: [1] }) });
-  expect(new Set(marksOf(chartNamed(reportOf(undefined, { sweeps: [stores] }), 'changes-by-store').spec))).toEqual(new Set(['bar']));
+  const types = layersOf(chartNamed(reportOf(undefined, { sweeps: [stores] }), 'changes-by-store').spec).map(({ type }) => type);
+  expect([types.includes('bar'), types.includes('line')]).toEqual([true, false]);
 });
 
 test('rows with actions have no increase, and an unreliable increase is not called noise', () => {
@@ -195,13 +197,13 @@ test('rows with actions have no increase, and an unreliable increase is not call
   expect(increasesWith(({ quorum }) => (quorum === 3 ? reliabilityOf([{ code: 'machine_busy' }]) : {}))).toEqual(['', '#~', '#?']);
 });
 
-test('a timeline has a ring for each lost write', () => {
+test('a timeline has a diamond for each lost write', () => {
   const { input } = makeRun({ sweeps: [singleLoad('load', SMALL)] });
   const document = reportOf(undefined, { sweeps: [singleLoad('load', SMALL)] }, () => ({ lost_versions: [[1, 18, 19]] }));
-  const views = chartNamed(document, 'timeline').spec['vconcat'] as { layer: { data: { values: { ms: number }[] } }[] }[];
+  const drawn = valuesOf(stripsOf(chartNamed(document, 'timeline'))[0]!, 'point').filter(({ outcome }) => outcome === 'lost');
   const lost = input.requests.filter(({ version }) => version === '1.18' || version === '1.19');
   expect(lost).toHaveLength(2);
-  expect(views[1]!.layer.at(-1)!.data.values.map(({ ms }) => ms)).toEqual(lost.map(({ latency_ms: ms }) => ms));
+  expect(drawn.map(({ ms }) => ms)).toEqual(lost.map(({ latency_ms: ms }) => ms));
 });
 
 test.each([

@@ -1,13 +1,11 @@
-/** Whole reports, one for each kind of run, and a chart of each kind. golden/reports has them as a user gets them. */
+/** Whole reports, one for each kind of run, and a chart of each form. golden/reports has them as a user gets them. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { packageRoot } from '#entry';
-import { withLoads } from '../../../src/bench/analysis/loads.ts';
-import { type Chart, UPRIGHT_TITLE } from '../../../src/bench/report/charts/chart.ts';
-import { timeChart } from '../../../src/bench/report/charts/time.ts';
+import type { Chart } from '../../../src/bench/report/charts/chart.ts';
 import { chartsOf } from '../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
 import { judgementDetails } from '../../../src/bench/report/history/html.ts';
@@ -18,7 +16,7 @@ import { rawInput } from '../../../src/bench/run-folder/write-report.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
 import { expectReport, goldenOf } from './expect-report.ts';
-import { makeDurabilityDocument, makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad, stepOf } from './run-fixture.ts';
+import { makeRun, makeStale, markOf, quorumSweep, RUNS, singleLoad } from './run-fixture.ts';
 
 const COMMANDS: Readonly<Record<string, string>> = {
   bench: 'kvctl bench --seed 1',
@@ -73,39 +71,12 @@ test('the page of a history with a violation, and of one without', async () => {
   await expect(`${pages.join('\n\n')}\n`).toMatchFileSnapshot(goldenOf('histories.html'));
 });
 
-test('a chart of each kind', async () => {
-  const values = ['1', '3'];
-  const lab = { values, delay: '0-400', writes: 40 };
-  const gap = quorumSweep({
-    ...lab,
-    name: 'crash',
-    override: ({ quorum, began_ms: at_ms }) => ({ leaders: ['n1', 'n4'], gap: { ms: 900 * quorum, at_ms, is_over: quorum < 3 } }),
-  });
-  const marks = [markOf('kill', 'kill n6', 2_000, 9_000), markOf('quorum', 'quorum 3 → 5', 4_000)];
-  const inputs = [
-    makeRun({ sweeps: [quorumSweep({ ...lab, name: 'a' })], marks, staleReads: [makeStale({ afterMs: [0, 200] }).stale] }).input,
-    makeRun({ sweeps: [quorumSweep({ ...lab, name: 'calm' }), gap] }).input,
-    makeRun({ sweeps: [], staleReads: [1, 3].map((quorum) => makeStale({ name: `at-${quorum}`, quorum, afterMs: [0] }).stale) }).input,
-    makeRun({ sweeps: [quorumSweep({ ...lab, name: 'kvctl' }), quorumSweep({ ...lab, name: 'Redis', store: 'redis' })] }).input,
-    makeDurabilityDocument({ quorums: [0, 1, 5] }).input,
-  ];
-  // Of several charts of one kind the first is kept.
-  const charts = new Map(
-    inputs
-      .toReversed()
-      .flatMap((input) => chartsOf(documentOf(input)))
-      // The panels of an overview are drawn as in the overview, and all fractions and durations alike.
-      .filter(({ name }) => !/(?:throughput|parity|latency-distribution|-model|gap-vs-quorum)$/.test(name))
-      .map((chart) => [chart.name.replace(/^(?:calm|kvctl|redis)-/, ''), chart]),
-  );
-  const mixed = singleLoad('mixed', { delay: '0-400', writes: 60, readShare: 0.4, failShare: () => 0.2 });
-  const { result, input } = makeRun({
-    sweeps: [mixed],
-    marks: Array.from({ length: 9 }, (_, i) => markOf('pause', `pause n${i}`, i * 300, 5_000)),
-    steps: [stepOf('wait', 'wait', 0, 250), stepOf('get', 'get', null, null)],
-  });
-  charts.set('time with reads, failures and many marks', timeChart(withLoads(result), input.requests)!);
-  for (const [name, chart] of charts) await expect(drawing(chart)).toMatchFileSnapshot(goldenOf(`charts/${name}.yaml`));
+test('a chart of each form: lines, bars and a timeline', async () => {
+  const sweeps = [quorumSweep({ values: ['1', '3'], delay: '0-400', writes: 40 })];
+  const marks = [markOf('kill', 'kill n6', 400, 900)];
+  const charts = chartsOf(documentOf(makeRun({ sweeps, marks }).input));
+  for (const name of ['latency-vs-quorum', 'throughput', 'time'])
+    await expect(drawing(charts.find((chart) => chart.name === name)!)).toMatchFileSnapshot(goldenOf(`charts/${name}.yaml`));
 });
 
 /** Returns what a chart draws. Of long lists of data it has the beginning and the end. */
@@ -115,7 +86,6 @@ function drawing({ alt, spec }: Chart): string {
 }
 
 function shortened(name: string, value: unknown): unknown {
-  if (name in UPRIGHT_TITLE) return undefined;
   if (name === 'values' && Array.isArray(value) && value.length > 8)
     return [...value.slice(0, 2), `… ${value.length - 4} more`, ...value.slice(-2)];
   return typeof value === 'number' ? Number(value.toPrecision(6)) : value;

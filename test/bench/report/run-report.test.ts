@@ -172,14 +172,14 @@ test('a sweep with actions has its chart and its timelines, and a title that hol
   );
 });
 
-test('the main plot has one line of subtitle, and the same digits as the table and the headline', () => {
+test('the main plot has one line of conditions, and the same digits as the table and the headline', () => {
   const { input } = makeBenchRun({ quorums: [1, 5], override: ({ quorum }) => ({ avg_latency_ms: quorum === 1 ? 91.46 : 1318.2 }) });
   const document = documentOf(input);
   const { spec } = chartsOf(document)[0]!;
   const text = 'The mean latency rises from 91.5 ms at quorum 1 to 1318 ms at quorum 5';
   expect(document.headline.text).toBe(`${text}.`);
-  expect(spec['title']).toEqual({ text, subtitle: [expect.any(String)] });
-  expect(JSON.stringify(spec['layer'])).toMatch(/"91\.5".*"mean 1318"/);
+  expect(spec['title']).toEqual({ text: [text], subtitle: [expect.any(String), 'error bars: 95 % interval of the mean'] });
+  expect(JSON.stringify(spec['layer'])).toMatch(/"mean 1318".*"91\.5"/);
   expect(markdownOf(input)).toMatch(/\| 1 \| 91\.5 \|.*\n\| 5 \| 1318 \|/);
 });
 
@@ -224,8 +224,7 @@ test('a timeline draws at most ten loads, and says so', () => {
   const sweeps = [quorumSweep({ parameter: 'keys', values, each: (keys) => ({ keys: Number(keys), writes: 10 }) })];
   const { input } = makeRun({ sweeps, marks: [{ kind: 'kill', text: 'kill n6', nodes: ['n6'], at_ms: 400, until_ms: 500 }] });
   const timeline = chartsOf(documentOf(input)).find(({ name }) => name === 'timeline');
-  // Each strip has a second view for its heading.
-  expect(timeline?.spec['vconcat']).toHaveLength(20);
+  expect(timeline?.spec['vconcat']).toHaveLength(10);
   expect(JSON.stringify(timeline?.spec['title'])).toContain('Only 10 of 12 loads are drawn.');
 });
 

@@ -7,6 +7,7 @@ import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/format
 import { seriesDocument } from '../../../src/bench/report/kinds/series.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
 import type { Lab } from './bench-fixture.ts';
+import { dataOf } from './chart-checks.ts';
 import { makeBenchRun, makeRun } from './run-fixture.ts';
 
 /** Each run has these means at quorums 1 and 5. */
@@ -46,10 +47,9 @@ test('a series has the mean of its runs with the interval of Student’s t, in i
   expect(document.headline.text).toBe('The mean latency rises from 200 ms at quorum 1 to 810 ms at quorum 5.');
   const [plot, ...others] = chartsOf(document);
   expect(others).toEqual([]);
-  const layers = plot?.spec['layer'] as { mark?: { type: string }; data: { values: { y: number; high?: number }[] } }[];
-  const firstValuesOf = (type: string) => layers.filter(({ mark }) => mark?.type === type).map(({ data }) => data.values[0]!);
-  expect(firstValuesOf('line').map(({ y }) => Math.round(y))).toEqual([100, 200, 300, 167, 200]);
-  expect(firstValuesOf('rule')[0]?.high).toBeCloseTo(448.4, 0);
+  const first = dataOf(plot!).filter(({ x }) => x === 1);
+  expect(first.map(({ role, y }) => `${role} ${Math.round(y!)}`)).toEqual(['main 200', 'model 167', 'run 100', 'run 200', 'run 300']);
+  expect(first[0]?.high).toBeCloseTo(448.4, 0);
 });
 
 test('a rise that each of two runs shows is the headline, although their interval is wide', () => {

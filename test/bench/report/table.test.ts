@@ -48,8 +48,8 @@ describe('a sweep of delays that are numbers', () => {
 
   test('is drawn on an axis of ratios, in the order of the numbers', () => {
     const spec = sweepCharts(made.result, made.distributions).find(({ name }) => name === 'changes-by-delay')!.spec;
-    const { x } = spec['encoding'] as { x: { scale: { type: string; domain: number[] }; axis: { values: number[] } } };
-    expect(x.scale.type).toBe('log');
+    const { x } = (spec['layer'] as { encoding: { x: { scale: { type: string }; axis: { values: number[] } } } }[])[0]!.encoding;
+    expect(x.scale.type).toBe('symlog');
     expect(x.axis.values).toEqual([1, 10, 100, 1000]);
   });
 

@@ -1,8 +1,7 @@
-/** A sweep of two parameters is a matrix, and its charts can go on a slide. */
+/** A sweep of two parameters is a matrix. */
 import { expect, test } from 'vitest';
 import { reliabilityOf } from '../../../src/bench/analysis/rows/caveats.ts';
 import type { Row, RunResult } from '../../../src/bench/analysis/schemas/result-schema.ts';
-import { chartsOf } from '../../../src/bench/report/document.ts';
 import { reportMarkdown, screenMarkdown } from '../../../src/bench/report/formats/markdown.ts';
 import { reportPage } from '../../../src/bench/report/formats/page.ts';
 import { documentOf } from '../../../src/bench/report/report.ts';
@@ -132,38 +131,4 @@ test.each([
   const { result } = grid({}, { override: () => ({ cut_off: cutOff }) });
   const parity = result.parity.map((each) => ({ ...each, rows: each.rows.with(0, { ...each.rows[0]!, status: 'lag', missing: 1 }) }));
   expect(printed({ ...result, parity }, 'table', 200)).toContain(words);
-});
-
-interface Layer {
-  readonly data?: { readonly values: readonly { readonly color?: string }[] };
-  readonly mark?: { readonly type: string; readonly color?: string; readonly filled?: boolean };
-}
-
-function contrastOf(color: string): number {
-  const linear = color.match(/\w\w/g)!.map((hex) => ((Number.parseInt(hex, 16) / 255 + 0.055) / 1.055) ** 2.4);
-  return 1.05 / ([0.2126, 0.7152, 0.0722].reduce((sum, weight, i) => sum + weight * linear[i]!, 0) + 0.05);
-}
-
-test.each(['mean', 'failed', 'failed_share'])('the text in a chart of %s has a contrast of 4.5 to 1', (name) => {
-  const layers = chartsOf(documentOf(grid({ metrics: [name] })))[0]!.spec['layer'] as Layer[];
-  const texts = layers.filter(({ mark }) => mark?.type === 'text');
-  const colors = new Set(
-    texts.flatMap(({ mark, data }) => [mark!.color, ...data!.values.map(({ color }) => color)].flatMap((each) => each ?? [])),
-  );
-  expect(colors.size).toBeGreaterThan(1);
-  expect([...colors].filter((color) => contrastOf(color) < 4.5)).toEqual([]);
-});
-
-test('the axis of a fraction ends at 100 %, also below a bar of that height', () => {
-  const sweeps = [singleLoad('a', SMALL), singleLoad('b', { ...SMALL, failShare: () => 1 })];
-  const { input, result } = makeRun({ sweeps });
-  const [chart] = chartsOf(documentOf({ ...input, result: { ...result, metrics: ['failed_share'] } }));
-  expect(chart!.spec).toMatchObject({ encoding: { y: { scale: { domain: [0, 100] } } } });
-});
-
-test('several lines of stale reads have a legend, and their models in their colours', () => {
-  const layers = chartsOf(documentOf(staleGrid()))[0]!.spec['layer'] as Layer[];
-  const colorsOf = (type: string) => layers.flatMap(({ mark }) => (mark?.type === type && !mark.filled ? mark.color : []));
-  expect([colorsOf('line'), colorsOf('point'), colorsOf('text')]).toEqual([['#0072B2', '#E69F00'], ['#0072B2', '#E69F00'], []]);
-  expect(JSON.stringify(layers)).toContain('"legend":{');
 });

@@ -16,7 +16,7 @@ import { homeOfTest } from '../home-per-test.ts';
 const PROJECT = `kvctl-lab-${process.pid}`;
 
 interface Chart {
-  readonly layer: readonly { readonly mark: { readonly type: string }; readonly data: { readonly values: { x: number; y: number }[] } }[];
+  readonly data: { readonly values: readonly { role: string; x: number; y: number }[] };
 }
 
 function commandsOfTable(): string[] {
@@ -58,8 +58,8 @@ test('each task of the lab checks what it claims', { timeout: 1_200_000 }, async
   expect(afterKill).toMatchObject(afterKill.map(() => ({ op: 'put', ok: true, acks: 2 })));
 
   await type(plot, MEASURED);
-  const { layer: layers }: Chart = JSON.parse(ofLastRun(join('charts', 'latency-vs-quorum.vl.json')));
-  const points = layers.find(({ mark }) => mark.type === 'point')?.data.values ?? [];
+  const { data }: Chart = JSON.parse(ofLastRun(join('charts', 'latency-vs-quorum.vl.json')));
+  const points = data.values.filter(({ role }) => role === 'main');
   expect(points.map(({ x }) => x)).toEqual([1, 2, 3, 4, 5]);
   // At 0-500 ms, a write at quorum k waits k × 83 ms on average, and the delays of the default seed are close to that.
   for (const { x, y } of points) expect(y).toBeGreaterThan(70 * x);

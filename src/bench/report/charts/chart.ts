@@ -1,13 +1,14 @@
 /**
- * What a chart is, and how all charts look.
+ * What a chart is, and the frame that all charts share: the title, the small print and the style of the axes. plot.ts and timeline.ts
+ * draw what is inside the frame.
  *
- * The colours are those of M. Okabe and K. Ito (Color Universal Design, 2008), which can be told apart with all common forms of colour
- * blindness. No information is given by colour alone.
- *
- * A `Panel` is a plot that has no size yet. A `Chart` is one or several panels as an image file. A `Picture` is a variant of a panel for
+ * A `Panel` is a drawing that has no size yet. A `Chart` is one or several panels as an image file. A `Picture` is a variant of a panel for
  * the web page of the report.
  */
-/** A vega-lite 6 specification as plain JSON, which includes its data. */
+import { COLORS } from './colors.ts';
+import type { Point } from './point.ts';
+
+/** A Vega-Lite 6 specification as plain JSON, which includes its data. */
 export type ChartSpec = Readonly<Record<string, unknown>>;
 
 const SCHEMA = 'https://vega.github.io/schema/vega-lite/v6.json';
@@ -15,84 +16,50 @@ const SCHEMA = 'https://vega.github.io/schema/vega-lite/v6.json';
 export interface Chart {
   /** Name of the file, without its extension. */
   readonly name: string;
-  /** Describes the chart with its most important values, in one or two sentences, for readers who cannot see it. */
   readonly alt: string;
   readonly spec: ChartSpec;
+  /** What a single plot shows; absent for a timeline and an overview. */
+  readonly points?: readonly Point[];
   /** The variant that a web page shows in place of `spec`. */
   readonly onPage?: Picture;
   /** The charts that a web page shows in place of an overview. Each has files of its own. */
   readonly panels?: readonly Chart[];
-  /** For wide screens, if the chart is the main one of its page. */
+  /** For wide screens, if the chart is not in a folded section. */
   readonly large?: Picture;
 }
 
-/** A plot whose title is not part of the image. The page shows the title as text, so that it wraps and has the size of other text. */
-export interface Picture extends Pick<Panel, 'title' | 'subtitle' | 'alt'> {
+export interface Caption {
+  readonly title: string;
+  /** Lines of small print: the conditions, and then the faults. */
+  readonly subtitle: readonly string[];
+  /** Explains each mark and each kind of line that is drawn. Every output shows it beside the chart. */
+  readonly legend: readonly string[];
+  /** Describes the chart with its most important values, for readers who cannot see it. */
+  readonly alt: string;
+}
+
+/** A drawing whose caption is not part of the image. The page shows the caption as text, so that it wraps and has the size of other text. */
+export interface Picture extends Caption {
   readonly name: string;
   readonly spec: ChartSpec;
   /** True if it is wider than a phone, so that it has to be scrolled. */
   readonly isWide?: true;
 }
 
-/** One plot with its titles. Its size is chosen when it is drawn. */
-export interface Panel {
-  readonly title: string;
-  /** Lines of small print below the title. */
-  readonly subtitle: readonly string[];
-  readonly alt: string;
-  /** Returns the layers of a plot of this size in px, without the title. */
-  readonly draw: (width: number, height: number) => ChartSpec;
+/** In px, without the axes and the labels around the drawing. */
+export interface Size {
+  readonly width: number;
+  readonly height: number;
 }
 
-export const COLORS = {
-  measured: '#0072B2',
-  /** The slowest requests. */
-  tail: '#B0578A',
-  /** What the delays alone predict. */
-  model: '#D55E00',
-  /** The median, and promotions after which no write should be lost. */
-  kept: '#009E73',
-  bad: '#CC3311',
-  lag: '#F5CF86',
-  text: '#222222',
-  quiet: '#666666',
-  grid: '#E6E6E6',
-} as const;
-
-const LINE_COLORS = [COLORS.measured, '#E69F00', COLORS.kept, '#CC79A7', '#56B4E9', COLORS.text, '#8A6D00'] as const;
-
-/** Returns the colour of one of the lines that are compared. The colours repeat, because each line also has its name. */
-export function lineColor(index: number): string {
-  return LINE_COLORS[index % LINE_COLORS.length] as string;
+export interface Panel extends Caption {
+  readonly points: readonly Point[];
+  readonly draw: (size: Size) => ChartSpec;
 }
 
-/** The least contrast of text that WCAG 2 allows. */
-const MIN_CONTRAST = 4.5;
-
-/** Returns the colour for text that belongs to a line: that of the line, darkened until it can be read on white. */
-export function textColor(color: string): string {
-  let channels = [1, 3, 5].map((start) => Number.parseInt(color.slice(start, start + 2), 16));
-  while (contrastOnWhite(channels) < MIN_CONTRAST) channels = channels.map((channel) => Math.floor(0.97 * channel));
-  return `#${channels.map((channel) => channel.toString(16).padStart(2, '0')).join('')}`.toUpperCase();
-}
-
-/** Takes red, green and blue from 0 to 255. Source: https://www.w3.org/TR/WCAG22/#dfn-contrast-ratio */
-function contrastOnWhite(channels: readonly number[]): number {
-  const [red = 0, green = 0, blue = 0] = channels.map((channel) => {
-    const fraction = channel / 255;
-    return fraction <= 0.04045 ? fraction / 12.92 : ((fraction + 0.055) / 1.055) ** 2.4;
-  });
-  return 1.05 / (0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05);
-}
-
-export const SIZE = { width: 600, height: 320 } as const;
-
-/** Returns a shade of blue for one of `count` quorums. It is darker for higher ones. */
-export function quorumShade(index: number, count: number): string {
-  const shades = ['#9ECAE1', '#6BAED6', '#4292C6', '#2171B5', '#084594'];
-  const position = count < 2 ? 3 : Math.round((index / (count - 1)) * (shades.length - 1));
-  return shades[position] as string;
-}
+export const FONT_SIZE = 11.5;
+/** Distance between the baselines of two labels, in px. */
+export const LINE_HEIGHT = 15;
 
 const CONFIG = {
   background: 'white',
@@ -106,10 +73,10 @@ const CONFIG = {
     fontSize: 15,
     fontWeight: 'bold',
     color: COLORS.text,
-    subtitleFontSize: 11.5,
+    subtitleFontSize: FONT_SIZE,
     subtitleColor: COLORS.quiet,
     subtitlePadding: 6,
-    subtitleLineHeight: 15,
+    subtitleLineHeight: LINE_HEIGHT,
     offset: 14,
   },
   axis: {
@@ -117,76 +84,87 @@ const CONFIG = {
     ticks: false,
     gridColor: COLORS.grid,
     labelColor: COLORS.quiet,
-    labelFontSize: 11.5,
+    labelFontSize: FONT_SIZE,
     labelPadding: 6,
+    labelLimit: 0,
     titleColor: COLORS.quiet,
-    titleFontSize: 11.5,
+    titleFontSize: FONT_SIZE,
     titleFontWeight: 'normal',
     titlePadding: 10,
   },
-  axisX: { grid: false },
-  text: { fontSize: 11.5, color: COLORS.text },
+  axisX: { grid: false, labelOverlap: 'greedy', labelSeparation: 4, labelFlush: false },
+  // The title of a vertical axis stands above it, so that it is read from left to right.
+  axisY: { titleAngle: 0, titleAlign: 'left', titleAnchor: 'start', titleBaseline: 'bottom', titleX: 0, titleY: -10 },
+  legend: { title: null, labelFontSize: FONT_SIZE, labelColor: COLORS.text, labelLimit: 0, symbolOpacity: 1, rowPadding: 2, offset: 10 },
+  text: { fontSize: FONT_SIZE, color: COLORS.text },
 };
 
-/** Puts the title of a vertical axis above it, so that it is read from left to right. */
-export const UPRIGHT_TITLE = {
-  titleAngle: 0,
-  titleAlign: 'left',
-  titleAnchor: 'start',
-  titleBaseline: 'bottom',
-  titleX: 0,
-  titleY: -8,
-} as const;
-
 /** Encodings for data with the field `text`, or with the field `color`, whose value is a colour such as `#0072B2`. */
-export const TEXT = { text: { field: 'text', type: 'nominal' } } as const;
+export const TEXT = { field: 'text', type: 'nominal' } as const;
 export const COLOR = { field: 'color', type: 'nominal', scale: null } as const;
 
-/** Returns the encoding of numbers as positions on an axis that has exactly these ends. */
-export function onAxis(field: string, domain: readonly [from: number, to: number], axis: ChartSpec | null): ChartSpec {
-  return { field, type: 'quantitative', scale: { domain, nice: false }, axis };
-}
-
-/** Width of the labels to the right of the plot, in px. A subtitle may extend over them. */
-const LABEL_MARGIN_PX = 90;
-/** A title may be wider, because few letters are as wide as the widest. */
-const TITLE_MARGIN_PX = 150;
-/** The lines of a caption that fit a chart of the usual width, and the px that each further line adds to that width. */
-const CAPTION = { lines: 4, widthPerLine: 20 } as const;
-/** Width of a picture's plot, in px. With its labels it is little wider than a phone. */
-const PICTURE_WIDTH = 290;
-/** The main chart of a page takes half of a wide screen. A page scales all charts alike, so that their type has one size. */
-const LARGE = { width: 490, height: 320 } as const;
+/** A page scales all charts alike, so that their type has one size. `large` takes half of a wide screen, and `small` fits a phone. */
+export const SIZES = {
+  file: { width: 600, height: 320 },
+  large: { width: 490, height: 300 },
+  small: { width: 290, height: 213 },
+  inOverview: { width: 400, height: 240 },
+} as const;
+/** How much wider than the drawing the small print and the title may be, by the generous estimate of `widthOf`. */
+const OVERHANG = { subtitle: 200, title: 150 } as const;
+/** The lines of small print that fit a chart of the usual width, and the px that each further line adds to that width. */
+const SMALL_PRINT = { lines: 4, widthPerLine: 20 } as const;
 
 /** Returns a chart of one panel in three sizes: for its file, for a phone and for a wide screen. */
-export function chart(name: string, panel: Panel, height: number = SIZE.height): Chart {
-  const { title, subtitle, alt, draw } = panel;
-  const lines = subtitle.flatMap((line) => wrapToWidth(line, SIZE.width + LABEL_MARGIN_PX, 11.5));
-  // A long caption widens the plot, so that the chart keeps the shape of a slide.
-  const width = SIZE.width + Math.max(0, lines.length - CAPTION.lines) * CAPTION.widthPerLine;
-  const spec = {
-    $schema: SCHEMA,
-    description: alt,
-    title: { text: wrapToWidth(title, SIZE.width + TITLE_MARGIN_PX, 15), subtitle: lines },
-    width,
-    height,
-    ...draw(width, height),
-    config: CONFIG,
+export function chart(name: string, { draw, points, ...caption }: Panel): Chart {
+  const title = titleOf(caption, SIZES.file.width);
+  // Much small print widens the drawing, so that the chart keeps the shape of a slide.
+  const width = SIZES.file.width + Math.max(0, title.subtitle.length - SMALL_PRINT.lines) * SMALL_PRINT.widthPerLine;
+  const picture = (size: 'small' | 'large'): Picture => {
+    return { name: `${name}-${size}`, ...caption, spec: framed(caption, draw(SIZES[size]), { ...CONFIG, padding: 4 }) };
   };
-  const small = pagePicture(`${name}-small`, panel, { width: PICTURE_WIDTH, height: Math.round((height * 2) / 3) });
-  return { name, alt, spec, onPage: small, large: pagePicture(`${name}-large`, panel, LARGE) };
+  const spec = framed(caption, { title, ...draw({ ...SIZES.file, width }) });
+  return { name, alt: caption.alt, points, spec, onPage: picture('small'), large: picture('large') };
 }
 
-function pagePicture(name: string, { title, subtitle, alt, draw }: Panel, size: { width: number; height: number }): Picture {
-  const spec = { $schema: SCHEMA, description: alt, ...size, ...draw(size.width, size.height), config: { ...CONFIG, padding: 4 } };
-  return { name, title, subtitle, alt, spec };
+/** Returns one chart that has the panels in two columns, and the legends of all of them. */
+export function overviewChart(name: string, { title, subtitle }: Pick<Caption, 'title' | 'subtitle'>, panels: readonly Panel[]): Chart {
+  const alt = `${title}: ${panels.map((panel) => panel.title).join('; ')}.`;
+  const caption = { title, subtitle, alt, legend: [...new Set(panels.flatMap(({ legend }) => legend))] };
+  const { width } = SIZES.inOverview;
+  const concat = panels.map((panel) => ({
+    title: { text: wrapToWidth(panel.title, width + OVERHANG.title, 13), fontSize: 13 },
+    ...panel.draw(SIZES.inOverview),
+  }));
+  const heading = { ...titleOf(caption, 2 * width), fontSize: 18, offset: 22 };
+  return { name, alt, spec: framed(caption, { title: heading, columns: 2, spacing: 36, concat, resolve: SEPARATE }) };
 }
 
-/**
- * Returns a text that is wider than `width` px as several lines, and any other text as it is. A line ends after a space, a comma or a
- * semicolon.
- */
-export function wrapToWidth(text: string, width: number, fontSize: number): string | string[] {
+const SEPARATE = {
+  scale: { x: 'independent', y: 'independent', color: 'independent', fill: 'independent', stroke: 'independent', shape: 'independent' },
+};
+
+/** Returns a chart whose views stand below each other. It has one size, in which a phone scrolls it. */
+export function stackedChart(name: string, caption: Caption, width: number, views: readonly ChartSpec[]): Chart {
+  const drawing = { spacing: 12, vconcat: views.map((view) => ({ width, ...view })), resolve: SEPARATE };
+  const onPage = { name: `${name}-wide`, ...caption, spec: framed(caption, drawing), isWide: true } as const;
+  return { name, alt: caption.alt, spec: framed(caption, { title: titleOf(caption, width), ...drawing }), onPage };
+}
+
+function framed({ alt }: Caption, drawing: ChartSpec, config: object = CONFIG): ChartSpec {
+  return { $schema: SCHEMA, description: alt, ...drawing, config };
+}
+
+function titleOf({ title, subtitle, legend }: Caption, width: number): { text: string[]; subtitle: string[] } {
+  const smallPrint = [...subtitle, legend.join(' · ')].filter((line) => line !== '');
+  return {
+    text: wrapToWidth(title, width + OVERHANG.title, 15),
+    subtitle: smallPrint.flatMap((line) => wrapToWidth(line, width + OVERHANG.subtitle)),
+  };
+}
+
+/** Breaks a text into lines of at most `width` px. A line ends after a space, a comma or a semicolon. */
+export function wrapToWidth(text: string, width: number, fontSize = FONT_SIZE): string[] {
   const lines: string[] = [];
   // The phrases of a caption are separated by ` · `. A phrase stays together if it fits a line, and is split into words otherwise.
   const phrases = text.split(/(?<= · )/);
@@ -197,62 +175,10 @@ export function wrapToWidth(text: string, width: number, fontSize: number): stri
     if (fitsLastLine) lines[lines.length - 1] = extendedLine;
     else lines.push(piece);
   }
-  return lines.length < 2 ? text : lines.map((line) => line.trimEnd());
-}
-
-/** Size of each panel of the overview, in px. */
-const PANEL = { width: 400, height: 240 } as const;
-const SPACING = { row: 44, column: 52 } as const;
-
-/** Returns one chart that has the panels in two columns. */
-export function overviewChart(
-  name: string,
-  { title, subtitle }: { readonly title: string; readonly subtitle: string },
-  panels: readonly Panel[],
-): Chart {
-  const subtitleWidth = 2 * PANEL.width + SPACING.column + LABEL_MARGIN_PX;
-  const alt = `${title}: ${panels.map((panel) => panel.title).join('; ')}.`;
-  const spec = {
-    $schema: SCHEMA,
-    description: alt,
-    title: { text: title, subtitle: wrapToWidth(subtitle, subtitleWidth, 12), fontSize: 18, subtitleFontSize: 12, offset: 22 },
-    columns: 2,
-    spacing: SPACING,
-    concat: panels.map(
-      (panel): ChartSpec => ({
-        title: { text: wrapToWidth(panel.title, PANEL.width + SPACING.column + LABEL_MARGIN_PX / 2, 13), fontSize: 13, offset: 22 },
-        width: PANEL.width,
-        height: PANEL.height,
-        ...panel.draw(PANEL.width, PANEL.height),
-      }),
-    ),
-    resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },
-    config: CONFIG,
-  };
-  return { name, alt, spec };
-}
-
-/** Puts views below each other, with the left and right ends of their plots aligned. */
-export function stackedChart(
-  { name, title, subtitle, alt }: Omit<Picture, 'spec'>,
-  width: number,
-  views: readonly { readonly height: number; readonly spec: ChartSpec }[],
-  spacing = 30,
-): Chart {
-  const spec = {
-    $schema: SCHEMA,
-    description: alt,
-    spacing,
-    bounds: 'flush',
-    vconcat: views.map((view): ChartSpec => ({ width, height: view.height, ...view.spec })),
-    resolve: { scale: { x: 'independent', y: 'independent', color: 'independent' } },
-    config: CONFIG,
-  };
-  const titled = { ...spec, title: { text: title, subtitle: subtitle.flatMap((line) => wrapToWidth(line, width, 11.5)) } };
-  return { name, alt, spec: titled, onPage: { name: `${name}-wide`, title, subtitle, alt, spec, isWide: true } };
+  return lines.map((line) => line.trimEnd().replace(/ ·$/, ''));
 }
 
 /** Returns the largest width of a text in px. The widest common letters of the charts' typeface take 0.62 of the font size. */
-export function widthOf(text: string, fontSize: number): number {
+export function widthOf(text: string, fontSize = FONT_SIZE): number {
   return text.length * fontSize * 0.62;
 }

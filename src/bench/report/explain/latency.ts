@@ -24,13 +24,13 @@ export function explainConclusion(facts: SweepFacts, sampleOption = '--writes', 
   const { rows, trend } = facts;
   // An unreliable row has its own advice.
   const advice = trend === 'undecided' && rows.every(({ caveats }) => caveats.length === 0) ? `: increase ${sampleOption}` : '';
-  const statement = conclusion(facts, ` (${CAVEAT_MARK})`);
+  const statement = conclusion(facts);
   return [capitalised(`${place === '' ? '' : `${place}, `}${statement}${advice}.`), ...exceptionText(facts)];
 }
 
-/** Returns the conclusion as the title of a plot, whose points have the marks of unreliable means. */
+/** Returns the conclusion as the title of a plot. */
 export function describeTrend(facts: SweepFacts): string {
-  return capitalised(conclusion(facts, ''));
+  return capitalised(conclusion(facts));
 }
 
 /** Returns a sentence about the rows that contradict what the first and the last row show; nothing if all rows agree. */
@@ -41,14 +41,11 @@ function exceptionText({ exception, name }: SweepFacts): string[] {
   return [`However, at ${name([to])} a write takes ${ms(Math.abs(changeMs))} ${changeMs > 0 ? 'more' : 'less'} than at ${name([from])}.`];
 }
 
-/**
- * Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one.
- * @param mark follows an unreliable mean
- */
-function conclusion(facts: SweepFacts, mark: string): string {
+/** Returns the conclusion, which begins with a small letter. It names no cause, because a mean does not show one. */
+function conclusion(facts: SweepFacts): string {
   const { ends, compared, trend, noiseMs, name } = facts;
   const [only] = compared;
-  const meanText = (row: MeasuredRow): string => latencyText(row.avg_latency_ms) + (row.verdict === 'ok' ? '' : mark);
+  const meanText = (row: MeasuredRow): string => latencyText(row.avg_latency_ms) + (row.verdict === 'ok' ? '' : ` (${CAVEAT_MARK})`);
   const meanAt = (row: MeasuredRow): string => `${meanText(row)} at ${name([row])}`;
   if (facts.rows.length > 0 && facts.rows.every(({ requests }) => requests === 0)) return 'no write was made';
   if (only === undefined) return 'no write succeeded at any quorum';

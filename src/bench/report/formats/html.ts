@@ -55,8 +55,10 @@ export function figureElement(svg: string, name: string, alt: string): string {
 }
 
 /** Returns a picture below its title, which is text of the page. */
-export function titledFigure(svg: string, { name, title, subtitle, alt, isWide }: Picture): string {
-  const small = subtitle.map((line) => `<span>${escapeHtml(line)}</span>`).join('');
+export function titledFigure(svg: string, { name, title, subtitle, legend, alt, isWide }: Picture): string {
+  const small = [...subtitle, ...(legend.length === 0 ? [] : [legend.join(' · ')])]
+    .map((line) => `<span>${escapeHtml(line)}</span>`)
+    .join('');
   const caption = `<figcaption>${escapeHtml(title)}${small}</figcaption>`;
   return `<figure id="figure-${name}">${caption}<div role="img"${isWide ? ' tabindex="0"' : ''} aria-label="${escapeHtml(alt)}">${inline(svg, name)}</div></figure>`;
 }

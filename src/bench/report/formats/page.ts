@@ -136,14 +136,15 @@ function summaryChart(block: ChartBlock, pictures: Pictures, isBelowHeading: boo
 
     const svg = pictures.get(picture.name);
     if (svg === undefined) return null;
-    return isBelowHeading ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [] });
+    return isBelowHeading ? figureElement(svg, picture.name, picture.alt) : titledFigure(svg, { ...picture, subtitle: [], legend: [] });
   };
 
   const wide = figureHtml(large);
   const narrow = figureHtml(mainChart.onPage);
   if (!wide || !narrow) return sectionChart(block, pictures);
   // The first line of a subtitle is the workload, which is text of the page already.
-  const legend = (large?.subtitle ?? []).slice(1).map((line) => paragraph(line, 'small legend'));
+  const lines = [...(large?.subtitle ?? []).slice(1), large?.legend.join(' · ') ?? ''].filter((line) => line !== '');
+  const legend = lines.map((line) => paragraph(line, 'small legend'));
   return `<div class="large">${wide}</div><div class="figures phone">${narrow}</div>${legend.join('')}`;
 }
 

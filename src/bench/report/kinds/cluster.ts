@@ -13,7 +13,6 @@ import { findRowMetric, rowMetric } from '../../analysis/metrics/row-metrics.ts'
 import { hasOnlyReads } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { captionParts, sweepCaption, titleWithCluster } from '../captions.ts';
-import { timeChart } from '../charts/time.ts';
 import { isScenario } from '../classify.ts';
 import {
   type Block,
@@ -37,6 +36,7 @@ import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
 import { matrixSteps } from '../loads/matrix.ts';
 import { outageTable } from '../loads/outage-table.ts';
 import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
+import { timeChart } from '../loads/timelines.ts';
 import { scenarioVerdict } from '../loads/verdict.ts';
 import { clusterMethod, scenarioTerms } from '../method.ts';
 import { explainReordering, totalReordering } from '../race.ts';

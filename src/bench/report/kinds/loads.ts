@@ -4,14 +4,12 @@ import { hasCaughtUp } from '../../../cluster/model/replica-diff.ts';
 import type { Run } from '../../analysis/loads.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { type Chart, chart } from '../charts/chart.ts';
-import { latencyPanel } from '../charts/latency.ts';
-import { chartName } from '../charts/metric-panels.ts';
-import { chartPrefix, detailsChart } from '../charts/sweep.ts';
+import { chartName } from '../charts/metric-plot.ts';
+import { detailsChart, latencyPanel } from '../charts/sweep-charts.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, textBlocks, titledBlocks } from '../document.ts';
 import type { RunInput } from '../input.ts';
 import { explainReordering, explainWrongValues, reorderingTable, totalReordering } from '../race.ts';
 import { hasCurve } from '../sweep.ts';
-import { analyseSweep } from '../sweep-analysis.ts';
 import { detailsTable } from '../tables/details-table.ts';
 import { notComparedNotes, parityStepsTable, parityTable } from '../tables/parity-table.ts';
 import { readsTable } from '../tables/reads-table.ts';
@@ -21,13 +19,9 @@ export function measuredSweeps({ sweeps }: RunResult): readonly BenchResult[] {
   return sweeps.filter(({ results }) => results.length > 0);
 }
 
-function chartOfDetails({ result, distributions }: RunInput, sweep: BenchResult): Chart | null {
-  return detailsChart(sweep, distributions.get(sweep.name) ?? [], chartPrefix(result, sweep));
-}
-
 /** Returns the latency of a sweep on an existing database or a user's program; for a single load, its distribution. */
 export function mainChart(input: RunInput, sweep: BenchResult): Chart | null {
-  return hasCurve(sweep) ? chart(chartName(sweep.sweep.parameter), latencyPanel(analyseSweep(sweep))) : chartOfDetails(input, sweep);
+  return hasCurve(sweep) ? chart(chartName(sweep.sweep.parameter), latencyPanel(sweep)) : detailsChart(input, sweep);
 }
 
 export function readsBlocks(result: RunResult): Block[] {
@@ -78,7 +72,7 @@ interface SweepDetails {
 }
 
 export function sweepSection(input: RunInput, sweep: BenchResult, { title, sentences, shown }: SweepDetails): ReportSection {
-  const details = chartOfDetails(input, sweep);
+  const details = detailsChart(input, sweep);
   const table = tableBlock(detailsTable(sweep), `Details of ${sweep.name}, one row per load`);
   return {
     title,

@@ -11,7 +11,7 @@ import type { PooledRuns } from '../../analysis/pool-runs.ts';
 import { isUntimed } from '../../analysis/rows/row-values.ts';
 import type { BenchResult, RunResult } from '../../analysis/schemas/result-schema.ts';
 import { groupByDifferingConditions, sweepsCaptionParts, titleWithCluster } from '../captions.ts';
-import { seriesCharts } from '../charts/metric-panels.ts';
+import { seriesCharts } from '../charts/series-charts.ts';
 import { chartBlocks, type Headline, headlineFrom, type ReportDocument, type Terms, titledBlocks } from '../document.ts';
 import { explainConclusion } from '../explain/latency.ts';
 import { lostText } from '../format.ts';
@@ -40,11 +40,8 @@ const METHOD: Terms = {
 export function seriesDocument(input: SeriesInput): ReportDocument {
   const { pooled, verdict, reason } = input;
   const { results, sweeps } = pooled;
-  const sweepsOfRuns = results.flatMap(measuredSweeps);
   const findings = seriesHeadline(pooled);
   const caption = seriesCaption(input);
-  const staleIntervals = new Map(pooled.rows.map(({ name, staleInterval }) => [name, staleInterval]));
-  const plotted = { runs: sweepsOfRuns, staleIntervals, caption: [caption.join(' · ')] };
   const latencies = sweeps.length === 0 ? null : seriesTable(pooled);
   const isViolation = verdict === 'violation';
   return {
@@ -53,7 +50,7 @@ export function seriesDocument(input: SeriesInput): ReportDocument {
     headlineAt: isViolation ? 'verdict' : 'end',
     parts: [],
     summary: [
-      ...chartBlocks(...seriesCharts(sweeps, plotted)),
+      ...chartBlocks(...seriesCharts(pooled, caption.join(' · '))),
       ...titledBlocks(latencies, repeatedParityTable(results)),
       ...uncheckedBlocks(...results),
     ],

@@ -9,17 +9,17 @@ import { isAmong, namedRowMetrics, REQUEST_RATE, rowMetric } from '../../analysi
 import type { BenchResult, Parameter } from '../../analysis/schemas/result-schema.ts';
 import { actionLines, sweepsCaptionParts } from '../captions.ts';
 import { type Chart, chart } from '../charts/chart.ts';
-import { latencyPanel } from '../charts/latency.ts';
-import { chartName, metricPanel, type PlottedLines } from '../charts/metric-panels.ts';
-import type { PlottedRow } from '../charts/metric-points.ts';
+import { chartName, MEAN, metricPlot, type PlottedLines, type PlottedRow, suitsGrid } from '../charts/metric-plot.ts';
+import { plot } from '../charts/plot.ts';
+import { latencyPanel } from '../charts/sweep-charts.ts';
 import type { RunInput } from '../input.ts';
 import { hasCurve } from '../sweep.ts';
-import { analyseSweep } from '../sweep-analysis.ts';
 import { exposureOf, hasWrites } from './exposure.ts';
 import { chartNote, distinctSweeps, inStep, interruptionLines, isSteady, type LabelledLoad, labelledLoads, loadLabel } from './labels.ts';
 import { wholeMeasurement } from './load-measurements.ts';
 import { comparableLosses } from './losses.ts';
-import { timelineChart } from './timeline-chart.ts';
+import { crossedSteps } from './matrix.ts';
+import { timelineChart } from './timelines.ts';
 
 type LabelledLoads = readonly LabelledLoad[];
 
@@ -28,10 +28,9 @@ interface Comparison extends PlottedLines {
   readonly loads: LabelledLoads;
 }
 
-const MEAN = rowMetric('mean');
-
 /** `main` begins with the chart that the terminal names. `others` are those of the planned metrics that the scenario does not name. */
-export function loadCharts({ result, requests, lag }: RunInput): { readonly main: Chart[]; readonly others: Chart[] } {
+export function loadCharts(input: RunInput): { readonly main: Chart[]; readonly others: Chart[] } {
+  const { result } = input;
   const loads = labelledLoads(result);
   const named = namedRowMetrics(result).filter(({ unit }) => unit !== 'word');
   const swept = loads.filter(({ sweep }) => hasCurve(sweep));
@@ -44,31 +43,30 @@ export function loadCharts({ result, requests, lag }: RunInput): { readonly main
   const overTime = loads.filter(({ sweep, after }) => isLone || after.length > 0 || withEvents.includes(sweep));
   const single = loads.filter((load) => !swept.includes(load) && (named.length > 0 || isSteady(load)));
   const ofLoads = single.length > 1 ? [compareLoads(single)] : [];
-  const timeline = [timelineChart(overTime, requests, lag, named[0])].filter((each) => each !== null);
+  const timeline = [timelineChart(overTime, input, named[0])].filter((each) => each !== null);
   const percentiles = named.filter((metric) => metric.hasArgument || metric === rowMetric('median'));
   const isNamed = (metric: RowMetric): boolean => named.some((each) => isAmong(each, [metric]));
   const plannedCharts = (all: readonly Comparison[]): Chart[] =>
-    all.flatMap((each) => plannedMetrics(each).flatMap((metric) => (isNamed(metric) ? [] : figure({ ...each, percentiles }, metric))));
+    all.flatMap((each) => plannedMetrics(each).flatMap((metric) => (isNamed(metric) ? [] : figure(each, metric, percentiles))));
   if (named.length === 0) return { main: [...plannedCharts(ofSweeps), ...timeline, ...plannedCharts(ofLoads)], others: [] };
   const all = [...ofSweeps, ...ofLoads];
   const hasValues = ({ lines }: Comparison, metric: RowMetric): boolean =>
     lines.some(({ rows }) => rows.some(({ measurement }) => measurement && readMetric(metric, measurement) !== null));
-  const ofNamed = named.flatMap((metric) =>
-    all.filter((each) => hasValues(each, metric)).map((each) => figure({ ...each, percentiles }, metric)),
-  );
+  const ofNamed = named.flatMap((metric) => all.filter((each) => hasValues(each, metric)).map((each) => figure(each, metric, percentiles)));
   return { main: [...ofNamed, ...timeline], others: plannedCharts(all) };
 }
 
 /** The latency of a single sweep has its percentiles, and that of loads without writes is the latency of their reads. */
-function figure(comparison: Comparison, metric: RowMetric): Chart {
+function figure(comparison: Comparison, metric: RowMetric, percentiles: readonly RowMetric[]): Chart {
   const { parameter, loads, lines } = comparison;
   const name = chartName(parameter, metric);
-  if (metric !== MEAN) return chart(name, metricPanel(comparison, metric));
-  if (!loads.some(hasWrites)) return chart(name, metricPanel(comparison, rowMetric('reads_mean')));
+  const form = suitsGrid(metric) && lines.length > 1 && crossedSteps(loads).length > 0 ? 'grid' : undefined;
+  if (metric !== MEAN) return chart(name, plot({ ...metricPlot(comparison, metric), form }));
+  if (!loads.some(hasWrites)) return chart(name, plot(metricPlot(comparison, rowMetric('reads_mean'))));
   const isOneSweep = lines.length === 1 && parameter !== 'load';
   return chart(
     name,
-    isOneSweep ? latencyPanel(analyseSweep(loads[0]?.sweep as BenchResult), comparison.place) : metricPanel(comparison, MEAN),
+    isOneSweep ? latencyPanel(loads[0]?.sweep as BenchResult, comparison.place) : plot(metricPlot(comparison, MEAN, percentiles)),
   );
 }
 
@@ -82,7 +80,7 @@ function compareSweeps(parameter: Parameter, loads: LabelledLoads, comparesEngin
     return { label, rows: rows.sort((a, b) => (typeof a.x === 'number' ? a.x - Number(b.x) : 0)) };
   });
   const conditions = sweeps.length === 1 || comparesEngines ? sweepsCaptionParts(sweeps).join(' · ') : chartNote(loads);
-  return { parameter, loads, lines, place: inStep(loads), caption: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
+  return { parameter, loads, lines, place: inStep(loads), subtitle: [conditions, ...actionLines(loads), ...interruptionLines(loads)] };
 }
 
 function compareLoads(loads: LabelledLoads): Comparison {
@@ -91,14 +89,14 @@ function compareLoads(loads: LabelledLoads): Comparison {
     parameter: 'load',
     loads,
     lines: [{ label: '', rows }],
-    caption: [chartNote(loads), ...actionLines(loads), ...interruptionLines(loads)],
+    subtitle: [chartNote(loads), ...actionLines(loads), ...interruptionLines(loads)],
   };
 }
 
 /** A split load has no mean, although its first row has one. */
 function plottedRow(load: LabelledLoad): PlottedRow {
   const measurement = { ...wholeMeasurement(load), lost: comparableLosses(load) };
-  return { ...load.row, avg_latency_ms: measurement.mean_ms ?? null, fails: measurement.failed, measurement };
+  return { ...load.row, avg_latency_ms: measurement.mean_ms ?? null, measurement };
 }
 
 function plannedMetrics({ loads, parameter }: Comparison): RowMetric[] {

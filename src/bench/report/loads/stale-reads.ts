@@ -18,7 +18,8 @@ import { injectedFaults, networkConditions } from '../../analysis/rows/row-condi
 import type { RunResult, StalePoint, StaleReads } from '../../analysis/schemas/result-schema.ts';
 import { clusterNote, conditionColumn } from '../captions.ts';
 import type { Chart } from '../charts/chart.ts';
-import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-reads.ts';
+import { suitsGrid } from '../charts/metric-plot.ts';
+import { staleByQuorumChart, staleCurvesChart } from '../charts/stale-charts.ts';
 import { type Block, chartBlocks, type ReportSection, tableBlock, titledBlocks } from '../document.ts';
 import { slug } from '../format.ts';
 import { explainExtremes, explainMetric, type Place, placeOf } from '../headline/by-row.ts';
@@ -187,7 +188,8 @@ function comparisonChart(rows: readonly StaleRow[], metric: StaleMetric, name: s
     reads: measured,
     label: loadLabel({ step, swept: pickConditions(swept, (each) => each !== parameter && differing.includes(each)) }),
   }));
-  return staleByQuorumChart(`${name}-vs-${parameter}`, curves, parameter, frame);
+  const form = suitsGrid(metric) && crossedSteps(rows).length > 0 ? 'grid' : undefined;
+  return staleByQuorumChart(`${name}-vs-${parameter}`, curves, parameter, { ...frame, form });
 }
 
 /** Returns the columns that identify a row. The quorum is always shown, and only the read quorum follows it. */

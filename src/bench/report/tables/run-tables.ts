@@ -20,9 +20,9 @@ import type {
 } from '../../analysis/schemas/result-schema.ts';
 import { stepOfError } from '../../analysis/verdict/failed-step.ts';
 import { describeGot } from '../../analysis/verdict/run-verdict.ts';
-import { marksInOrder } from '../charts/time-marks.ts';
 import { type Block, tableBlock } from '../document.ts';
 import { numberText } from '../format.ts';
+import { marksInOrder } from '../marks-in-order.ts';
 import { type ColumnDefinition, type Table, type TitledTable, tableOf } from './table.ts';
 
 export function expectationsTable({ expectations }: RunResult): Table {

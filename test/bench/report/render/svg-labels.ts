@@ -90,7 +90,10 @@ export function labelProblems(svg: string): string[] {
   const labels = labelsOf(svg);
   return labels.flatMap((label, index) => {
     const earlier = labels.slice(0, index);
-    const problems = earlier.filter((other) => overlap(label, other)).map((other) => `"${label.text}" overlaps "${other.text}"`);
+    // Crosses that touch each other can still be read.
+    const problems = earlier
+      .filter((other) => label.text + other.text !== '××' && overlap(label, other))
+      .map((other) => `"${label.text}" overlaps "${other.text}"`);
     if (label.corners.some(([x, y]) => x < 0 || y < 0 || x > width! || y > height!)) problems.push(`"${label.text}" is cut off`);
     const isSame = (other: SvgLabel) => other.axis === label.axis && other.whole === label.whole && other.text === label.text;
     if (label.axis !== null && earlier.some(isSame)) problems.push(`"${label.whole}" is repeated`);

@@ -86,15 +86,6 @@ test.each(SWEEP_PARAMETERS)('in sweeps of %s, no label overlaps another, is cut 
   }
 });
 
-test('30 low histograms have room for the counts of their slowest writes', async () => {
-  const values = Array.from({ length: 30 }, (_, index) => `${index + 1}`);
-  const { result, distributions } = makeSweep({ parameter: 'keys', values, each: () => ({ writes: WRITES }) });
-  const withOutliers = distributions.map((each) => ({ ...each, latencies: [...new Array<number>(200).fill(5), 900] }));
-  const overview = sweepCharts(result, withOutliers).find(({ name }) => name === 'overview')!;
-  expect(JSON.stringify(overview.spec)).toContain('2 writes beyond');
-  expect(await problemsOf([overview])).toEqual([]);
-});
-
 test('the check finds labels that overlap, are cut off, or are repeated', () => {
   const tick = (x: number, text: string) => `<text transform="translate(${x},20)" font-size="10px">${text}</text>`;
   const ticks = [tick(0, '10'), tick(5, '20'), tick(40, '10'), tick(95, '30')];
@@ -114,7 +105,8 @@ function horizontalLabels(svg: string): string[] {
 }
 
 test.each([
-  ['0 1 5 10 50 100 1000', '0 1 5 10 50 100 1,000', '; not to scale'],
+  ['0 1 5 10 50 100 1000', '0 1 5 10 50 100 1,000', '; logarithmic axis'],
+  ['1 2 1000 1001', '1 2 1,000 1,001', '; not to scale'],
   ['100ms 1s 10ms', '10 100 1,000', '; logarithmic axis'],
   ['0 0.5 1 2', '0 0.5 1 2', ''],
   ['1 5 10 15 20 25', '1 5 10 15 20 25', ''],

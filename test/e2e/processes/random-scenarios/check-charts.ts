@@ -10,7 +10,7 @@ import { failuresIn, meanOf, provenLosses, type RawLoad, type RawRun, type Write
 interface Spec {
   readonly title: { readonly text: string | string[]; readonly subtitle?: string | string[] };
   readonly concat?: readonly Spec[];
-  readonly vconcat?: readonly { readonly layer: readonly { readonly data: { readonly values: { text: string; s: number }[] } }[] }[];
+  readonly vconcat?: readonly Spec[];
 }
 
 interface Drawn {
@@ -123,31 +123,31 @@ function settingsIn({ title }: Spec): string {
   const text = [title.subtitle ?? ''].flat().join(' ');
   return text
     .replace(
-      /(?: ·)? (?:[?*×△]|Mean latency of a write:|delays:|bars:|whiskers:|≥|During |A red ring|A line of lag|Until a new leader|A read has no ring).*/,
+      /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|A line of lag|Until a new leader|A read does not count|Of points that).*/,
       '',
     )
     .replace(/(?<=\d,) (?=n\d=)/, '');
 }
 
-/** Each plot has two views: one with its heading, and one whose first layer has its events. */
-function checkTimelines({ vconcat: views = [] }: Spec, { loads, run }: Drawn): string[] {
-  const plots = loads.flatMap((load) => headingsOf(load, run).map((isHeading) => ({ load, isHeading })));
-  if (views.length !== 2 * plots.length) return [`${views.length} views for ${plots.length} plots`];
-  return plots.flatMap(({ load, isHeading }, index) => {
-    const [headings = [], events = []] = views.slice(2 * index).map(({ layer }) => layer[0]?.data.values);
+/** Each strip has its heading, and a line at the beginning of each phase but the first. */
+function checkTimelines({ vconcat: strips = [] }: Spec, { loads, run }: Drawn): string[] {
+  const expected = loads.flatMap((load) => headingsOf(load, run).map((isHeading) => ({ load, isHeading })));
+  if (strips.length !== expected.length) return [`${strips.length} strips instead of ${expected.length}`];
+  return expected.flatMap(({ load, isHeading }, index) => {
+    const title = `${strips[index]?.title.text}`;
+    const eventsMs = [...JSON.stringify(strips[index]).matchAll(/"s":([\d.e-]+),"to":[\d.e-]+,"event"/g)].map(([, s]) => 1000 * Number(s));
     const { steps, values } = labelOf(load, run);
-    const [, heading = ''] = headings[0]?.text.split(`${[...steps, ...values].join(', ') || load.name}: `) ?? [];
+    const [, heading = ''] = title.split(`${[...steps, ...values].join(', ') || load.name}: `);
     const [, ...phases] = phasesOf(load);
-    const isOnTime =
-      events.length === phases.length && phases.every(({ fromMs }, i) => Math.abs(1000 * (events[i]?.s ?? 0) - fromMs) < 0.01);
-    return isOnTime && isHeading(withoutDoubts(heading)) ? [] : [`${JSON.stringify([headings, events])} is not true of ${load.name}`];
+    const isOnTime = phases.every(({ fromMs }) => eventsMs.some((atMs) => Math.abs(atMs - fromMs) < 0.01));
+    return isOnTime && isHeading(withoutDoubts(heading)) ? [] : [`${JSON.stringify([title, eventsMs])} is not true of ${load.name}`];
   });
 }
 
 function headingsOf(load: RawLoad, run: RawRun): ((text: string) => boolean)[] {
   const { writes, reads, lag, readFrom } = load;
   const ofReads = outcomeOf(reads, 'read') + (readFrom === 'leader' ? ' at the leader' : '');
-  const ofLanes = `Reads at each node; ${staleMark(reads)}${staleAmong(reads, load, run) || 0} stale (rings), which missed an acknowledged write`;
+  const ofLanes = `Reads at each node; ${staleMark(reads)}${staleAmong(reads, load, run) || 0} stale (◆), which missed an acknowledged write`;
   const checks: readonly (readonly [isDrawn: boolean, check: (text: string) => boolean])[] = [
     [true, (text) => text.split(';')[0] === outcomeOf(writes)],
     [true, (text) => isPeak(text.replace('Lag of each follower; most: ', '').replace('unknown', '-'), lag)],

@@ -1,0 +1,366 @@
+/**
+ * Draws requests and the lag of the followers over time, with what was done to the cluster.
+ *
+ * A timeline has one or several *periods*: the loads, or the whole run. Each period has up to four *strips*, which are plots below each
+ * other. Strips of one kind have the same scales in all periods. A failed request has no latency, so it is a cross above its strip.
+ */
+import { type MarkKind, TRAITS } from '../../../cluster/model/action.ts';
+import { compareNodeIds } from '../../../lib/node-order.ts';
+import { formatMs } from '../../../lib/units.ts';
+import { type LagSample, peakLags } from '../../analysis/followers/lag.ts';
+import { countStale, countUnjudged } from '../../analysis/followers/staleness.ts';
+import type { Mark } from '../../analysis/schemas/result-schema.ts';
+import { lagText, staleText } from '../format.ts';
+import type { RawRequest } from '../input.ts';
+import { type Caption, type Chart, type ChartSpec, COLOR, FONT_SIZE, LINE_HEIGHT, stackedChart, TEXT, widthOf } from './chart.ts';
+import { COLORS, lineColor, textColor } from './colors.ts';
+import { countLanes, placeEvents } from './event-lanes.ts';
+import { CROSS } from './point.ts';
+import { thinOut } from './thin-out.ts';
+
+export type TimedRequest = RawRequest & { readonly isLost?: boolean };
+
+/** `reads` has a lane for each node, with the outcome of its reads. */
+export type StripName = 'writes' | 'lag' | 'reads' | 'read latency';
+
+/** All its times count from its beginning. */
+export interface Period {
+  /** In their order. */
+  readonly strips: readonly { readonly name: StripName; readonly heading: string }[];
+  readonly requests: readonly TimedRequest[];
+  readonly lag: readonly LagSample[];
+  readonly events: readonly Mark[];
+  /** The loads and the steps that ran. */
+  readonly parts: readonly { readonly fromMs: number; readonly toMs: number; readonly label: string }[];
+  /** The order of the nodes decides their colours. */
+  readonly nodes: readonly string[];
+}
+
+interface Timeline extends Omit<Caption, 'alt'> {
+  readonly periods: readonly Period[];
+  readonly timeTitle: string;
+  /** This strip is higher than the others; undefined if all rank alike. */
+  readonly main?: StripName | undefined;
+}
+
+/** Sizes in px. The strips of latencies share `SHARED_HEIGHT`, until each is down to `LEAST_HEIGHT`. */
+const WIDTH = 780;
+const SHARED_HEIGHT = 200;
+const LEAST_HEIGHT = 56;
+const LANE_HEIGHT = 17;
+/** The height of the row of failed requests. */
+const FAILED_HEIGHT = 18;
+/** The strips share `SHARED_POINTS`, until each is down to `LEAST_POINTS`. */
+const SHARED_POINTS = 2_500;
+const LEAST_POINTS = 400;
+const MAX_NAMED_FOLLOWERS = 5;
+const MAX_DESCRIBED_EVENTS = 12;
+/** If the largest latency is more than this many times the median, the axis is logarithmic. */
+const MAX_LINEAR_RATIO = 60;
+
+const CROSS_SHAPE = 'M-1,-1L1,1M1,-1L-1,1';
+const OUTCOMES = {
+  succeeded: { color: COLORS.measured, shape: 'circle' },
+  stale: { color: COLORS.model, shape: 'diamond' },
+  lost: { color: COLORS.bad, shape: 'diamond' },
+  failed: { color: COLORS.bad, shape: CROSS_SHAPE },
+  unreplicated: { color: COLORS.text, shape: CROSS_SHAPE },
+} as const;
+
+type Outcome = keyof typeof OUTCOMES;
+
+/** What the strips of one kind share. */
+interface Frame {
+  readonly endMs: number;
+  readonly height: number;
+  readonly maxPoints: number;
+  /** The encoding of the field `ms`. */
+  readonly y: ChartSpec;
+  readonly isLogarithmic: boolean;
+  /** Returns the height of a value above the lower edge. */
+  readonly toPx: (ms: number) => number;
+}
+
+export function timeline(name: string, { periods, timeTitle, main, ...caption }: Timeline): Chart {
+  const requests = periods.flatMap((period) => period.requests);
+  const lag = periods.flatMap((period) => period.lag);
+  const strips = periods.flatMap((period) => period.strips.map((strip, index) => ({ ...strip, period, isFirst: index === 0 })));
+  const sharing = strips.filter((strip) => strip.name === 'writes' || strip.name === 'read latency').length;
+  const heightOf = (strip: StripName): number => {
+    if (strip === main) return SHARED_HEIGHT;
+    if (strip === 'reads') return 0;
+    return main !== undefined || strip === 'lag' ? 80 : Math.max(LEAST_HEIGHT, Math.round(SHARED_HEIGHT / sharing));
+  };
+  const shared = { endMs: endOf(periods), maxPoints: Math.max(LEAST_POINTS, SHARED_POINTS / sharing) };
+  const latenciesOf = (op: string): number[] => requests.flatMap((request) => (request.op === op && request.ok ? request.latency_ms : []));
+  const frames: Readonly<Record<StripName, Frame>> = {
+    writes: { ...shared, ...msAxis(latenciesOf('put'), heightOf('writes')) },
+    'read latency': { ...shared, ...msAxis(latenciesOf('get'), heightOf('read latency')) },
+    reads: { ...shared, ...msAxis([], heightOf('reads')) },
+    // The axis of the lag is linear, and reaches at least 10 ms.
+    lag: { ...shared, ...msAxis([0, 10, ...lag.map(({ lagMs }) => lagMs ?? 0)], heightOf('lag')) },
+  };
+  const drawn = strips.map((strip) => ({ ...strip, ...DRAW[strip.name](strip.period, frames[strip.name]) }));
+  const views = drawn.map(({ name: strip, heading, period, isFirst, height, above = 0, layer }, index) => {
+    const frame = frames[strip];
+    const axis = { title: index === strips.length - 1 ? timeTitle : null, tickCount: 10, labelPadding: 5 };
+    const x = { field: 's', type: 'quantitative', scale: { domain: [0, frame.endMs / 1000], nice: false }, axis };
+    return {
+      title: { text: heading + (frame.isLogarithmic ? '; logarithmic axis' : ''), fontSize: FONT_SIZE, offset: 5 },
+      height,
+      layer: [
+        { encoding: { x }, layer: [...eventLines(period, frame.endMs, above, height), ...layer] },
+        ...(isFirst ? eventLabels(period, frame.endMs, above) : []),
+      ],
+    };
+  });
+  const events = periods.flatMap((period) => period.events).slice(0, MAX_DESCRIBED_EVENTS);
+  const done = events.length === 0 ? '' : ` Events: ${events.map((event) => `${event.text} at ${formatMs(event.at_ms)}`).join('; ')}.`;
+  const alt = `${caption.title}. ${strips.map(({ heading }) => heading).join('; ')}.${done}`;
+  const isThinned = drawn.some((strip) => strip.isThinned);
+  const legend = [...legendOf(requests, lag), ...(isThinned ? ['Of points that cover each other, one is drawn.'] : []), ...caption.legend];
+  return stackedChart(name, { ...caption, alt, legend }, WIDTH, views);
+}
+
+/** The time axis reaches to the last event, request, part or sample with a lag, whichever is latest. */
+function endOf(periods: readonly Period[]): number {
+  const times = periods.flatMap(({ events, requests, lag, parts }) => [
+    ...[...events, ...requests].map(({ at_ms: atMs }) => atMs),
+    ...lag.map(({ atMs, lagMs }) => (lagMs ? atMs : 0)),
+    ...parts.map(({ toMs }) => toMs),
+  ]);
+  // A million values are too many for the arguments of Math.max.
+  return 1.01 * times.reduce((latest, atMs) => Math.max(latest, atMs), 1);
+}
+
+function legendOf(requests: readonly TimedRequest[], lag: readonly LagSample[]): string[] {
+  const notes: readonly (readonly [isNeeded: boolean, text: string])[] = [
+    [
+      requests.some(({ ok }) => !ok),
+      `${CROSS} marks when a failed request was due. A fault also hits earlier requests that still wait for their response.`,
+    ],
+    [requests.some(({ isUnreplicated }) => isUnreplicated), 'An unreplicated write was committed without its copies.'],
+    [requests.some(({ isLost }) => isLost), 'A red ◆ marks a write that was acknowledged, and then lost.'],
+    [countUnjudged(requests) > 0, 'A read does not count as stale if the write that it missed may be lost.'],
+    [lag.some(({ lagMs }) => lagMs === null), 'A line of lag has a gap where the lag is unknown. In a grey area, no leader reported any.'],
+    [lag.some(({ isBound }) => isBound), 'Until a new leader has reached a follower, its line shows the least lag that it can have.'],
+  ];
+  return notes.flatMap(([isNeeded, text]) => (isNeeded ? text : []));
+}
+
+function msAxis(values: readonly number[], height: number): Pick<Frame, 'height' | 'y' | 'isLogarithmic' | 'toPx'> {
+  const sorted = Float64Array.from(values).sort();
+  const [least = 0, median = 0, most = 0] = [sorted[0], sorted[Math.floor(sorted.length / 2)], sorted.at(-1)];
+  const isLogarithmic = least > 0 && most > MAX_LINEAR_RATIO * median;
+  const [low, high] = isLogarithmic ? [10 ** Math.floor(Math.log10(least)), 1.2 * most] : [0, 1.05 * most || 1];
+  const powersOfTen = Array.from({ length: isLogarithmic ? Math.ceil(Math.log10(high / low)) : 0 }, (_, power) => low * 10 ** power);
+  // If no request succeeded, numbers on the axis would suggest a scale.
+  const ticks = isLogarithmic || values.length === 0 ? { values: powersOfTen } : { tickCount: height < 80 ? 2 : 4 };
+  const scale = { ...(isLogarithmic && { type: 'log' }), domain: [low, high], nice: false };
+  const y = { field: 'ms', type: 'quantitative', scale, axis: { title: null, format: ',~f', labelOverlap: 'greedy', ...ticks } };
+  return { height, y, isLogarithmic, toPx: (ms) => height * (isLogarithmic ? Math.log(ms / low) / Math.log(high / low) : ms / high) };
+}
+
+interface Drawing {
+  readonly layer: readonly ChartSpec[];
+  readonly height: number;
+  /** True if it leaves out requests that others cover. */
+  readonly isThinned?: boolean;
+  /** The px that the drawing takes above its strip. */
+  readonly above?: number;
+}
+
+const DRAW: Readonly<Record<StripName, (period: Period, frame: Frame) => Drawing>> = {
+  writes: (period, frame) => drawLatencies(period, frame, 'put'),
+  'read latency': (period, frame) => drawLatencies(period, frame, 'get'),
+  reads: drawReadLanes,
+  lag: drawLag,
+};
+
+/** Returns a layer for each list of values that is not empty. */
+function layerOf(values: readonly object[], mark: ChartSpec, encoding: ChartSpec = {}): ChartSpec[] {
+  return values.length === 0 ? [] : [{ data: { values }, mark, encoding }];
+}
+
+function outcomeOf({ ok, isUnreplicated, isLost, isStale }: TimedRequest): Outcome {
+  if (isLost) return 'lost';
+  if (!ok) return isUnreplicated ? 'unreplicated' : 'failed';
+  return isStale ? 'stale' : 'succeeded';
+}
+
+function nodeColor({ nodes }: Period, node: string | null | undefined): string {
+  return lineColor(Math.max(0, nodes.indexOf(node ?? '')));
+}
+
+const REQUEST_MARK = {
+  type: 'point',
+  filled: true,
+  size: { expr: "datum.outcome === 'succeeded' ? 10 : 36" },
+  opacity: { expr: "datum.outcome === 'succeeded' ? 0.6 : 0.9" },
+  strokeWidth: { expr: "datum.outcome === 'succeeded' ? 0.5 : 1.3" },
+};
+
+/** Returns the requests that can be seen, by their outcomes. Each outcome is thinned out alone, so that it hides no other. */
+function visible(requests: readonly TimedRequest[], { endMs, maxPoints }: Frame, heightOf: (request: TimedRequest) => number) {
+  const byOutcome = Map.groupBy(requests, outcomeOf);
+  return (Object.keys(OUTCOMES) as Outcome[]).flatMap((outcome) =>
+    thinOut(byOutcome.get(outcome) ?? [], (request) => [(request.at_ms / endMs) * WIDTH, heightOf(request)], maxPoints),
+  );
+}
+
+/** Reads that have lanes get the colours of their nodes, and only the lanes show which of them were stale. */
+function drawLatencies(period: Period, frame: Frame, op: RawRequest['op']): Drawing {
+  const isByNode = op === 'get' && period.strips.some(({ name }) => name === 'reads');
+  const requests = period.requests.filter((request) => request.op === op).map((each) => (isByNode ? { ...each, isStale: false } : each));
+  const values = visible(requests, frame, (request) => (request.ok ? frame.toPx(request.latency_ms) : 0)).map((request) => {
+    const outcome = outcomeOf(request);
+    const series = isByNode && request.ok ? `${request.node}` : outcome;
+    return { s: request.at_ms / 1000, ms: request.ok ? request.latency_ms : null, outcome, series };
+  });
+  const { answered = [], failed = [] } = Object.groupBy(values, ({ ms }) => (ms === null ? 'failed' : 'answered'));
+  const series = [...new Map(values.map((value) => [value.series, value.outcome]))];
+  const notable = series.flatMap(([name, outcome]) => (outcome === 'succeeded' ? [] : name));
+  const legend = notable.length > 0 ? { values: notable, symbolSize: 50, symbolStrokeWidth: 1.3 } : null;
+  const bySeries = (range: readonly string[]) => ({
+    field: 'series',
+    type: 'nominal',
+    scale: { domain: series.map(([name]) => name), range },
+    legend,
+  });
+  const color = bySeries(series.map(([name, outcome]) => (name === outcome ? OUTCOMES[outcome].color : nodeColor(period, name))));
+  const look = { fill: color, stroke: color, shape: bySeries(series.map(([, outcome]) => OUTCOMES[outcome].shape)) };
+  return {
+    height: frame.height,
+    above: failed.length > 0 ? FAILED_HEIGHT : 0,
+    isThinned: values.length < requests.length,
+    layer: [
+      // This layer also gives the strip its axis, so it stays if no request succeeded.
+      { data: { values: answered }, mark: REQUEST_MARK, encoding: { y: frame.y, ...look } },
+      ...layerOf(failed, { ...REQUEST_MARK, y: -FAILED_HEIGHT / 2 }, look),
+    ],
+  };
+}
+
+function drawReadLanes(period: Period, frame: Frame): Drawing {
+  const reads = period.requests.filter(({ op }) => op === 'get');
+  const lanes = [...Map.groupBy(reads, ({ node }) => node ?? '')].sort(([a], [b]) => compareNodeIds(a, b));
+  const y = { field: 'node', type: 'nominal', scale: { domain: lanes.map(([node]) => node) }, axis: null };
+  const values = lanes.flatMap(([node, ofNode]) =>
+    visible(ofNode, { ...frame, maxPoints: LEAST_POINTS }, () => 0).map((read) => {
+      const outcome = outcomeOf(read);
+      return { s: read.at_ms / 1000, node, outcome, ...OUTCOMES[outcome], ...(outcome === 'succeeded' && { color: '#999999' }) };
+    }),
+  );
+  const names = lanes.map(([node, ofNode]) => {
+    const failed = ofNode.filter(({ ok }) => !ok).length;
+    const stale = `${staleText(countStale(ofNode) ?? 0, countUnjudged(ofNode))} of ${ofNode.length - failed} stale`;
+    const text = `${node}: ${stale}${failed === 0 ? '' : `, ${failed} failed`}`;
+    return { s: frame.endMs / 1000, node, text, color: textColor(nodeColor(period, node)) };
+  });
+  const layer = [
+    ...layerOf(values, { ...REQUEST_MARK, shape: { expr: 'datum.shape' } }, { y, fill: COLOR, stroke: COLOR }),
+    ...layerOf(names, { type: 'text', align: 'left', fontWeight: 'bold', dx: 10 }, { y, text: TEXT, fill: COLOR }),
+  ];
+  return { layer, height: Math.max(frame.height, lanes.length * LINE_HEIGHT), isThinned: values.length < reads.length };
+}
+
+/** Draws a line for each follower. The legend has the greatest lags. A *piece* is the part of a line between two gaps. */
+function drawLag(period: Period, { y, endMs, height }: Frame): Drawing {
+  const pieces: LagSample[][] = [];
+  for (const ofNode of Map.groupBy(period.lag, ({ node }) => node).values()) {
+    pieces.push([]);
+    for (const sample of ofNode) {
+      if (sample.lagMs === null) pieces.push([]);
+      else pieces.at(-1)?.push(sample);
+    }
+  }
+  const peaks = peakLags(period.lag).sort((a, b) => (b.max_ms ?? -1) - (a.max_ms ?? -1));
+  const names = new Map(peaks.map((peak) => [peak.node, `${peak.node}: ${lagText(peak) ?? 'unknown'}`]));
+  // No follower lags after `endMs`. Clipping instead would abort the PNG renderer if a whole line is outside the picture.
+  const values = pieces.flatMap((samples, piece) =>
+    samples
+      .filter(({ atMs }) => atMs <= endMs)
+      .map(({ node, atMs, lagMs }) => ({ s: atMs / 1000, ms: lagMs, name: names.get(node), piece })),
+  );
+  const scale = { domain: [...names.values()], range: peaks.map(({ node }) => nodeColor(period, node)) };
+  const color = { field: 'name', type: 'nominal', scale, legend: { values: scale.domain.slice(0, MAX_NAMED_FOLLOWERS) } };
+  const layer = [
+    ...layerOf(unobserved(period.lag, pieces, endMs), { type: 'rect', color: COLORS.quiet, opacity: 0.15 }, { x2: { field: 'to' } }),
+    // The round cap shows a piece that has a single point.
+    { data: { values }, mark: { type: 'line', strokeWidth: 1.75, strokeCap: 'round' }, encoding: { y, color, detail: { field: 'piece' } } },
+  ];
+  return { layer, height };
+}
+
+/** Returns the times, in seconds, that no piece of any line covers. */
+function unobserved(samples: readonly LagSample[], pieces: readonly (readonly LagSample[])[], endMs: number): { s: number; to: number }[] {
+  const lastMs = samples.at(-1)?.atMs ?? 0;
+  const covered = pieces
+    .map((piece) => ({ fromMs: piece[0]?.atMs ?? 0, toMs: piece.at(-1)?.atMs ?? 0 }))
+    .sort((a, b) => a.fromMs - b.fromMs);
+  const gaps: { s: number; to: number }[] = [];
+  let untilMs = samples[0]?.atMs ?? 0;
+  // An empty span at the last sample lets the loop also find a gap after the last piece.
+  for (const { fromMs, toMs } of [...covered, { fromMs: lastMs, toMs: lastMs }]) {
+    if (fromMs > untilMs && untilMs < endMs) gaps.push({ s: untilMs / 1000, to: Math.min(fromMs, endMs) / 1000 });
+    untilMs = Math.max(untilMs, toMs);
+  }
+  return gaps;
+}
+
+function eventColor({ kind }: Mark): string {
+  // Runs of other versions may have other kinds.
+  return TRAITS[kind as MarkKind]?.tint ?? COLORS.quiet;
+}
+
+/** Draws a line at each event, and shades the time for which a fault lasts. */
+function eventLines({ events }: Period, endMs: number, above: number, height: number): ChartSpec[] {
+  const values = events.map((event) => {
+    const to = Math.min(endMs, event.until_ms ?? event.at_ms) / 1000;
+    return { s: event.at_ms / 1000, to, event: event.text, color: eventColor(event) };
+  });
+  const paint = { expr: 'datum.color' };
+  const extent = { y: 0 - above, y2: height };
+  return [
+    ...layerOf(values, { type: 'rect', opacity: 0.07, fill: paint, ...extent }, { x2: { field: 'to' } }),
+    ...layerOf(values, { type: 'rule', strokeDash: [3, 3], stroke: paint, ...extent }),
+  ];
+}
+
+/** Draws the lanes of the events above a strip, and below them the loads. The positions are in px. */
+function eventLabels({ events, parts }: Period, endMs: number, above: number): ChartSpec[] {
+  const toPx = (atMs: number): number => Math.round((Math.min(atMs, endMs) / endMs) * WIDTH);
+  const placed = placeEvents(events, endMs, WIDTH);
+  const partsTop = 0 - above - (parts.length > 0 ? LANE_HEIGHT + 2 : 0);
+  const topOf = (lane: number): number => partsTop - (countLanes(placed) - lane) * LANE_HEIGHT;
+  const bars = placed.flatMap(({ event, lane }) => {
+    const bar = { left: toPx(event.at_ms), top: topOf(lane), color: eventColor(event) };
+    return [
+      { ...bar, right: toPx(event.until_ms ?? event.at_ms), opacity: 0.22 },
+      { ...bar, left: bar.left - 1, right: bar.left + 1, opacity: 1 },
+    ];
+  });
+  const boxes = parts.map(({ fromMs, toMs }, index) => {
+    return { left: toPx(fromMs), right: toPx(toMs), top: partsTop, color: index % 2 === 0 ? '#ECECEC' : '#DADADA', opacity: 1 };
+  });
+  const texts = [
+    ...placed.flatMap(({ label, labelFrom, lane, heading, event }) => {
+      // A label that would leave the plot ends at its event.
+      const isBefore = labelFrom < toPx(event.at_ms) - 1;
+      return [
+        { text: label, left: toPx(event.at_ms) + (isBefore ? -4 : 4), top: topOf(lane), align: isBefore ? 'right' : 'left' },
+        ...(heading === undefined ? [] : [{ text: heading, left: -8, top: topOf(lane), align: 'right' }]),
+      ];
+    }),
+    ...parts.map(({ fromMs, toMs, label }) => {
+      const text = [label, label.slice(label.lastIndexOf(' ') + 1)].find((each) => 0.9 * widthOf(each) <= toPx(toMs) - toPx(fromMs)) ?? '';
+      return { text, left: toPx((fromMs + toMs) / 2), top: partsTop, align: 'center' };
+    }),
+  ];
+  const field = (name: string) => ({ expr: `datum.${name}` });
+  const box = { x: field('left'), x2: field('right'), y: field('top'), y2: field(`top + ${LANE_HEIGHT - 2}`) };
+  return [
+    ...layerOf([...boxes, ...bars], { type: 'rect', ...box, fill: field('color'), opacity: field('opacity') }),
+    ...layerOf(texts, { type: 'text', x: field('left'), y: field('top'), dy: 8, align: field('align'), fontSize: 11 }, { text: TEXT }),
+  ];
+}
