@@ -31,6 +31,8 @@ export interface ReportDocument {
   /** Workload, seed, cluster and time of the run, for small print. */
   readonly circumstances: readonly string[];
   readonly sections: readonly ReportSection[];
+  /** True if the web page begins with the first chart beside the first table, and says nothing twice (formats/condense.ts). */
+  readonly isCondensed?: boolean;
 }
 
 export interface Headline {
@@ -77,7 +79,12 @@ export type Block =
   | { readonly kind: 'configuration'; readonly text: string; readonly title: string; readonly table: Table }
   | { readonly kind: 'judgement'; readonly title: string; readonly judgement: Judgement };
 
-interface TableBlock {
+interface Copy {
+  /** True if other blocks have its facts, so that a condensed page leaves it out. */
+  readonly isCopy?: boolean;
+}
+
+interface TableBlock extends Copy {
   readonly kind: 'table';
   readonly table: Table;
   readonly title: string;
@@ -87,11 +94,11 @@ interface TableBlock {
   readonly isWhole?: boolean;
   /** The line that a terminal shows in place of the table, unless it has --wide. */
   readonly line?: string;
-  /** A terminal shows these in place of the table if they fit. With --wide, and in the report, they precede it. */
+  /** A terminal shows these in place of the table if they fit. With --wide and in Markdown, they precede it. A web page folds the table. */
   readonly matrices?: Matrices | undefined;
 }
 
-export interface ChartBlock {
+export interface ChartBlock extends Copy {
   readonly kind: 'chart';
   readonly chart: Chart;
 }

@@ -145,7 +145,7 @@ test('a load that only reads has its throughput and its latency beside a load th
 });
 
 test('the charts begin with the first sweep, or else with the timeline', () => {
-  expect(chartNames(crashInput()).slice(0, 2)).toEqual(['latency-vs-quorum', 'timeline']);
+  expect(chartNames(crashInput()).slice(0, 3)).toEqual(['latency-vs-quorum', 'time', 'timeline']);
   expect(chartNames(inputOf({ sweeps: [singleLoad('alone')] }))[0]).toBe('timeline');
   const clients = sweepOf('clients', 'concurrency', ['1', '5'], (value) => ({ concurrency: Number(value) }));
   const sweeps = [singleLoad('a'), clients, quorums('quorums'), singleLoad('b')];

@@ -10,6 +10,7 @@ import { conditionColumn } from '../../../src/bench/report/captions.ts';
 import type { Chart } from '../../../src/bench/report/charts/chart.ts';
 import { mainBlocks } from '../../../src/bench/report/document.ts';
 import { reportHtml } from '../../../src/bench/report/files.ts';
+import { condensed } from '../../../src/bench/report/formats/condense.ts';
 import { figureElement, type Pictures, page, table } from '../../../src/bench/report/formats/html.ts';
 import { historyHtml, judgementDetails } from '../../../src/bench/report/history/html.ts';
 import type { ReportInput } from '../../../src/bench/report/input.ts';
@@ -18,7 +19,16 @@ import { documentOf } from '../../../src/bench/report/report.ts';
 import { tableOf } from '../../../src/bench/report/tables/table.ts';
 import { judgeHistory } from '../../../src/history/judge.ts';
 import { parseHistory } from '../../../src/history/read.ts';
-import { makeBenchRun, makeDurabilityDocument, makeRun, makeStale, quorumSweep, RUNS, singleLoad } from '../../bench/report/run-fixture.ts';
+import {
+  makeBenchRun,
+  makeDurabilityDocument,
+  makeRun,
+  makeStale,
+  markOf,
+  quorumSweep,
+  RUNS,
+  singleLoad,
+} from '../../bench/report/run-fixture.ts';
 import { seriousViolations } from '../../support/accessibility.ts';
 import { CHROME, hasBrowser } from '../../support/browser-path.ts';
 import { requireOrSkip } from '../../support/require.ts';
@@ -35,7 +45,8 @@ interface Page {
 }
 
 const pageOf = (input: ReportInput, title: string): Page => {
-  const document = documentOf(input);
+  const whole = documentOf(input);
+  const document = whole.isCondensed ? condensed(whole) : whole;
   const blocks = [...mainBlocks(document), ...document.sections.flatMap((section) => section.blocks)];
   const charts = blocks.flatMap((block): Page['charts'] => {
     if (block.kind !== 'chart') return [];
@@ -43,7 +54,7 @@ const pageOf = (input: ReportInput, title: string): Page => {
     return mainBlocks(document).includes(block) && large !== undefined ? [large] : panels.flatMap(({ onPage }) => onPage ?? []);
   });
   const forPhones = mainBlocks(document).flatMap((block) => (block.kind === 'chart' ? (block.chart.onPage ?? []) : []));
-  return { charts, forPhones, html: (pictures) => reportHtml(document, input, pictures), title };
+  return { charts, forPhones, html: (pictures) => reportHtml(whole, input, pictures), title };
 };
 
 const PAGES: Readonly<Record<string, () => Page>> = {
@@ -135,6 +146,21 @@ test('a window of 1280 px cuts off no table of a scenario whose loads differ in 
   expect(new Set(hiddenPx)).toEqual(new Set([0]));
 });
 
+test('a window of 1280 × 800 px shows the headline, the verdict, the first chart and its table of a scenario with faults', async (ctx) => {
+  requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
+  const { input, result } = makeRun({ sweeps: [quorumSweep()], marks: [markOf('kill', 'kill n6', 700, 3000)] });
+  const { charts, forPhones = [], html } = pageOf({ ...input, result: { ...result, metrics: ['mean', 'failed'] } }, '');
+  await using tab = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+  await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
+  const bottomOf = async (selector: string): Promise<number> => {
+    const { y, height } = (await tab.locator(selector).first().boundingBox())!;
+    return y + height;
+  };
+  for (const selector of ['header', '#figure-latency-vs-quorum-large', 'table'])
+    expect(await bottomOf(selector), selector).toBeLessThan(800);
+  expect(await tab.locator('figure').filter({ visible: true }).nth(1).getAttribute('id')).toBe('figure-time-wide');
+});
+
 test('in a window of 1280 px, a timeline has the whole width, so that its text can be read', async (ctx) => {
   requireOrSkip(ctx, 'browser', hasBrowser, `no browser at ${CHROME}; set CHROME_PATH`);
   const { charts, forPhones = [], html } = pageOf(makeBenchRun({ quorums: [3] }).input, '');
@@ -152,7 +178,7 @@ test('a window of 1366 × 768 px shows the first part of a benchmark, whose plot
   try {
     await tab.setContent(html(await picturesOf([...charts, ...forPhones])));
     const [latency, replicas] = await tab.locator('.part').allInnerTexts();
-    expect(latency).toMatch(/^Why does the latency rise.*95 % interval.*model \d+.*k-th smallest.*this run drew cost \d+ ms.*median/s);
+    expect(latency).toMatch(/^Why does the latency rise.*model \d+.*95 % interval.*k-th smallest.*this run drew cost \d+ ms.*median/s);
     expect(replicas).toMatch(/^Do the replicas match.*all 5 matched.*higher version.*in sync after/s);
     expect(await tab.locator('details[open]').count()).toBe(0);
     expect(await tab.evaluate<number>("document.querySelector('.part').getBoundingClientRect().bottom")).toBeLessThan(700);

@@ -45,6 +45,11 @@ export function foldedSection(title: string, isOpen: boolean, ...content: readon
   return `<details${isOpen ? ' open' : ''}><summary><h2>${escapeHtml(title)}</h2></summary>\n${content.join('\n')}\n</details>`;
 }
 
+/** Returns a fold within a section. */
+export function foldedList(title: string, content: string): string {
+  return `<details class="rows"><summary>${escapeHtml(title)}</summary>\n${content}\n</details>`;
+}
+
 export function paragraph(text: string, className?: string): string {
   return `<p${className === undefined ? '' : ` class="${className}"`}>${escapeHtml(text)}</p>`;
 }
@@ -175,6 +180,8 @@ details:last-of-type { border-bottom: 1px solid var(--rule); }
 summary { cursor: pointer; padding: .6rem 0; }
 summary h2 { display: inline; margin: 0; }
 details[open] { padding-bottom: 1.2rem; }
+.led { margin-bottom: 1.2rem; }
+body details.rows { border: 0; font-size: .88rem; }
 .wide, .timeline { overflow-x: auto; }
 table { border-collapse: collapse; font-size: .88rem; font-variant-numeric: tabular-nums; }
 .first table { width: 100%; font-size: .95rem; }
@@ -239,6 +246,12 @@ code { font-size: .9em; overflow-wrap: anywhere; }
   .split > .chart { grid-column: 1; }
   .split > .answer { grid-column: 1; align-self: center; }
   .split:not(:has(.part)) > .table { grid-column: 2; margin-top: 0; }
+  .led { grid-auto-flow: row; }
+  .split.led > :is(.chart, .table, .answer) { grid-column: 1 / -1; }
+  .split.led > .half { grid-column: auto; }
+  .led .circumstances { margin: .4rem 0 0; }
+  .split.led > .table table { width: auto; min-width: 36rem; }
+  body:has(.led) .about { max-width: none; }
   .split figure { margin: .8rem 0 0; }
   .split h2 { margin-top: .8rem; text-wrap: balance; }
   .split th, .split td { padding: .15rem .45rem; }

@@ -6,31 +6,32 @@
  * table is the note that states its result.
  */
 import type { Chart, Picture } from '../charts/chart.ts';
-import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine, withMatrices } from '../document.ts';
+import { type Block, type ChartBlock, chartsIn, type ReportDocument, type ReportPart, type TonedLine, titledBlocks } from '../document.ts';
 import { judgementDetails } from '../history/html.ts';
 import { judgesTable } from '../history/text.ts';
 import { fits, mainColumns } from '../tables/table.ts';
-import { escapeHtml, figureElement, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
+import { condensed } from './condense.ts';
+import { escapeHtml, figureElement, foldedList, foldedSection, type Pictures, page, paragraph, table, titledFigure } from './html.ts';
 
 /** A table of at most this many characters fits beside a chart on a screen of 1,200 px. */
 const HALF_SCREEN = 72;
 const CELL_GAP = 2;
 
 /** `data` is the content of the last section, as HTML. */
-export function reportPage(document: ReportDocument, pictures: Pictures, data: string): string {
-  const { title, headline, headlineAt, parts, advice, verdict, circumstances, sections } = document;
-  const summary = withMatrices(document.summary);
-  const blocks = summary.map((block) => {
-    if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
-    const html =
-      block.kind === 'chart' ? summaryChart(block, pictures, parts.length === 0 && block === summary[0]) : blockHtml(block, pictures, 'h2');
-    return `<div class="${block.kind}">${html}</div>`;
-  });
+export function reportPage(whole: ReportDocument, pictures: Pictures, data: string): string {
+  const document = whole.isCondensed ? condensed(whole) : whole;
+  const { title, headline, headlineAt, parts, summary, advice, verdict, circumstances, sections } = document;
+  const conditions = `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`;
+  const hasLead = document.isCondensed === true && parts.length === 0;
+  const blocks = hasLead
+    ? leadAndRest(summary, pictures, conditions)
+    : summary.map((block) => summaryHtml(block, pictures, parts.length === 0 && block === summary[0]));
   const adviceHtml = advice.map((text) => paragraph(text));
   // `isAdviceProminent` means that the recommendation belongs to the main results. Otherwise a report with parts folds it away.
   const isAdviceFolded = parts.length > 0 && advice.length > 0 && !document.isAdviceProminent;
   const isVerdictInHeadline = headlineAt === 'verdict';
-  const layout = parts.length > 0 || hasChartsBesideTables(summary) ? ' split' : '';
+  const isSplit = hasLead ? chartsIn(summary).some(fitsHalfScreen) : parts.length > 0 || hasChartsBesideTables(summary);
+  const layout = `${isSplit ? ' split' : ''}${hasLead ? ' led' : ''}`;
   return page(headline.text, [
     '<header>',
     paragraph(title, 'about'),
@@ -41,7 +42,7 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     '<main>',
     `<div class="first${layout}">${[...parts.map((part) => partHtml(part, pictures)), ...blocks].join('\n')}</div>`,
     ...(isAdviceFolded ? [] : adviceHtml),
-    `<p class="small circumstances">${circumstances.map((part) => `<span>${escapeHtml(part)}</span>`).join(' · ')}</p>`,
+    hasLead ? '' : conditions,
     isAdviceFolded ? foldedSection('Recommended quorum', false, ...adviceHtml) : '',
     ...sections.map(({ title: name, blocks: sectionBlocks, isOpen = false }) =>
       foldedSection(name, isOpen, ...sectionBlocks.map((block) => blockHtml(block, pictures, 'h3'))),
@@ -49,6 +50,39 @@ export function reportPage(document: ReportDocument, pictures: Pictures, data: s
     foldedSection('Data', false, data),
     '</main>',
   ]);
+}
+
+/** @param isBelowHeading true if a chart needs no title of its own */
+function summaryHtml(block: Block, pictures: Pictures, isBelowHeading = false): string {
+  if (block.kind === 'table' && block.table.answer !== undefined) return tableWithAnswerHeading(block.table.answer, block, pictures);
+  if (block.kind !== 'chart') return `<div class="${block.kind}">${blockHtml(block, pictures, 'h2')}</div>`;
+  return `<div class="chart${fitsHalfScreen(block.chart) ? ' half' : ''}">${summaryChart(block, pictures, isBelowHeading)}</div>`;
+}
+
+/**
+ * Begins with the *lead*, which is the first chart and the first table, and then the conditions. The table stands beside the chart if both
+ * fit. Otherwise it comes first, because a chart can be higher than the screen.
+ */
+function leadAndRest(summary: readonly Block[], pictures: Pictures, conditions: string): string[] {
+  const chart = summary.find((block) => block.kind === 'chart');
+  const first = summary.find((block) => block.kind === 'table');
+  const rest = summary.filter((block) => block !== chart && block !== first).map((block) => summaryHtml(block, pictures));
+  if (chart === undefined || first === undefined) return [...summary.map((block) => summaryHtml(block, pictures)), conditions];
+  const [chartHtml, tableHtml] = [`<div>${summaryChart(chart, pictures, false)}</div>`, `<div>${blockHtml(first, pictures, 'h2')}</div>`];
+  const isBeside = fitsHalfScreen(chart.chart) && isNarrow(first);
+  return [
+    isBeside ? `<div class="lead halves">${chartHtml}${tableHtml}</div>` : `<div class="lead">${tableHtml}${chartHtml}</div>`,
+    conditions,
+    ...rest,
+  ];
+}
+
+/** Returns true if the block has no table that is wider than half of the screen. The folded list below matrices does not count. */
+function isNarrow(block: Block): boolean {
+  if (!('table' in block)) return true;
+  const matrices = block.kind === 'table' ? block.matrices : undefined;
+  const shown = matrices === undefined ? [block] : [...matrices.tables, ...(matrices.otherRows === null ? [] : [matrices.otherRows])];
+  return shown.every((each) => fits(mainColumns(each.table), HALF_SCREEN, CELL_GAP));
 }
 
 /**
@@ -62,11 +96,11 @@ function partHtml({ title, explanation, blocks }: ReportPart, pictures: Pictures
   const tables = blocks.map((block) => (block.kind === 'chart' ? '' : blockHtml(withoutAnswer(block), pictures, 'h3'))).join('');
   const heading = `<h2>${escapeHtml(title)}</h2>`;
   if (!chartsIn(blocks).every(fitsHalfScreen)) return `<section class="part">${heading}\n${plot}${tables}${text}</section>`;
-  const isNarrow = blocks.every((block) => block.kind !== 'table' || fits(mainColumns(block.table), HALF_SCREEN, CELL_GAP));
+  const areNarrow = blocks.every(isNarrow);
   const [left, right] = plot === '' ? [text, ''] : [plot, text];
-  const contents = isNarrow ? [left, right + tables] : [left, right];
+  const contents = areNarrow ? [left, right + tables] : [left, right];
   const halves = contents.filter((half) => half !== '').map((half) => `<div>${half}</div>`);
-  return `<section class="part">${heading}\n<div class="halves">${halves.join('\n')}</div>${isNarrow ? '' : tables}</section>`;
+  return `<section class="part">${heading}\n<div class="halves">${halves.join('\n')}</div>${areNarrow ? '' : tables}</section>`;
 }
 
 /** The `answer` of a table is the note that states its result. The page shows it above the table, so it is removed from the notes. */
@@ -85,8 +119,8 @@ function tableWithAnswerHeading(answer: string, block: Block, pictures: Pictures
 function hasChartsBesideTables(summary: readonly Block[]): boolean {
   const charts = chartsIn(summary);
   if (!charts.every(fitsHalfScreen)) return false;
-  const tables = summary.flatMap((block) => ('table' in block ? [block.table] : []));
-  return charts.length > 0 && tables.length <= charts.length + 1 && tables.every((each) => fits(mainColumns(each), HALF_SCREEN, CELL_GAP));
+  const tables = summary.filter((block) => 'table' in block);
+  return charts.length > 0 && tables.length <= charts.length + 1 && tables.every(isNarrow);
 }
 
 /** The text of a timeline, or of a chart with several panels, would be too small in half of the screen. */
@@ -102,6 +136,11 @@ function blockHtml(block: Block, pictures: Pictures, level: 'h2' | 'h3'): string
     case 'list':
       return `${heading(block.title)}<ul class="lines">${block.lines.map(listItem).join('')}</ul>`;
     case 'table': {
+      if (block.matrices !== undefined) {
+        const { matrices, ...list } = block;
+        const shown = titledBlocks(...matrices.tables, matrices.otherRows).map((each) => blockHtml(each, pictures, level));
+        return shown.join('') + foldedList('All rows', blockHtml({ ...list, isTitleShown: false }, pictures, level));
+      }
       const subtitle = (block.subtitle ?? []).map((line) => paragraph(line, 'small')).join('');
       return heading(block.isTitleShown ? block.title : undefined) + subtitle + table(mainColumns(block.table), block.title);
     }

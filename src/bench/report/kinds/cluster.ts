@@ -30,10 +30,10 @@ import { isRecommendationProminent, recommendationLines } from '../explain/recom
 import { explainDetails, explainLatency } from '../explain/run.ts';
 import { explainLossesAndOutages, loadsHeadline } from '../headline/headline.ts';
 import type { RunInput } from '../input.ts';
-import { isFault, labelledLoads } from '../loads/labels.ts';
+import { distinctSweeps, isFault, isSteady, labelledLoads } from '../loads/labels.ts';
 import { loadCharts } from '../loads/load-charts.ts';
 import { loadTable, namedTable, phasesTable } from '../loads/load-table.ts';
-import { matrixSteps } from '../loads/matrix.ts';
+import { crossedSteps, matrixSteps } from '../loads/matrix.ts';
 import { outageTable } from '../loads/outage-table.ts';
 import { staleBlocks, staleSections } from '../loads/stale-reads.ts';
 import { timeChart } from '../loads/timelines.ts';
@@ -122,19 +122,30 @@ function scenarioBody(input: RunInput): ReportBody {
   // The headline normally names the lost writes and the outages. If the run has found lost or wrong data (a `violation`), report.ts
   // replaces the headline with that finding, so the summary names them instead.
   const lossesAndOutages = verdict === 'violation' ? textBlocks(...explainLossesAndOutages(result)) : [];
-  const phases = titledBlocks(phasesTable(result), outageTable(loads.filter(({ timeline }) => timeline !== undefined)));
+  const withPhases = loads.filter(({ timeline }) => timeline !== undefined);
+  // The table of the loads has the phases, too, but neither those of a sweep, nor their leaders.
+  const isCopy = withPhases.every((load) => !hasCurve(load.sweep) && !load.has_new_leader);
+  const phases = [...titledBlocks(phasesTable(result)).map((block) => ({ ...block, isCopy })), ...titledBlocks(outageTable(withPhases))];
+  const wholeRun = chartBlocks(timeChart(result, input.requests));
+  const hasFaults = result.marks.some(isFault);
+  const afterFirstChart = summary.findIndex(({ kind }) => kind === 'chart') + 1 || summary.length;
   return {
     title: why === '' ? `Scenario ${scenario}` : `Scenario ${scenario}. ${why}`,
     parts,
-    summary: [...summary, ...expectationBlocks(result, { listsMet: false }), ...lossesAndOutages],
+    summary: [
+      ...summary.toSpliced(afterFirstChart, 0, ...(hasFaults ? wholeRun : [])),
+      ...expectationBlocks(result, { listsMet: false }),
+      ...lossesAndOutages,
+    ],
+    isCondensed: true,
     advice: sweep === undefined || verdict !== 'ok' ? [] : recommendationLines(sweep),
     verdict: scenarioVerdict(result),
     circumstances: [...describeConditions(sharedConditions(loads)), ...clusterCircumstances(result)],
     sections: [
       {
-        title: 'The run over time',
+        title: hasFaults ? 'What was done to the cluster' : 'The run over time',
         level: 'reference',
-        blocks: [...chartBlocks(timeChart(result, input.requests)), ...marksBlocks(result)],
+        blocks: [...(hasFaults ? [] : wholeRun), ...marksBlocks(result)],
       },
       { title: 'Phases of each load', level: 'detail', blocks: phases },
       ...sections,
@@ -165,7 +176,14 @@ function layOut(
 ): Required<Pick<ReportBody, 'parts' | 'summary' | 'sections'>> {
   const { result } = input;
   const { main, others } = loadCharts(input);
-  const charts = chartBlocks(...main);
+  const loads = labelledLoads(result);
+  // If nothing happened during a load, its timeline has only what the chart of the whole run has: the requests, and the faults of `after`.
+  const isTimelineCopy = loads.every(isSteady) && result.marks.some(isFault);
+  const charts = main.map(
+    (chart, index): Block => ({ kind: 'chart', chart, isCopy: index > 0 && chart.name === 'timeline' && isTimelineCopy }),
+  );
+  // The lines of a step that sweeps several parameters get no details of their own.
+  const crossed = distinctSweeps(crossedSteps(loads).flat());
   // No column that the scenario names is left out, so a narrow terminal splits the table.
   const first = named === null ? titledBlocks(table) : titledBlocks(named).map((block) => ({ ...block, isWhole: true }));
   const hasParity = result.metrics?.includes('parity') ?? true;
@@ -180,8 +198,8 @@ function layOut(
     },
     { title: 'Reads', level: 'detail', blocks: readsBlocks(result) },
     { title: 'All comparisons of the replicas', level: 'detail', blocks: allComparisons },
-    outOfOrderSection(result, { isExplained: explained !== undefined }),
-    ...measuredSweeps(result).map((sweep) => detailsSection(input, sweep, sweep === explained)),
+    outOfOrderSection(result, { isExplained: explained !== undefined, withoutTable: crossed }),
+    ...measuredSweeps(result).flatMap((sweep) => (crossed.includes(sweep) ? [] : detailsSection(input, sweep, sweep === explained))),
   ];
   if (explained !== undefined)
     return { parts: sweepParts(result, explained, [...charts.slice(0, 1), ...first], parity), summary: charts.slice(1), sections };

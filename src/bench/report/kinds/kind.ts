@@ -21,7 +21,7 @@ export interface ReportKind {
 
 export interface ReportBody
   extends Pick<ReportDocument, 'title' | 'summary' | 'sections' | 'circumstances'>,
-    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceProminent' | 'verdict'>> {
+    Partial<Pick<ReportDocument, 'parts' | 'headlineAt' | 'advice' | 'isAdviceProminent' | 'verdict' | 'isCondensed'>> {
   /** How the values were measured. */
   readonly method: Terms;
 }

@@ -45,18 +45,24 @@ export function parityBlocks(result: Run, tableOfLoads: TitledTable | null = par
   return [...notCompared, ...titledBlocks(tableOfLoads, tableOfSteps).map((block) => ({ ...block, isWhole: true }))];
 }
 
-/**
- * Returns the section about replication messages that arrived out of order, with a table for each sweep.
- * @param isExplained true if an earlier part of the report has given their number
- */
-export function outOfOrderSection(result: Run, { isExplained = false } = {}): ReportSection {
-  const sweeps = result.sweeps.filter(({ results }) => totalReordering(results) !== null);
+interface OutOfOrderOptions {
+  /** True if an earlier part of the report has given the number of the messages. */
+  readonly isExplained?: boolean;
+  /** The sweeps that only count in that number. */
+  readonly withoutTable?: readonly BenchResult[];
+}
+
+/** Returns the section about replication messages that arrived out of order, with a table for each sweep. */
+export function outOfOrderSection(result: Run, { isExplained = false, withoutTable = [] }: OutOfOrderOptions = {}): ReportSection {
+  const sweeps = result.sweeps.filter((sweep) => !withoutTable.includes(sweep) && totalReordering(sweep.results) !== null);
   const reordering = totalReordering(result.sweeps.flatMap(({ results }) => results));
   const blocks = sweeps.flatMap((sweep): Block[] => [
     { kind: 'table', table: reorderingTable(sweep), title: `Messages of ${sweep.name}`, isTitleShown: result.sweeps.length > 1 },
   ]);
   const explanation =
-    reordering === null ? [] : textBlocks(isExplained ? null : explainReordering(reordering), explainWrongValues(reordering));
+    reordering === null
+      ? []
+      : textBlocks(isExplained ? null : explainReordering(reordering), sweeps.length > 0 ? explainWrongValues(reordering) : null);
   return {
     title: 'Messages that arrived out of order',
     level: 'detail',

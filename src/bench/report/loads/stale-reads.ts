@@ -204,10 +204,10 @@ function labelColumns(rows: readonly StaleRow[]): StaleColumn[] {
   return columns;
 }
 
-/** Returns the chart and all values of each row, unless the report begins with them. */
+/** Returns the chart and all values of each row, unless the report begins with them, or its step sweeps both quorums. */
 export function staleSections(result: RunResult): ReportSection[] {
   if (isShownInFull(result)) return [];
-  return staleRows(result).map((row) => {
+  return withoutCrossedSteps(staleRows(result)).map((row) => {
     const { measured } = row;
     const chart = measured.points.length > 1 ? curveChart(row) : null;
     const table = tableBlock(staleTable(measured), `Stale reads of ${measured.name}, one row per time after the acknowledgement`);
