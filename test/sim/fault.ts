@@ -42,7 +42,7 @@ export const FAULT_KINDS = [
 const TAKEOVER_WEIGHT = 3;
 
 /** The fraction of the faults `drops` that freeze the leader's network instead. */
-const FROZEN_FRACTION = 0.4;
+const FROZEN_FRACTION = 0.5;
 
 export type FaultKind = (typeof FAULT_KINDS)[number] | 'frozen-network';
 

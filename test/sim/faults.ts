@@ -139,8 +139,14 @@ export class Faults {
       },
       'frozen-network': () => {
         const leader = cluster.leader ?? first;
-        cluster.drive(leader, { t: 'freeze', order: a < b ? 'freeze' : { afterWrites: 1 + b } });
-        return () => cluster.drive(leader, { t: 'freeze', order: 'thaw' });
+        cluster.drive(leader, { t: 'freeze', order: (x * 101) % 1 < 0.7 ? 'freeze' : { afterWrites: 1 + b } });
+        // The burst gives the leader records that it must keep back. A scenario often replaces a leader that is frozen.
+        this.#clients.burst(BURST);
+        const undo = (x * 1009) % 1 < 0.3 ? this.#takeOver(first, second, x, forMs) : null;
+        return () => {
+          undo?.();
+          cluster.drive(leader, { t: 'freeze', order: 'thaw' });
+        };
       },
       partition: () => {
         this.#partition(first, second, true);

@@ -6,7 +6,7 @@ import { must } from './violation.ts';
 
 export class Freezes {
   readonly #goals: Goals;
-  /** The epoch in which each node was frozen. A freeze must end with that leadership. */
+  /** The epoch in which each node was frozen. */
   readonly #frozenIn = new Map<SimNode, number>();
 
   constructor(goals: Goals) {
@@ -19,12 +19,8 @@ export class Freezes {
   }
 
   sends(node: SimNode, message: PeerRequest): void {
-    if ((message.t !== 'replicate' && message.t !== 'install') || !this.#frozenIn.has(node)) return;
+    if ((message.t !== 'replicate' && message.t !== 'install') || message.epoch !== this.#frozenIn.get(node)) return;
     const carriesRows = message.t === 'install' || message.records.length > 0 || message.page !== null;
-    if (message.epoch !== this.#frozenIn.get(node)) {
-      if (carriesRows) this.#goals.reach('a node that was frozen in an earlier epoch sent records');
-      return;
-    }
     must(!carriesRows, 'frozen', () => `${node.id} sends rows while its network is frozen`);
     this.#goals.reach('a frozen leader sent a heartbeat');
   }

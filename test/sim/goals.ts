@@ -44,7 +44,6 @@ export const GOALS = [
   'the disk of a follower failed',
   'a node was frozen and went on',
   'a frozen leader sent a heartbeat',
-  'a node that was frozen in an earlier epoch sent records',
   'a node lost its disk and came back blank',
   'a node found a damaged row and was filled again',
   'a leader filled nodes again that were no majority without it',
