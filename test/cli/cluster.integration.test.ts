@@ -1,42 +1,13 @@
-/**
- * The main features, as README.md shows them: a cluster is started, written to and read from, measured, broken, repaired, given another leader, and stopped.
- * The nodes are processes. The commands run in this one, so that `npm run test:mutants` sees what they notice.
- */
+/** The main features, as README.md shows them: a cluster is started, written to and read from, measured, and stopped. */
 import { expect, test } from 'vitest';
-import { listNames, loadState } from '../../src/cluster/state/state-file.ts';
-import { findProcess } from '../../src/io/process.ts';
 import { freePorts } from '../cluster/sandbox.ts';
 import { homeOfTest } from '../e2e/home-per-test.ts';
-import { has } from '../support/capabilities.ts';
 import { goldenTests } from '../support/datadriven/golden-tests.ts';
-import { COMPARED_BY, MEASURED, VERSIONS } from '../support/datadriven/masks.ts';
+import { clusterFixture } from './cluster-fixture.ts';
 import { benchWith, rowText, watch } from './experiment/watched.ts';
-import { cliFixture, namesOfNodes } from './fixture.ts';
 import { succeed } from './here.ts';
 
-goldenTests(import.meta, async () => {
-  const fixture = cliFixture();
-  const { home, names, env } = fixture;
-  Object.assign(names, namesOfNodes(await freePorts(3)));
-  // Local clusters need neither Docker nor any other program.
-  if (has('/proc')) env['PATH'] = home.path;
-  const pids = new Set<number>();
-  return {
-    ...fixture,
-    masks: [...MEASURED, ...VERSIONS, ...COMPARED_BY],
-    checkOutput: ({ status }, [, name]) => {
-      if (status !== null || (name !== 'up' && name !== 'restart') || listNames(home.path).length === 0) return;
-      for (const { pid } of loadState('default', home.path).nodes) if (pid !== null) pids.add(pid);
-    },
-    checkEnd: async () => {
-      for (const name of listNames(home.path)) await succeed(home, 'down', '-n', name);
-      expect(
-        [...pids].filter((pid) => findProcess(pid) !== null),
-        '`down` leaves no process',
-      ).toEqual([]);
-    },
-  };
-});
+goldenTests(import.meta, clusterFixture);
 
 test('no follower receives a write before its delay is over', async () => {
   const home = homeOfTest();

@@ -2,7 +2,6 @@
  * Deliberately broken cores: each mutant replaces a method of the running program by one with a plausible mistake, and restores it.
  * A simulator that does not catch all of them would not catch the next real mistake either.
  */
-import { DelayClock } from '../../../src/lib/delay-clock.ts';
 import { Follower } from '../../../src/store/core/follower.ts';
 import { Leader } from '../../../src/store/core/leader.ts';
 import { Link } from '../../../src/store/core/link.ts';
