@@ -1,6 +1,6 @@
 /** Finds files of tests that no part of .ci/run would run, because of their directory or their name. */
 import { basename, matchesGlob } from 'node:path';
-import { EXTENDED_TESTS } from '../../test/support/extended-tests.ts';
+import { EXTENDED_TESTS, QUICK_TESTS_OF_EXTENSIONS } from '../../test/support/extended-tests.ts';
 import { PROJECTS } from '../../vitest.config.ts';
 import { filesLike, textOf } from './project-files.ts';
 
@@ -18,8 +18,8 @@ export function testsThatNeverRun(): string[] {
   const isOfRelease = (file: string): boolean =>
     matchesGlob(file, 'test/**/prerelease/*.test.ts') && filters.some((filter) => basename(file).includes(filter));
   const neverRun = tests.filter((file) => !file.endsWith('.snap') && !isOfProject(file) && !isOfRelease(file));
-  // A file that was renamed would return to `npm test` unnoticed.
-  const missing = EXTENDED_TESTS.filter((file) => !tests.includes(file));
+  // A file that was renamed would return to `npm test`, or leave it, unnoticed.
+  const missing = [...EXTENDED_TESTS, ...QUICK_TESTS_OF_EXTENSIONS].filter((file) => !tests.includes(file));
   return [
     ...neverRun.map((file) => `${file}: no part of .ci/run runs this file; see "Where a test belongs" in CONTRIBUTING.md`),
     ...missing.map((file) => `test/support/extended-tests.ts: ${file} does not exist`),

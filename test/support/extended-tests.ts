@@ -1,17 +1,24 @@
 /**
- * The test files that need only Node, but would double the time of `npm test`. `npm run test:extended` runs them, and `.ci/run` does so
- * with every change. Add a file that takes more than a few seconds.
- *
- * `npm test` keeps test/cli/cluster.integration.test.ts and test/cli/scenario.integration.test.ts, which run the main commands on real
- * processes.
+ * The test files that need only Node, but are left out of `npm test`, which tests the core. `npm run test:extended` runs them, and `.ci/run`
+ * does so with every change.
  */
-export const EXTENDED_TESTS: readonly string[] = [
+import { globSync } from 'node:fs';
+import { sep } from 'node:path';
+import { packageRoot } from '#entry';
+
+/**
+ * Add a file that takes more than a few seconds. `npm test` keeps `cluster`, `cluster-faults` and `scenario` of test/cli, which run the main
+ * commands on real processes.
+ */
+const OF_CORE = [
+  'test/bench/analysis/gate-laws.test.ts',
   'test/bench/analysis/quorum-tradeoffs.test.ts',
   'test/bench/report/audit.test.ts',
-  'test/bench/report/layout.test.ts',
-  'test/bench/report/marks.test.ts',
   'test/bench/report/chart-points.test.ts',
   'test/bench/report/charts.test.ts',
+  'test/bench/report/layout.test.ts',
+  'test/bench/report/marks.test.ts',
+  'test/bench/report/named-metrics.test.ts',
   'test/bench/report/run-report.test.ts',
   'test/bench/report/sentences.test.ts',
   'test/bench/scenario/loader.test.ts',
@@ -31,24 +38,24 @@ export const EXTENDED_TESTS: readonly string[] = [
   'test/cluster/faults/injector.integration.test.ts',
   'test/cluster/inspect/cluster-ref.integration.test.ts',
   'test/cluster/parity/compare-replicas.integration.test.ts',
-  'test/extensions/commands.integration.test.ts',
-  'test/extensions/databases/operations.integration.test.ts',
   'test/docs/dry-runs.integration.test.ts',
-  'test/extensions/programs/grader/checks.integration.test.ts',
-  'test/extensions/programs/grader/forwarded-reads.integration.test.ts',
-  'test/extensions/programs/grader/odd-servers.integration.test.ts',
-  'test/extensions/programs/labs/api/local-reads.integration.test.ts',
-  'test/extensions/programs/labs/compose/text.test.ts',
-  'test/extensions/programs/labs/submission/mapping.integration.test.ts',
-  'test/extensions/programs/labs/submission/submission.integration.test.ts',
-  'test/extensions/pages/browser/comparison.test.ts',
-  'test/extensions/pages/browser/evidence.test.ts',
-  'test/extensions/pages/browser/lessons.test.ts',
-  'test/extensions/pages/dashboard/dashboard.integration.test.ts',
-  'test/extensions/databases/sim/comparison.test.ts',
-  'test/extensions/databases/sim/simulate.test.ts',
+  'test/released/manual-names.test.ts',
   'test/store/node/store/contract.test.ts',
   'test/store/node/store/damage.test.ts',
   'test/store/node/store/sqlite.test.ts',
   'test/support/docker-stand-in/contract.integration.test.ts',
 ];
+
+/** `npm test` keeps one quick file of each extension. That of the pages fails if a change of the core has outdated the playground. */
+export const QUICK_TESTS_OF_EXTENSIONS: readonly string[] = [
+  'test/extensions/databases/link.integration.test.ts',
+  'test/extensions/pages/browser/file.test.ts',
+  'test/extensions/programs/grader/report/document.test.ts',
+];
+
+const OF_EXTENSIONS = globSync('test/extensions/**/*.test.ts', {
+  cwd: packageRoot,
+  exclude: ['**/e2e/**', '**/prerelease/**', '**/*.slow.test.ts', ...QUICK_TESTS_OF_EXTENSIONS],
+}).map((file) => file.replaceAll(sep, '/'));
+
+export const EXTENDED_TESTS: readonly string[] = [...OF_CORE, ...OF_EXTENSIONS];
