@@ -226,7 +226,7 @@ export function lostBound(count: LossCount | undefined): Bound | null {
 export const LOSS_TOTAL_METRICS: readonly Metric<LossTotal>[] = [
   {
     names: ['lost_total'],
-    meaning: 'number of acknowledged writes of all steps that [were lost](exit-codes.md#lost-writes)',
+    meaning: 'number of acknowledged writes of all steps that [were lost](lost-writes.md)',
     covers: 'lost_writes',
     needs: LOST_COUNT_NEEDS,
     value: lostValue,
