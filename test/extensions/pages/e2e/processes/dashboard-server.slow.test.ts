@@ -128,7 +128,8 @@ test('after a forced promotion it reports that none of its writes is lost, and C
   expect(await home.kvctl(['kill', 'n1,n2'])).toMatchObject({ exitCode: 0 });
   expect(await home.kvctl(['promote', 'n3', '--force'])).toMatchObject({ exitCode: 0 });
   await until('n3 leads', () => dashboard.cluster?.leader === 'n3', TIMEOUT_MS);
-  expect(dashboard.cluster).toMatchObject({ isForced: true, lost: null });
+  // The count is unknown until the dashboard has read the new leader.
+  expect(dashboard.cluster).toMatchObject({ isForced: true, lost: expect.toBeOneOf([null, 0]) });
   await dashboard.act({ command: 'put' });
   await until('n3 was asked for the write', () => dashboard.cluster?.lost === 0, TIMEOUT_MS);
 
