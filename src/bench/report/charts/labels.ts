@@ -28,6 +28,8 @@ const MAX_VALUES = 8;
 const NAME_GAP = 12;
 /** Distance between the crosses of several lines at one position. */
 const CROSS_PITCH = 12;
+/** Distance between the middle of a cross and the bottom of the plot. */
+const CROSS_RISE = 11;
 
 /** Single runs have no names, and the legend explains the models that have the colour of a line. */
 function namedCurves(data: readonly Datum[]): Datum[][] {
@@ -63,7 +65,7 @@ export function lineLabels(data: readonly Datum[], area: Area): ChartSpec[] {
   const edge = (isLeft ? Math.min : Math.max)(...(drawn.length > 0 ? drawn : data).map(({ x }) => area.toPx(x)));
   const crosses = crossLabels(data, area);
   // The names stay above the crosses.
-  const lowest = area.height - (crosses.length > 0 ? 1.5 * LINE_HEIGHT : 0);
+  const lowest = area.height - (crosses.length > 0 ? CROSS_RISE + LINE_HEIGHT : 0);
   const heights = ends.map(({ y }) => heightOf(y ?? 0, area));
   const middles = spreadLabels(heights, LINE_HEIGHT, lowest);
   const hasOwnLabels = data.some(({ label }) => label !== undefined);
@@ -127,7 +129,7 @@ function crossLabels(data: readonly Datum[], { toPx, height }: Area): Label[] {
     const last = Math.min(toPx(datum.x) + ((beside.length - 1) / 2) * CROSS_PITCH, rightmost);
     const left = last - (beside.length - 1 - beside.indexOf(datum)) * CROSS_PITCH;
     const color = datum.line === '' ? COLORS.bad : textColor(datum.color);
-    return { text: CROSS, color, left, align: 'center', middle: height - 11, weight: 'bold' };
+    return { text: CROSS, color, left, align: 'center', middle: height - CROSS_RISE, weight: 'bold' };
   });
   const counted = failing.map(({ failures }, index): Label[] => {
     const cross = {
