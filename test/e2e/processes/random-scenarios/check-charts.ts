@@ -90,9 +90,11 @@ export function checkCharts(run: RawRun, folder: string, markdown: string): stri
   const parameter = sweptLoads(run).map(parameterOf)[0];
   const ofSweep = parameter && (parameter === 'quorum' ? 'latency-vs-quorum' : `changes-by-${parameter}`);
   const expected = ofSweep ?? (run.loads.some(hasPhases) ? 'timeline' : first);
-  // The page shows the panels of an overview, and the Markdown the overview itself.
-  const page = readFileSync(join(folder, 'report.html'), 'utf8');
-  const isShown = (name: string): boolean => markdown.includes(`(charts/${name}.svg)`) || page.includes(`"figure-${name}-small"`);
+  // The Markdown has an overview in place of its panels.
+  const isShown = (name: string): boolean =>
+    [name, name.replace(/(?:model|latency|latency-distribution|throughput|parity)$/, 'overview')].some((each) =>
+      markdown.includes(`(charts/${each}.svg)`),
+    );
   const unshown = files.filter((file) => !isShown(file.replace('.vl.json', '')));
   return [
     ...problems,
@@ -120,7 +122,9 @@ export function isTrue(title: string, drawn: Drawn): boolean {
 
 /** Returns the subtitle without the legend that ends it. */
 function settingsIn({ title }: Spec): string {
-  const text = [title.subtitle ?? ''].flat().join(' ');
+  const lines = [title.subtitle ?? ''].flat();
+  // The end of a line replaces the dot between two phrases.
+  const text = lines.join(lines[0]?.includes(' · ') ? ' · ' : ' ').replaceAll(', · ', ', ');
   return text
     .replace(
       /(?: ·)? (?:[?*×≥≤]|- not measured|Mean latency of a write:|delays:|dashed:|error bars:|An unreplicated|During |A red ◆|A line of lag|Until a new leader|A read does not count|Of points that).*/,
