@@ -160,8 +160,8 @@ function drawLines(data: readonly Datum[], { width, height }: Size, input: Plot)
     .map((role) => layerOf(`datum.role === '${role}'`, { type: 'line', ...STROKES[role] }, { stroke: COLOR, detail }));
   // A curve of a single point has no visible line.
   const isSingle = new Set(data.flatMap((datum) => (datum.role === 'main' && datum.y !== null ? datum.x : []))).size === 1;
-  const points = symbols(isSingle ? 'true' : "(datum.role === 'main' || datum.hasSign)");
-  const drawing = { encoding: { x, y: { ...y, axis } }, layer: [...curves, ...errorBars(data, COLOR), points] };
+  const points = [symbols(`datum.role !== 'main'${isSingle ? '' : ' && datum.hasSign'}`), symbols("datum.role === 'main'")];
+  const drawing = { encoding: { x, y: { ...y, axis } }, layer: [...curves, ...errorBars(data, COLOR), ...points] };
   return { ...size, data: { values: data }, layer: [drawing, ...lineLabels(data, area)] };
 }
 

@@ -195,7 +195,25 @@ layer:
             type: nominal
             scale: null
       - transform:
-          - filter: isValid(datum.y) && (datum.role === 'main' || datum.hasSign)
+          - filter: isValid(datum.y) && datum.role !== 'main' && datum.hasSign
+        mark:
+          type: point
+          opacity: 1
+          shape:
+            expr: datum.shape
+          size:
+            expr: "datum.role !== 'main' ? 22 : datum.hasSign ? 90 : 40"
+          strokeWidth:
+            expr: "datum.role === 'main' ? 2 : 1"
+          fill:
+            expr: "datum.isHollow ? 'white' : datum.color"
+        encoding:
+          stroke:
+            field: color
+            type: nominal
+            scale: null
+      - transform:
+          - filter: isValid(datum.y) && datum.role === 'main'
         mark:
           type: point
           opacity: 1
