@@ -4,12 +4,12 @@ import { type Command, Option } from 'commander';
 import { host } from '../../io/host/host.ts';
 import { jsonText } from '../../lib/deep-json.ts';
 import { suggest } from '../../lib/suggested-command.ts';
-import { shortened } from '../../lib/text.ts';
 import type { ListResponse, ReadFreshness, RolledBackItem } from '../../store/api/api.ts';
 import type { Context } from '../context.ts';
 import { examples, integer, usage } from '../options/parsers.ts';
 import { type TargetNode, targetNodeOf } from '../target.ts';
 import { warnOfAge } from '../views/freshness.ts';
+import { keyTableFitter } from '../views/key-table.ts';
 import { readCommand } from '../views/read-command.ts';
 
 interface ListFlags {
@@ -21,9 +21,8 @@ interface ListFlags {
 
 /** Rows per call; a node returns no more than this. A terminal gets one page, unless --limit says otherwise. */
 const PAGE = 1000;
-/** The shares of the terminal's width that a key and a value may take. */
-const KEY_SHARE = 0.25;
-const VALUE_SHARE = 0.5;
+const COLUMNS = ['key', 'value', 'version'] as const;
+const ROLLED_BACK_COLUMNS = [...COLUMNS, 'instead', 'acknowledged and lost'];
 
 export function describe(command: Command): void {
   command
@@ -56,10 +55,11 @@ export async function run(context: Context, options: ListFlags, prefix: string |
       yield page.items;
     } while (next !== null && count < limit);
   }
+  const fitted = keyTableFitter(context.out, COLUMNS);
   await context.out.pages({
     pages: pages(),
-    columns: ['key', 'value', 'version'],
-    cells: ({ key, value, version }) => [shorten(key, KEY_SHARE, context), shorten(jsonText(value), VALUE_SHARE, context), version],
+    columns: COLUMNS,
+    cells: (items) => fitted(items.map(({ key, value, version }) => [key, jsonText(value), version])),
     rest: () => ({ next }),
   });
   warnOfAge(context.out, target.node.id, freshness);
@@ -91,16 +91,7 @@ async function listRolledBack(context: Context, { client, node }: TargetNode, op
     table: () =>
       items.length === 0
         ? `${node.id} rolled ${isAll ? 'nothing back' : `back no key that begins with ${JSON.stringify(prefix)}`}`
-        : context.out.table(
-            ['key', 'value', 'version', 'instead', 'acknowledged and lost'],
-            items.map((item) => [
-              shorten(item.key, KEY_SHARE, context),
-              'value' in item ? shorten(jsonText(item.value), VALUE_SHARE, context) : '(deleted)',
-              item.version,
-              item.instead ?? '-',
-              item.may_lose_acknowledged === false ? 'no' : 'perhaps',
-            ]),
-          ),
+        : context.out.table(ROLLED_BACK_COLUMNS, keyTableFitter(context.out, ROLLED_BACK_COLUMNS)(items.map(rolledBackCells))),
     json: { node: node.id, items },
     rows: items,
     columns: ['key', 'value', 'version', 'timestamp_ms', 'instead', 'may_lose_acknowledged'],
@@ -109,8 +100,7 @@ async function listRolledBack(context: Context, { client, node }: TargetNode, op
   if (isAll && unseen > 0) await client.markRollbacksSeen(node.url, unseen);
 }
 
-/** Cuts a long key or value to its share of the terminal's width, so that the table is not broken. A file gets all of it. */
-function shorten(text: string, share: number, { out }: Context): string {
-  const most = out.isTty ? Math.max(20, Math.floor(out.width * share)) : Number.POSITIVE_INFINITY;
-  return shortened(text, most - 1);
+function rolledBackCells(item: RolledBackItem): string[] {
+  const value = 'value' in item ? jsonText(item.value) : '(deleted)';
+  return [item.key, value, item.version, item.instead ?? '-', item.may_lose_acknowledged === false ? 'no' : 'perhaps'];
 }

@@ -3,7 +3,7 @@
  * directly, so that scripts can rely on both.
  */
 
-import { fitTable, headingLines, type Table as ReportTable, splitTable } from '../../bench/report/tables/table.ts';
+import { fitTable, headingLines, mainColumns, type Table as ReportTable, splitTable } from '../../bench/report/tables/table.ts';
 import type { ProgressText } from '../../io/progress.ts';
 import { type CsvRow, cellText, columnsOf, toCsv } from '../../lib/csv.ts';
 import { jsonText } from '../../lib/deep-json.ts';
@@ -49,7 +49,8 @@ export interface PagedResult<Item extends object> {
   readonly pages: AsyncIterable<readonly Item[]>;
   /** The members of an item, which are also the headings in every format. */
   readonly columns: readonly (keyof Item & string)[];
-  readonly cells: (item: Item) => readonly Cell[];
+  /** Returns the lines of the table for one page. */
+  readonly cells: (items: readonly Item[]) => readonly (readonly Cell[])[];
   /** Returns the members of the JSON document that follow `items`. It is called after the last page. */
   readonly rest: () => object;
 }
@@ -149,7 +150,7 @@ export class Output {
         case 'md':
           return dropLines(withLineFeed(toMarkdown(rows, columns)), isFirst ? 0 : 2);
         case 'table': {
-          const table = padTable(columns, items.map(cells), this.paint, widths);
+          const table = padTable(columns, cells(items), this.paint, widths);
           widths = table.widths;
           return dropLines(withLineFeed(table.lines.join('\n')), isFirst ? 0 : 1);
         }
@@ -232,7 +233,7 @@ export class Output {
    * is split.
    */
   reportTable(table: ReportTable): string {
-    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(table, this.width + GAP, GAP));
+    return this.isWide ? this.wholeReportTable(table) : this.#layOut(fitTable(mainColumns(table), this.width + GAP, GAP));
   }
 
   /**

@@ -46,11 +46,12 @@ export function renderParity(context: Context, rows: readonly LogParityRow[], ca
   const hasDifferences = rows.some(({ keys }) => keys.length > 0);
   // Only databases have a log position. A heading that begins with `>` is aligned to the right.
   const hasLog = rows.some(({ log }) => log !== undefined);
+  const hasMethod = context.out.isWide || rows.some(({ compared_by: by }) => by !== 'rows' && by !== null);
   const replicas = context.out.table(
     [
       'node',
       'status',
-      'by',
+      ...(hasMethod ? ['by'] : []),
       '>missing',
       '>stale',
       '>extra',
@@ -67,7 +68,7 @@ export function renderParity(context: Context, rows: readonly LogParityRow[], ca
       return [
         row.node,
         status,
-        row.compared_by,
+        ...(hasMethod ? [row.compared_by] : []),
         ...counts,
         ...(hasLog ? [row.log ?? null] : []),
         ...(hasDifferences ? [row.keys.join(' ')] : []),
